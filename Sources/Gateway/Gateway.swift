@@ -309,9 +309,8 @@ package final class Gateway: HTTPHandler {
         _ call: Call, status: Int = 200, zxid: Zxid, tag: EntityTag? = nil,
         reserving capacity: Int = 256, _ members: (inout JSONWriter) -> Void
     ) -> HTTPResponse {
-        var json = JSONWriter(reserving: capacity)
-        json.object(members)
-        return response(call, status: status, zxid: zxid, tag: tag, json.bytes)
+        let body = JSONWriter.object(reserving: capacity, members)
+        return response(call, status: status, zxid: zxid, tag: tag, body)
     }
 
     /// An answer without a body.

@@ -41,8 +41,7 @@ package struct Problem: Error, Sendable {
 
     /// The body, as one JSON object.
     package var body: [UInt8] {
-        var json = JSONWriter(reserving: 512)
-        json.object { json in
+        JSONWriter.object(reserving: 512) { json in
             json.member("type", "/v1/problems/\(code.name)")
             json.member("title", code.title)
             json.member("status", status)
@@ -51,9 +50,7 @@ package struct Problem: Error, Sendable {
             if let path, let text = String(validating: path.bytes, as: UTF8.self) {
                 json.member("path", text)
             }
-            if let zxid {
-                json.member("zxid", zxid)
-            }
+            json.member("zxid", ifPresent: zxid)
             json.member("retryable", code.isRetryable)
             json.member("outcome", outcome.rawValue)
             for member in members {
@@ -61,7 +58,6 @@ package struct Problem: Error, Sendable {
                 member.value.write(to: &json)
             }
         }
-        return json.bytes
     }
 
     /// Makes the response.

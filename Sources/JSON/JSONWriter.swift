@@ -11,6 +11,15 @@ package struct JSONWriter: Sendable {
         bytes.reserveCapacity(capacity)
     }
 
+    /// The text of one object.
+    package static func object(
+        reserving capacity: Int = 256, _ members: (inout JSONWriter) -> Void
+    ) -> [UInt8] {
+        var json = JSONWriter(reserving: capacity)
+        json.object(members)
+        return json.bytes
+    }
+
     package mutating func object(_ members: (inout JSONWriter) -> Void) {
         begin(UInt8(ascii: "{"))
         members(&self)
@@ -22,11 +31,6 @@ package struct JSONWriter: Sendable {
         elements(&self)
         end(UInt8(ascii: "]"))
     }
-
-    /// Begins an object. Write its members, and then call `endObject`. `object` does the same with
-    /// a closure.
-    package mutating func beginObject() { begin(UInt8(ascii: "{")) }
-    package mutating func endObject() { end(UInt8(ascii: "}")) }
 
     /// Writes the name of a member. The name must not contain characters that must be escaped.
     package mutating func key(_ name: StaticString) {
@@ -78,6 +82,11 @@ package struct JSONWriter: Sendable {
     package mutating func member(_ name: StaticString, _ value: some JSONWritable) {
         key(name)
         value.write(to: &self)
+    }
+
+    /// Leaves the member out if `value` is nil, instead of writing null.
+    package mutating func member(_ name: StaticString, ifPresent value: (some JSONWritable)?) {
+        if let value { member(name, value) }
     }
 
     /// Writes a string member from bytes, which must be valid UTF-8. Writes null if `utf8` is nil.

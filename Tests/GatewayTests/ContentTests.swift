@@ -97,7 +97,7 @@ import Testing
             ACL(.all, .anyone), ACL([.read, .write], Identity(scheme: "digest", id: "a:b=\"")),
         ]
         var json = JSONWriter()
-        json.acl(list)
+        list.write(to: &json)
         #expect(try ACL.list(JSONParser.parse(json.bytes)) == list)
     }
 }

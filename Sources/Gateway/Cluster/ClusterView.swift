@@ -42,23 +42,21 @@ struct ClusterView: Equatable, Sendable {
     }
 
     var json: [UInt8] {
-        var json = JSONWriter(reserving: 512 + 384 * members.count)
         let leaderZxid = members.first { $0.id == leader }?.zxid ?? (isHealthy ? zxid : nil)
-        json.beginObject()
-        json.member("id", id)
-        json.member("epoch", epoch)
-        json.member("leader", leader)
-        json.member("zxid", zxid)
-        json.member("healthy", isHealthy)
-        json.member("failureTolerance", failureTolerance)
-        json.objects("members", members) { $1.write(to: &$0, lag: $1.lag(behind: leaderZxid)) }
-        json.object("history") { json in
-            json.member("oldest", historyFloor)
+        return JSONWriter.object(reserving: 512 + 384 * members.count) { json in
+            json.member("id", id)
+            json.member("epoch", epoch)
+            json.member("leader", leader)
+            json.member("zxid", zxid)
+            json.member("healthy", isHealthy)
+            json.member("failureTolerance", failureTolerance)
+            json.objects("members", members) { $1.write(to: &$0, leaderZxid: leaderZxid) }
+            json.object("history") { json in
+                json.member("oldest", historyFloor)
+            }
+            json.member("alarms", alarms)
+            json.member("recovery", recovery)
         }
-        json.member("alarms", alarms)
-        json.member("recovery", recovery)
-        json.endObject()
-        return json.bytes
     }
 }
 
@@ -72,12 +70,12 @@ struct ClusterState: Sendable {
 }
 
 extension ClusterMember {
-    fileprivate func write(to json: inout JSONWriter, lag: Int64?) {
+    fileprivate func write(to json: inout JSONWriter, leaderZxid: Zxid?) {
         json.member("id", id)
         json.member("role", role)
         json.member("phase", phase)
         json.member("zxid", zxid)
-        json.member("lag", lag)
+        json.member("lag", lag(behind: leaderZxid))
         json.member("lastContactMs", lastContactMs)
         json.member("up", isUp)
         json.member("failure", failure?.rawValue)

@@ -303,17 +303,15 @@ final class EventStream: Sendable {
         for event in events {
             let cursor = event.cursor(history)
             state.told = cursor
-            var json = JSONWriter(reserving: 448)
-            json.beginObject()
-            event.write(to: &json, includingValue: reader.filter.includesValue)
+            let json = JSONWriter.object(reserving: 448) { json in
+                event.write(to: &json, includingValue: reader.filter.includesValue)
+                if form == .lines { json.member("cursor", cursor.text) }
+            }
             switch form {
             case .serverSentEvents:
-                json.endObject()
-                bytes.append(event: event.kind.rawValue, id: cursor.text, data: json.bytes)
+                bytes.append(event: event.kind.rawValue, id: cursor.text, data: json)
             case .lines:
-                json.member("cursor", cursor.text)
-                json.endObject()
-                bytes.append(contentsOf: json.bytes)
+                bytes.append(contentsOf: json)
                 bytes.append(UInt8(ascii: "\n"))
             }
         }
@@ -324,12 +322,9 @@ final class EventStream: Sendable {
     /// an old cursor, which expires after some time.
     private func tellCursor(_ event: String, hasID: Bool = true, _ state: inout State) {
         state.told = state.cursor
-        var json = JSONWriter()
-        json.object { json in
-            json.member("cursor", state.cursor.text)
-        }
+        let json = JSONWriter.object { $0.member("cursor", state.cursor.text) }
         var message: [UInt8] = []
-        message.append(event: event, id: hasID ? state.cursor.text : nil, data: json.bytes)
+        message.append(event: event, id: hasID ? state.cursor.text : nil, data: json)
         send(message, &state)
     }
 
@@ -342,12 +337,11 @@ final class EventStream: Sendable {
     }
 
     private func finish(_ reason: String, _ state: inout State) {
-        var json = JSONWriter()
-        json.object { json in
+        let json = JSONWriter.object { json in
             json.member("end", reason)
             json.member("next", state.cursor.text)
         }
-        send(json.bytes + [UInt8(ascii: "\n")], &state)
+        send(json + [UInt8(ascii: "\n")], &state)
         close(&state)
     }
 

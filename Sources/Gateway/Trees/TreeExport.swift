@@ -16,17 +16,15 @@ struct TreeExport: Sendable {
     let depth: Int
     /// The znodes that are not written yet. The next one is at the end.
     var pending: [(znode: ZnodeID, depth: Int)]
-    /// Whether the next line is the first one. The first line also contains the number of lines.
-    var isFirst = true
 
     /// The next piece of text; empty at the end.
     mutating func next() -> [UInt8] {
         var piece: [UInt8] = []
         while piece.count < HTTPBodyStream.pieceBytes, let next = pending.popLast() {
-            piece += line(next.znode, count: isFirst ? count(from: next) : nil)
+            // The first line, for the top, also contains the number of lines.
+            piece += line(next.znode, count: next.depth == 0 ? count(from: next) : nil)
             piece.append(UInt8(ascii: "\n"))
             pending += children(of: next)
-            isFirst = false
         }
         return piece
     }
@@ -57,8 +55,7 @@ struct TreeExport: Sendable {
     }
 
     private func line(_ znode: ZnodeID, count: Int?) -> [UInt8] {
-        var json = JSONWriter(reserving: 256)
-        json.object { json in
+        JSONWriter.object { json in
             let below = tree.path(of: znode).bytes.dropFirst(path.isRoot ? 0 : path.bytes.count)
             json.member("path", utf8: below.isEmpty ? ZnodePath.root.bytes : Array(below))
             if let data = tree.data(of: znode) {
@@ -68,15 +65,9 @@ struct TreeExport: Sendable {
             }
             let state = ZnodeState(znode, in: tree)
             json.member("mode", state.modeName)
-            if let ttl = state.ttl {
-                json.member("ttlMs", ttl)
-            }
-            json.key("acl")
-            json.acl(tree.acl(of: znode))
-            if let count {
-                json.member("znodes", count)
-            }
+            json.member("ttlMs", ifPresent: state.ttl)
+            json.member("acl", tree.acl(of: znode))
+            json.member("znodes", ifPresent: count)
         }
-        return json.bytes
     }
 }

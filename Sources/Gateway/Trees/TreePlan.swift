@@ -136,9 +136,7 @@ struct TreePlan: Sendable {
             ("create", difference.create), ("change", difference.change),
             ("delete", difference.delete), ("kept", difference.kept), ("acl", difference.acl),
         ]
-        if let moment {
-            json.member("to", moment)
-        }
+        json.member("to", ifPresent: moment)
         json.member("path", difference.path)
         json.member("zxid", difference.currentTree.lastApplied)
         json.member("fits", fits)
@@ -162,8 +160,6 @@ struct TreePlan: Sendable {
         if entry.isRecreated {
             json.member("recreated", true)
         }
-        if let reason = entry.reason {
-            json.member("reason", reason.rawValue)
-        }
+        json.member("reason", ifPresent: entry.reason?.rawValue)
     }
 }

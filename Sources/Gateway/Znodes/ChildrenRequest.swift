@@ -62,7 +62,8 @@ struct ChildrenRequest: Sendable {
                     return false
                 }
                 if includesAnything {
-                    write(listed(child, of: path, in: tree, mayRead: mayRead), to: &json)
+                    let child = listed(child, of: path, in: tree, mayRead: mayRead)
+                    json.object { write(child, to: &$0) }
                 } else {
                     tree.withName(of: child) {
                         json.string(utf8: $0.assumingMemoryBound(to: UInt8.self))
@@ -93,7 +94,7 @@ struct ChildrenRequest: Sendable {
         json.member("path", path)
         json.array("children") { json in
             if includesAnything {
-                for child in children { write(child, to: &json) }
+                for child in children { json.object { write(child, to: &$0) } }
             } else {
                 for name in page.names { json.string(utf8: name) }
             }
@@ -116,7 +117,6 @@ struct ChildrenRequest: Sendable {
     }
 
     private func write(_ child: ListedChild, to json: inout JSONWriter) {
-        json.beginObject()
         json.member("name", utf8: child.name)
         if includesStat {
             json.member("stat", child.state)
@@ -128,7 +128,6 @@ struct ChildrenRequest: Sendable {
                 json.member("code", ProblemCode.forbidden.name)
             }
         }
-        json.endObject()
     }
 }
 

@@ -31,7 +31,8 @@ extension Gateway {
         let tag = state.aclTag
         if let known = try known(path, state, tag, condition, call, zxid: zxid) { return known }
         var json = JSONWriter()
-        json.acl(isAdmin ? acl : acl.map(\.withoutDigest))
+        let shown = isAdmin ? acl : acl.map(\.withoutDigest)
+        shown.write(to: &json)
         return response(call, zxid: zxid, tag: tag, json.bytes)
     }
 

@@ -44,9 +44,7 @@ extension Gateway {
                 json.member("status", kind.successStatus)
                 // There is no stat if a later operation of the same transaction has deleted the
                 // znode.
-                if let state = state(of: path, result?.stat, in: tree) {
-                    json.member("stat", state)
-                }
+                json.member("stat", ifPresent: state(of: path, result?.stat, in: tree))
             }
         }
         if committed.usedVersionCheck { response.headers.add("Aviary-Condition", "version") }

@@ -76,13 +76,12 @@ extension Gateway {
             return HTTPResponse(status: 200, headers: headers, body: data)
         }
         headers.add("Content-Type", "application/json")
-        var json = JSONWriter(reserving: 384 + path.bytes.count + data.count)
-        json.beginObject()
-        json.member("path", path)
-        json.data(data, forcingBase64: form == .jsonBase64)
-        json.member("stat", state)
-        json.endObject()
-        return HTTPResponse(status: 200, headers: headers, body: json.bytes)
+        let body = JSONWriter.object(reserving: 384 + path.bytes.count + data.count) { json in
+            json.member("path", path)
+            json.data(data, forcingBase64: form == .jsonBase64)
+            json.member("stat", state)
+        }
+        return HTTPResponse(status: 200, headers: headers, body: body)
     }
 
     /// Checks the conditions of a read.

@@ -197,7 +197,7 @@ extension Gateway {
         return json(call, zxid: committed.zxid, tag: tag, reserving: size) { json in
             json.member("path", path)
             json.member("zxid", committed.zxid)
-            if let state { json.member("stat", state) }
+            json.member("stat", ifPresent: state)
         }
     }
 

@@ -7,15 +7,15 @@ import ZnodeTree
 struct ZnodeState: JSONWritable, Sendable {
     var stat: Stat
     var mode: ZnodeMode
-}
 
-extension ZnodeState {
     init(_ attributes: ZnodeAttributes) {
-        self.init(stat: attributes.stat, mode: attributes.mode)
+        stat = attributes.stat
+        mode = attributes.mode
     }
 
     init(_ znode: ZnodeID, in tree: borrowing DataTree) {
-        self.init(stat: tree.stat(of: znode), mode: tree.mode(of: znode))
+        stat = tree.stat(of: znode)
+        mode = tree.mode(of: znode)
     }
 
     var tag: EntityTag {
@@ -41,21 +41,21 @@ extension ZnodeState {
     }
 
     func write(to json: inout JSONWriter) {
-        json.beginObject()
-        json.member("czxid", stat.czxid)
-        json.member("mzxid", stat.mzxid)
-        json.member("pzxid", stat.pzxid)
-        json.member("ctime", stat.ctime)
-        json.member("mtime", stat.mtime)
-        json.member("version", stat.version)
-        json.member("cversion", stat.cversion)
-        json.member("aversion", stat.aversion)
-        json.member("ephemeralOwner", stat.ephemeralOwner)
-        json.member("dataLength", stat.dataLength)
-        json.member("numChildren", stat.numChildren)
-        json.member("mode", modeName)
-        json.member("ttlMs", ttl)
-        json.endObject()
+        json.object { json in
+            json.member("czxid", stat.czxid)
+            json.member("mzxid", stat.mzxid)
+            json.member("pzxid", stat.pzxid)
+            json.member("ctime", stat.ctime)
+            json.member("mtime", stat.mtime)
+            json.member("version", stat.version)
+            json.member("cversion", stat.cversion)
+            json.member("aversion", stat.aversion)
+            json.member("ephemeralOwner", stat.ephemeralOwner)
+            json.member("dataLength", stat.dataLength)
+            json.member("numChildren", stat.numChildren)
+            json.member("mode", modeName)
+            json.member("ttlMs", ttl)
+        }
     }
 
     /// Writes the stat as header fields, for answers without JSON.

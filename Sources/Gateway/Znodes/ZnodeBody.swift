@@ -166,16 +166,12 @@ extension ACL {
     }
 }
 
-extension JSONWriter {
-    package mutating func acl(_ list: [ACL]) {
-        array { json in
-            for entry in list {
-                json.object { json in
-                    json.member("scheme", entry.identity.scheme)
-                    json.member("id", entry.identity.id)
-                    json.member("perms", entry.permissionNames)
-                }
-            }
+extension ACL: JSONWritable {
+    package func write(to json: inout JSONWriter) {
+        json.object { json in
+            json.member("scheme", identity.scheme)
+            json.member("id", identity.id)
+            json.member("perms", permissionNames)
         }
     }
 }
