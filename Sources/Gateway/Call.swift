@@ -23,12 +23,13 @@ final class Call: Sendable {
     /// The longest time that the request waits for a change. Nil if it must be answered
     /// immediately.
     let wait: Duration?
-    let client: Client
+    let client: any Client
     /// Keeps the session alive until the request is over.
     private let use: SessionUse?
 
     init(
-        _ request: HTTPRequest, _ requestID: ArraySlice<UInt8>, _ client: Client, _ gateway: Gateway
+        _ request: HTTPRequest, _ requestID: ArraySlice<UInt8>, _ client: any Client,
+        _ gateway: Gateway
     ) throws(Problem) {
         self.request = request
         self.requestID = requestID
@@ -45,7 +46,7 @@ final class Call: Sendable {
             ? try WaitPreference.parse(
                 headers: request.headers, query: match.query, maximum: gateway.options.maximumWait)
             : nil
-        use = gateway.node.sessionUses.begin(session, silence: client.silence)
+        use = gateway.node.sessionUses.begin(session, silence: { client.peerSilence })
     }
 
     var method: HTTPMethod { request.method }

@@ -108,7 +108,7 @@ package final class Gateway: HTTPHandler {
     }
 
     package func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {
-        answer(request, .exchange(exchange))
+        answer(request, exchange)
     }
 
     package func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {
@@ -124,7 +124,7 @@ package final class Gateway: HTTPHandler {
     ///   - client: If this method returns nil, the client gets the answer later: exactly once, on
     ///     any thread.
     /// - Returns: The answer, or nil.
-    package func answer(_ request: HTTPRequest, _ client: Client) -> HTTPResponse? {
+    package func answer(_ request: HTTPRequest, _ client: any Client) -> HTTPResponse? {
         guard request.head.rawQuery?.count ?? 0 > Self.shortQueryBytes else {
             return begin(request, client)
         }
@@ -150,7 +150,7 @@ package final class Gateway: HTTPHandler {
     ///     in a queue.
     /// - Returns: The answer, or nil if it comes later.
     private func begin(
-        _ request: HTTPRequest, _ client: Client, latest: ContinuousClock.Instant? = nil
+        _ request: HTTPRequest, _ client: any Client, latest: ContinuousClock.Instant? = nil
     ) -> HTTPResponse? {
         let requestID = requestIDs.id(for: request.headers)
         let call: Call

@@ -123,7 +123,7 @@ package final class LoneGateway: Sendable {
             method: body == nil ? .get : .post, target: target, headers: [("Host", "localhost")],
             contentLength: bytes.count)
         let direct = gateway.answer(
-            HTTPRequest(head: head, body: bytes), .callback { answer.yield($0) })
+            HTTPRequest(head: head, body: bytes), CallbackClient { answer.yield($0) })
         return (direct, answers)
     }
 
@@ -151,7 +151,7 @@ extension Gateway {
         return await withCheckedContinuation { [request] continuation in
             let direct = answer(
                 request,
-                .callback { continuation.resume(returning: $0) })
+                CallbackClient { continuation.resume(returning: $0) })
             if let direct { continuation.resume(returning: direct) }
         }
     }

@@ -58,7 +58,7 @@ import Testing
                     method: .get, target: target + "&wait=60s", headers: [("Host", "localhost")],
                     contentLength: 0)
                 let direct = lone.gateway.answer(
-                    HTTPRequest(head: head, body: []), .callback { _ in answer.yield(target) })
+                    HTTPRequest(head: head, body: []), CallbackClient { _ in answer.yield(target) })
                 #expect(direct == nil)
             }
             try await lone.waitForWaits(2)

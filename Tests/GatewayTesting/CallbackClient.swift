@@ -1,0 +1,17 @@
+import Gateway
+package import HTTPServer
+
+/// A client in this process. It never disconnects.
+package struct CallbackClient: Client {
+    private let callback: @Sendable (HTTPResponse) -> Void
+
+    /// - Parameter callback: Gets an answer that was not ready immediately.
+    package init(_ callback: @escaping @Sendable (HTTPResponse) -> Void) {
+        self.callback = callback
+    }
+
+    package func reply(_ response: HTTPResponse) { callback(response) }
+    package func onGone(_ action: @escaping @Sendable () -> Void) {}
+    package var hasLeft: Bool { false }
+    package var peerSilence: Duration? { .zero }
+}
