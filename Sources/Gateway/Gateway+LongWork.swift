@@ -1,4 +1,5 @@
 import Dispatch
+import HTTPServer
 import Jute
 import Node
 import Replica
@@ -62,6 +63,16 @@ extension Gateway {
     ) {
         guard isLong else { return complete(call, make) }
         continueOnQueue(call, isBegun: isBegun) { self.complete(call, make) }
+    }
+
+    /// Returns the answer that `make` makes on this thread. If this takes long (`isLong`), returns
+    /// nil instead, and the request is answered on another queue.
+    func answer(
+        _ call: Call, aside isLong: Bool, _ make: @escaping AnswerMaker
+    ) throws(Problem) -> HTTPResponse? {
+        guard isLong else { return try make() }
+        complete(call, aside: true, make)
+        return nil
     }
 
     /// Whether it takes long to look through all children of a znode.

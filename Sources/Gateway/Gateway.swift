@@ -210,9 +210,17 @@ package final class Gateway: HTTPHandler {
     private func dispatch(_ call: Call) throws(Problem) -> HTTPResponse? {
         guard let operation = call.match.operation else { return options(call) }
         if operation.traits.contains(.administrative) { try admin.check(call.credentials) }
-        return operation.traits.contains(.fenced)
-            ? try fenced(call) { () throws(Problem) in try operation.run(self)(call) }
-            : try operation.run(self)(call)
+        guard let fence = call.fence else { return try run(operation, call) }
+        return try answer(call, aside: isCrowded(fence.lock)) { () throws(Problem) in
+            try self.fenced(by: fence, call) { () throws(Problem) in try self.run(operation, call) }
+        }
+    }
+
+    private func run(
+        _ operation: Resource.Operation, _ call: Call
+    ) throws(Problem) -> HTTPResponse? {
+        if operation.traits.contains(.unconditional) { try call.refuseConditions() }
+        return try operation.run(self)(call)
     }
 
     // MARK: Answers

@@ -87,15 +87,6 @@ extension Problem {
         self.init(ProblemCode(named: refusal.code) ?? .internalError, refusal.detail)
     }
 
-    /// The problem for an error code of ZooKeeper.
-    init(_ error: ErrorCode, path: ZnodePath?, zxid: Zxid?) {
-        if let code = ProblemCode(error) {
-            self.init(code, path: path, zxid: zxid)
-        } else {
-            self.init(.internalError, "ZooKeeper error \(error.rawValue).", path: path)
-        }
-    }
-
     static func transactionTooLarge(
         operations: Int, bytes: Int, path: ZnodePath? = nil, zxid: Zxid? = nil
     ) -> Problem {

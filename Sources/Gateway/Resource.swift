@@ -81,6 +81,8 @@ extension Resource {
         static let fenced = Traits(rawValue: 16)
         /// The query may have several `path` parameters.
         static let severalPaths = Traits(rawValue: 32)
+        /// The headers `If-Match` and `If-None-Match` are refused, see `Call.refuseConditions`.
+        static let unconditional = Traits(rawValue: 64)
     }
 }
 

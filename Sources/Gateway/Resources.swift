@@ -11,7 +11,9 @@ extension Resource {
                 Gateway.readZnode, ["raw", "encoding", "consistency", "wait", "until", "at"], .waits
             ),
             .put(Gateway.putZnode, ["parents", "mode", "ttl", "version"], .fenced),
-            .post(Gateway.createChild, ["name", "sequential", "parents", "mode", "ttl"], .fenced),
+            .post(
+                Gateway.createChild, ["name", "sequential", "parents", "mode", "ttl"],
+                [.fenced, .unconditional]),
             .delete(Gateway.deleteZnode, ["recursive", "atomic", "version"], .fenced)),
         Resource(
             "/v1/children/{path}", metric: "children",
@@ -24,24 +26,24 @@ extension Resource {
             .put(Gateway.putACL, ["version"], .json)),
         Resource(
             "/v1/transactions", metric: "transactions",
-            .post(Gateway.transact, [], [.json, .fenced])),
+            .post(Gateway.transact, [], [.json, .fenced, .unconditional])),
         Resource(
             "/v1/reads", metric: "reads",
-            .post(Gateway.readSeveral, ["consistency"], .json)),
+            .post(Gateway.readSeveral, ["consistency"], [.json, .unconditional])),
 
         // MARK: Coordination
 
         Resource(
             "/v1/sessions", metric: "sessions",
             .get(Gateway.listSessions, [], .administrative),
-            .post(Gateway.openSession, [], .json)),
+            .post(Gateway.openSession, [], [.json, .unconditional])),
         Resource(
             "/v1/sessions/{id}", metric: "session",
             .get(Gateway.readSession),
             .delete(Gateway.closeSession)),
         Resource(
             "/v1/sessions/{id}/keepalive", metric: "keepalive",
-            .post(Gateway.keepSessionAlive)),
+            .post(Gateway.keepSessionAlive, [], .unconditional)),
         contention(.lock, "/v1/locks/{path}", metric: "locks"),
         contention(.election, "/v1/elections/{path}", metric: "elections"),
 
@@ -52,18 +54,19 @@ extension Resource {
             .get(
                 Gateway.readEvents,
                 ["path", "scope", "types", "since", "limit", "include", "credentials", "wait"],
-                [.waits, .severalPaths])),
+                [.waits, .severalPaths, .unconditional])),
         Resource(
             "/v1/history", metric: "history",
             .get(
-                Gateway.readHistory, ["path", "scope", "since", "limit", "cursor"], .administrative)
-        ),
+                Gateway.readHistory, ["path", "scope", "since", "limit", "cursor"],
+                [.administrative, .unconditional])),
         Resource(
             "/v1/rollbacks", metric: "rollbacks",
             .post(Gateway.rollBack, [], [.json, .administrative])),
         Resource(
             "/v1/tree/{path}", metric: "tree",
-            .get(Gateway.readTree, ["consistency", "at", "depth"], .administrative),
+            .get(
+                Gateway.readTree, ["consistency", "at", "depth"], [.administrative, .unconditional]),
             .put(
                 Gateway.putTree, ["onConflict", "prune", "dryRun", "atomic"],
                 [.uploads, .administrative])),
@@ -78,11 +81,11 @@ extension Resource {
             "/v1/cluster", metric: "cluster", .get(Gateway.readCluster, ["wait"], .waits)),
         Resource(
             "/v1/watchers", metric: "watchers",
-            .get(Gateway.readWatchers, [], .administrative)),
+            .get(Gateway.readWatchers, [], [.administrative, .unconditional])),
         Resource(
             "/v1/snapshots", metric: "snapshots",
-            .get(Gateway.listSnapshots, [], .administrative),
-            .post(Gateway.takeSnapshot, [], .administrative)),
+            .get(Gateway.listSnapshots, [], [.administrative, .unconditional]),
+            .post(Gateway.takeSnapshot, [], [.administrative, .unconditional])),
         Resource(
             "/v1/snapshots/{zxid}", metric: "snapshot",
             .get(Gateway.readSnapshot, [], .administrative)),
@@ -114,8 +117,8 @@ extension Resource {
                 ["consistency", "wait"], .waits),
             .post(
                 { gateway in { call throws(Problem) in try gateway.contend(kind, call) } },
-                ["wait"], [.waits, .json]),
-            .delete(Gateway.leaveContention))
+                ["wait"], [.waits, .json, .unconditional]),
+            .delete(Gateway.leaveContention, [], .unconditional))
     }
 
     /// Planned resources that this version does not have.

@@ -32,12 +32,7 @@ final class ClusterStream: Sendable {
     /// - Throws: `busy` if too many requests are waiting.
     static func open(_ gateway: Gateway, _ call: Call) throws(Problem) -> HTTPBodyStream {
         let opened = ClusterStream(gateway, call)
-        let id = gateway.node.waits.begin(
-            WaitService.Description(
-                kind: Gateway.clusterWaits, interests: [], address: call.request.head.peerAddress,
-                session: call.session),
-            for: interval, signal: { opened.take($0) })
-        guard let id else { throw Problem(.busy, "Too many requests are waiting.") }
+        let id = try gateway.beginWait(call, Gateway.clusterWaits, [], for: interval, opened.take)
         opened.begin(id)
         return opened.stream
     }

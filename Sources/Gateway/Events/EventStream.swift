@@ -90,13 +90,9 @@ final class EventStream: Sendable {
         _ call: Call
     ) throws(Problem) -> HTTPResponse {
         let opened = EventStream(form, reader, start, call)
-        let id = reader.gateway.node.waits.begin(
-            WaitService.Description(
-                kind: form == .lines ? "lines" : "stream", interests: reader.filter.interests,
-                address: call.request.head.peerAddress, session: call.session),
-            for: form == .serverSentEvents ? heartbeat : call.wait,
-            signal: { opened.take($0) })
-        guard let id else { throw Problem(.busy, "Too many requests are waiting.") }
+        let id = try reader.gateway.beginWait(
+            call, form == .lines ? "lines" : "stream", reader.filter.interests,
+            for: form == .serverSentEvents ? heartbeat : call.wait, opened.take)
         opened.begin(id, fromNow: start == nil, isReset: isReset, waits: call.wait != nil)
         let type: StaticString = form == .lines ? "application/x-ndjson" : "text/event-stream"
         return reader.gateway.streamed(opened.stream, type, call)

@@ -12,7 +12,6 @@ extension Gateway {
 
     /// `GET /v1/events`: one batch of events, or a stream of events.
     func readEvents(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try call.refuseConditions()
         if let text = try call.query.text("credentials") {
             guard text == "required" else {
                 throw Problem(.badParameter, "The parameter credentials can only be required.")
@@ -37,11 +36,9 @@ extension Gateway {
             reader, start, call, isFromOldest: since == "oldest",
             isFromNow: since == nil || since == "now")
         return try whenReached(start, call) { () throws(Problem) in
-            if start.after >= self.node.history.last { return try polling.start() }
             // It can take long to skip the events that the filter leaves out. So do this on another
             // queue.
-            self.complete(call, aside: true) { () throws(Problem) in try polling.start() }
-            return nil
+            try self.answer(call, aside: start.after < self.node.history.last, polling.start)
         }
     }
 
@@ -169,16 +166,6 @@ extension Gateway {
             after: cursor.after, call, adding: isProtected ? "&credentials=required" : "",
             else: Problem(.cursorExpired, members: ["oldest": oldest, "current": current]))
     }
-
-    func events(_ batch: EventBatch, _ filter: EventFilter, _ call: Call) -> HTTPResponse {
-        json(call, zxid: servedZxid, reserving: 128 + 448 * batch.events.count) { json in
-            json.objects("events", batch.events) { json, event in
-                event.write(to: &json, includingValue: filter.includesValue)
-            }
-            json.member("next", batch.next.text)
-            json.member("more", batch.hasMore)
-        }
-    }
 }
 
 /// One request for a batch of events. If there are no events yet, the request waits for the next
@@ -251,7 +238,14 @@ private final class EventPolling: Sendable {
     }
 
     private func answer(_ batch: EventBatch) -> HTTPResponse {
-        gateway.events(batch, reader.filter, call)
+        let size = 128 + 448 * batch.events.count
+        return gateway.json(call, zxid: gateway.servedZxid, reserving: size) { json in
+            json.objects("events", batch.events) { json, event in
+                event.write(to: &json, includingValue: reader.filter.includesValue)
+            }
+            json.member("next", batch.next.text)
+            json.member("more", batch.hasMore)
+        }
     }
 
     /// Tries to answer from the history in memory.

@@ -5,15 +5,13 @@ import Node
 extension Gateway {
     /// `GET /v1/watchers`, for administrators: the requests that wait, and what they wait for.
     func readWatchers(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try call.refuseConditions()
-        complete(call, aside: true) { () throws(Problem) in
+        try answer(call, aside: true) { () throws(Problem) in
             let watchers = self.node.waits.descriptions
             let size = 64 + 192 * watchers.count
             return self.json(call, zxid: self.servedZxid, reserving: size) { json in
                 json.member("watchers", watchers)
             }
         }
-        return nil
     }
 }
 

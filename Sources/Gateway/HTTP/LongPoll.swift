@@ -103,12 +103,7 @@ final class LongPoll: Sendable {
     /// - Returns: The answer, if the attempt has found one.
     /// - Throws: `busy` if too many requests are waiting, and the errors of the attempt.
     func begin(_ kind: String, _ interests: [Interest]) throws(Problem) -> HTTPResponse? {
-        let id = gateway.node.waits.begin(
-            WaitService.Description(
-                kind: kind, interests: interests, address: call.request.head.peerAddress,
-                session: call.session),
-            for: call.wait, signal: { self.proceed($0) })
-        guard let id else { throw Problem(.busy, "Too many requests are waiting.") }
+        let id = try gateway.beginWait(call, kind, interests, for: call.wait, proceed)
         state.withLock { ($0.wait, $0.interests) = (id, interests) }
         do throws(Problem) {
             if let found = try attemptAndFollow(.anything) {
@@ -228,6 +223,22 @@ final class LongPoll: Sendable {
 }
 
 extension Gateway {
+    /// Adds a request or a stream to the waiting ones, see `WaitService.begin`.
+    ///
+    /// - Throws: `busy` if too many requests are waiting.
+    func beginWait(
+        _ call: Call, _ kind: String, _ interests: [Interest], for duration: Duration?,
+        _ signal: @escaping @Sendable (Occasion) -> Void
+    ) throws(Problem) -> WaitService.ID {
+        let description = WaitService.Description(
+            kind: kind, interests: interests, address: call.request.head.peerAddress,
+            session: call.session)
+        guard let id = node.waits.begin(description, for: duration, signal: signal) else {
+            throw Problem(.busy, "Too many requests are waiting.")
+        }
+        return id
+    }
+
     /// Reads the served tree when it is new enough, and lets the request wait for changes.
     ///
     /// - Parameters: See `whenFresh` and `hold`.

@@ -13,8 +13,6 @@ private struct HistoryPage: Sendable {
     /// The oldest transaction on this page. The next page has only older ones. Nil if this is the
     /// last page.
     var next: Zxid?
-    /// The last transaction of the history when the page was read.
-    var now = Zxid.zero
 
     /// Reads one page.
     ///
@@ -63,7 +61,6 @@ extension Gateway {
     /// `GET /v1/history`, for administrators: the changes of one znode, of its children, or of its
     /// subtree.
     func readHistory(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try call.refuseConditions()
         guard let text = try call.query.text("path", isASCII: false) else {
             throw Problem(.badParameter, "The parameter path is missing.")
         }
@@ -83,15 +80,14 @@ extension Gateway {
             self.lookBack(
                 to: since ?? .zxid(.zero), call,
                 past: { reader, moment throws(HistoryGone) in
-                    var page = try HistoryPage.read(
+                    let page = try HistoryPage.read(
                         reader, subject, after: since == nil ? nil : moment.zxid,
                         through: min(moment.now, before ?? moment.now), limit: limit)
-                    page.now = moment.now
-                    return page
+                    return (page, moment.now)
                 },
-                answer: { page throws(Problem) in
+                answer: { page, now throws(Problem) in
                     let size = 64 + page.lines.bytes.count
-                    return self.json(call, zxid: page.now, reserving: size) { json in
+                    return self.json(call, zxid: now, reserving: size) { json in
                         json.array("transactions") { $0.verbatim(page.lines.bytes) }
                         json.member("next", page.next.map { self.cursor($0).text })
                     }

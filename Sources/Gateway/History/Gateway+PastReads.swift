@@ -4,10 +4,14 @@ import Storage
 import ZnodeTree
 
 extension Gateway {
-    /// Checks a request for an earlier state.
+    /// Checks a request for an earlier state, and answers it with `lookBack`.
     ///
     /// - Throws: `bad-parameter` for parameters and paths that cannot be combined with `at`.
-    private func checkPast(_ path: ZnodePath, _ call: Call) throws(Problem) {
+    private func readPast<Answer: Sendable>(
+        _ path: ZnodePath, at point: Point, _ call: Call,
+        past: @escaping @Sendable (HistoryReader, PastMoment) throws(HistoryGone) -> Answer,
+        answer: @escaping @Sendable (Answer) throws(Problem) -> HTTPResponse?
+    ) throws(Problem) -> HTTPResponse? {
         guard call.wait == nil, !call.query.contains("until") else {
             throw Problem(.badParameter, "at cannot be combined with wait or until.")
         }
@@ -17,6 +21,10 @@ extension Gateway {
                 "at does not work below /zookeeper, which servers change without transactions.",
                 path: path)
         }
+        return try whenFresh(call, isShort: { true }) {
+            self.lookBack(to: point, call, past: past, answer: answer)
+            return nil
+        }
     }
 
     /// `GET` and `HEAD /v1/znodes/{path}?at=`.
@@ -24,21 +32,13 @@ extension Gateway {
         _ path: ZnodePath, at point: Point, _ form: Representation, _ condition: ReadCondition,
         _ call: Call
     ) throws(Problem) -> HTTPResponse? {
-        try checkPast(path, call)
-        return try whenFresh(call, isShort: { true }) { () throws(Problem) in
-            self.lookBack(
-                to: point, call,
-                // Values can be large. So this closure copies the value only when it runs, and not
-                // while the request is still in the queue.
-                past: { reader, moment throws(HistoryGone) in
-                    try PastAndPresent(path, reader, moment)
-                },
-                answer: { found throws(Problem) in
-                    let znode = try self.readable(found, path, call)
-                    return try self.represent(
-                        znode, path, form, condition, call, zxid: found.zxid)
-                })
-            return nil
+        try readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
+            // Values can be large. So this closure copies the value only when it runs, and not
+            // while the request is still in the queue.
+            try PastAndPresent(path, reader, moment)
+        } answer: { found throws(Problem) in
+            let znode = try self.readable(found, path, call)
+            return try self.represent(znode, path, form, condition, call, zxid: found.zxid)
         }
     }
 
@@ -59,48 +59,32 @@ extension Gateway {
         of path: ZnodePath, at point: Point, _ request: ChildrenRequest,
         _ condition: ReadCondition, _ call: Call
     ) throws(Problem) -> HTTPResponse? {
-        try checkPast(path, call)
-        return try whenFresh(call, isShort: { true }) { () throws(Problem) in
-            self.lookBack(
-                to: point, call,
-                past: { reader, moment throws(HistoryGone) in
-                    var found = PastChildren(parent: try PastAndPresent(path, reader, moment))
-                    guard found.parent.past != nil else { return found }
-                    let changed = try reader.changedChildren(
-                        of: path, at: moment.zxid, now: moment.now)
-                    found.page = .read(
-                        path, in: moment.present, changed, after: request.cursor?.name,
-                        limit: request.limit)
-                    guard request.includesAnything else { return found }
-                    let children = try reader.children(
-                        found.page.names, of: path, at: moment.zxid, now: moment.present,
-                        through: moment.now, dataLimit: request.dataLimit)
-                    found.page.hasMore =
-                        found.page.hasMore || children.count < found.page.names.count
-                    found.page.names = children.map(\.name)
-                    found.children = children.map { name, past in
-                        let path = path.appending(name)
-                        return self.listed(name, past, moment.present.acl(of: path), path, call)
-                    }
-                    return found
-                },
-                answer: { found throws(Problem) in
-                    let parent = try self.readable(found.parent, path, call)
-                    let zxid = found.parent.zxid
-                    let state = ZnodeState(parent.attributes)
-                    let tag = request.includesAnything ? nil : state.childrenTag
-                    if let tag,
-                        let known = try self.known(path, state, tag, condition, call, zxid: zxid)
-                    {
-                        return known
-                    }
-                    let size = 512 + 24 * min(request.limit, Int(state.stat.numChildren))
-                    return self.json(call, zxid: zxid, tag: tag, reserving: size) { json in
-                        request.write(
-                            found.page, found.children, of: path, state, zxid: zxid, to: &json)
-                    }
-                })
-            return nil
+        try readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
+            var found = PastChildren(parent: try PastAndPresent(path, reader, moment))
+            guard found.parent.past != nil else { return found }
+            let changed = try reader.changedChildren(
+                of: path, at: moment.zxid, now: moment.now)
+            found.page = .read(
+                path, in: moment.present, changed, after: request.cursor?.name,
+                limit: request.limit)
+            guard request.includesAnything else { return found }
+            let children = try reader.children(
+                found.page.names, of: path, at: moment.zxid, now: moment.present,
+                through: moment.now, dataLimit: request.dataLimit)
+            if children.count < found.page.names.count { found.page.hasMore = true }
+            found.page.names = children.map(\.name)
+            found.children = children.map { name, past in
+                let path = path.appending(name)
+                return self.listed(name, past, moment.present.acl(of: path), path, call)
+            }
+            return found
+        } answer: { found throws(Problem) in
+            let parent = try self.readable(found.parent, path, call)
+            let zxid = found.parent.zxid
+            let state = ZnodeState(parent.attributes)
+            return try self.children(of: path, state, request, condition, call, zxid: zxid) {
+                request.write(found.page, found.children, of: path, state, zxid: zxid, to: &$0)
+            }
         }
     }
 

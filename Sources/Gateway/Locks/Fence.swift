@@ -36,28 +36,19 @@ struct Fence: Equatable, Sendable {
 }
 
 extension Gateway {
-    /// Sends a write if its client holds the lock that `Aviary-Fence` names. Without this header,
-    /// sends the write immediately.
+    /// Sends a write if its client holds the lock that `Aviary-Fence` names.
     ///
     /// This method checks that the client holds the lock. From then on, the client keeps the lock
     /// until its entry is deleted. So the write's transaction checks only that the entry still
     /// exists.
     ///
     /// - Parameters:
-    ///   - call: The request, with or without a fence.
+    ///   - fence: The lock and the client's entry.
+    ///   - call: The request.
     ///   - proceed: Sends the write.
     /// - Returns: The answer, or nil if it comes later.
     /// - Throws: The errors of `proceed`.
-    func fenced(_ call: Call, _ proceed: @escaping AnswerMaker) throws(Problem) -> HTTPResponse? {
-        guard let fence = call.fence else { return try proceed() }
-        guard isCrowded(fence.lock) else { return try fenced(by: fence, call, proceed) }
-        complete(call, aside: true) { () throws(Problem) in
-            try self.fenced(by: fence, call, proceed)
-        }
-        return nil
-    }
-
-    private func fenced(
+    func fenced(
         by fence: Fence, _ call: Call, _ proceed: @escaping AnswerMaker
     ) throws(Problem) -> HTTPResponse? {
         if holds(fence) { return try proceed() }

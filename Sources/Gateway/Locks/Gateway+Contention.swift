@@ -12,7 +12,6 @@ extension Gateway {
     /// `POST /v1/locks/{path}` and `POST /v1/elections/{path}`: joins the queue.
     func contend(_ kind: ContentionKind, _ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
-        try call.refuseConditions()
         try ZnodeBody.checkEncoding(call.headers)
         guard let session = call.session else {
             throw Problem(.badSession, "A lock or election needs Aviary-Session.")
@@ -30,16 +29,13 @@ extension Gateway {
         try Entry.checkValue(request.data, path)
         let entry = Entry(
             kind: kind, path: path, session: session, request: request, call: call, gateway: self)
-        guard isCrowded(path) else { return try entry.begin() }
-        complete(call, aside: true) { () throws(Problem) in try entry.begin() }
-        return nil
+        return try answer(call, aside: isCrowded(path), entry.begin)
     }
 
     /// `DELETE /v1/locks/{path}/{token}` and `DELETE /v1/elections/{path}/{token}`: leaves the
     /// queue, or gives up the lock.
     func leaveContention(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
-        try call.refuseConditions()
         guard let lock = path.parent, EntryName.isShared(path.name) != nil else {
             throw Problem(.badPath, "The last segment must be the token of an entry.")
         }

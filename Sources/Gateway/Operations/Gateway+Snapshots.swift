@@ -11,7 +11,6 @@ extension Gateway {
 
     /// `GET /v1/snapshots`, for administrators: the snapshots in the data directory.
     func listSnapshots(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try call.refuseConditions()
         whenRead(call, { () throws(StorageError) in try self.snapshots.list() }) { entries in
             self.json(call, zxid: self.servedZxid, reserving: 64 + 256 * entries.count) { json in
                 json.objects("snapshots", entries) { $1.write(to: &$0) }
@@ -22,7 +21,6 @@ extension Gateway {
 
     /// `POST /v1/snapshots`: writes a snapshot of the present state, while other writes continue.
     func takeSnapshot(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try call.refuseConditions()
         try checkServing()
         node.takeSnapshot { outcome in
             let problem: Problem

@@ -8,7 +8,6 @@ import ZnodeTree
 extension Gateway {
     /// `POST /v1/sessions`.
     func openSession(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try call.refuseConditions()
         try ZnodeBody.checkEncoding(call.headers)
         let timeoutMs = Int32(clamping: try sessionTimeout(call.request.body).milliseconds)
         if node.served.secret != nil { return try openSession(timeoutMs, call) }
@@ -56,7 +55,6 @@ extension Gateway {
     /// session is alive.
     func keepSessionAlive(_ call: Call) throws(Problem) -> HTTPResponse? {
         let id = call.sessionID
-        try call.refuseConditions()
         try checkOwner(id, call)
         whenKnown(id, call) { timeoutMs in
             self.node.keepAlive(id, timeout: self.options.requestTimeout) { lives in
@@ -98,7 +96,7 @@ extension Gateway {
 
     /// `GET /v1/sessions`, for administrators.
     func listSessions(_ call: Call) throws(Problem) -> HTTPResponse? {
-        complete(call, aside: true) { () throws(Problem) in
+        try answer(call, aside: true) { () throws(Problem) in
             let tree = self.node.served.view()
             return self.json(call, zxid: tree.lastApplied, reserving: 4_096) { json in
                 json.objects("sessions", tree.sessions) { json, session in
@@ -106,7 +104,6 @@ extension Gateway {
                 }
             }
         }
-        return nil
     }
 
     /// `DELETE /v1/sessions/{id}`.

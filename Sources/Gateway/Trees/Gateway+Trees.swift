@@ -19,7 +19,6 @@ extension Gateway {
     /// `GET /v1/tree/{path}`, for administrators: a subtree as JSON lines.
     func readTree(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
-        try call.refuseConditions()
         try SystemPath.checkTree(path)
         let depth = try call.query.integer("depth", in: 0...1_000_000).map { Int($0) } ?? .max
         if let point = try call.query.point("at") {

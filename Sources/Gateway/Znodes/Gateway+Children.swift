@@ -1,4 +1,5 @@
 import HTTPServer
+import JSON
 import Jute
 import Node
 import Replica
@@ -33,16 +34,25 @@ extension Gateway {
         }
         try check(.read, on: path, tree.acl(of: parent), call.credentials)
         let state = ZnodeState(parent, in: tree)
+        var access = ReadAccess(call.credentials)
+        return try children(of: path, state, request, condition, call, zxid: zxid) { json in
+            request.write(
+                childrenOf: parent, path, in: tree, mayRead: { access.allows($0) }, to: &json)
+        }
+    }
+
+    /// The answer with a page of children, which `page` writes. `state` is the state of the parent.
+    /// Only a page of plain names has an entity tag, so only then are the conditions checked.
+    func children(
+        of path: ZnodePath, _ state: ZnodeState, _ request: ChildrenRequest,
+        _ condition: ReadCondition, _ call: Call, zxid: Zxid, _ page: (inout JSONWriter) -> Void
+    ) throws(Problem) -> HTTPResponse {
         let tag = request.includesAnything ? nil : state.childrenTag
         if let tag, let known = try known(path, state, tag, condition, call, zxid: zxid) {
             return known
         }
-        var access = ReadAccess(call.credentials)
         let size = 512 + 24 * min(request.limit, Int(state.stat.numChildren))
-        return json(call, zxid: zxid, tag: tag, reserving: size) { json in
-            request.write(
-                childrenOf: parent, path, in: tree, mayRead: { access.allows($0) }, to: &json)
-        }
+        return json(call, zxid: zxid, tag: tag, reserving: size, page)
     }
 
     func mayRead(_ acl: [ACL], _ call: Call) -> Bool {

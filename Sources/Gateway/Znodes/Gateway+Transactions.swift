@@ -8,7 +8,6 @@ import ZnodeTree
 extension Gateway {
     /// `POST /v1/transactions`.
     func transact(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try call.refuseConditions()
         try ZnodeBody.checkEncoding(call.headers)
         let request = try TransactionRequest(call, self)
         let (kinds, steps) = (request.kinds, request.steps)

@@ -20,7 +20,6 @@ extension Gateway {
     /// `POST /v1/znodes/{parent}?name=`.
     func createChild(_ call: Call) throws(Problem) -> HTTPResponse? {
         let parent = call.path
-        try call.refuseConditions()
         guard let name = try call.query.text("name", isASCII: false) else {
             throw Problem(.badParameter, "The parameter name, for the child, is missing.")
         }

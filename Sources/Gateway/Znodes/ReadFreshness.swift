@@ -74,9 +74,7 @@ extension Gateway {
                 return nil
             }
             try checkServing()
-            if isShort() { return try read() }
-            complete(call, aside: true, read)
-            return nil
+            return try answer(call, aside: !isShort(), read)
         }
     }
 

@@ -56,7 +56,11 @@ extension Gateway {
         _ refusal: WriteOutcome.Refusal, _ path: ZnodePath?, _ call: Call, isACL: Bool
     ) -> Problem {
         switch refusal.reason {
-        case .code(let code): return Problem(code, path: path, zxid: refusal.zxid)
+        case .code(let error):
+            guard let code = ProblemCode(error) else {
+                return Problem(.internalError, "ZooKeeper error \(error.rawValue).", path: path)
+            }
+            return Problem(code, path: path, zxid: refusal.zxid)
         case .conditionFailed:
             guard let path else { return Problem(.preconditionFailed) }
             // The answer contains the current state if the client is allowed to read it.
