@@ -1,0 +1,55 @@
+internal import Synchronization
+
+extension Connection {
+    /// Gives libmicrohttpd the answer.
+    ///
+    /// - Returns: False to close the connection without an answer.
+    func answer(_ response: HTTPResponse) -> Bool {
+        precondition((200...599).contains(response.status), "no final status: \(response.status)")
+        stage = .answered
+        var response = deliverable(response)
+        if response.closesConnection || loop.isStopping { endsConnection = true }
+        response.closesConnection = endsConnection
+        guard let handle else { return false }
+        guard let stream = response.stream else { return handle.queue(response) }
+        if isHead {
+            stream.close()
+            return handle.queueHead(response)
+        }
+        begin(stream)
+        return handle.queue(response, bodyFrom: self)
+    }
+
+    /// The answer itself, or a refusal instead of it. There are three reasons for a refusal:
+    ///
+    /// - The answer has `onUndelivered`, and the client has disconnected.
+    /// - There is no memory for the answer.
+    /// - The answer is a stream, and the client has closed its sending side. The server could not
+    ///   notice when this client disconnects completely.
+    func deliverable(_ response: HTTPResponse) -> HTTPResponse {
+        let isUnwatchable = hasPeerFinished && !isHead && response.stream != nil
+        let mustArrive = response.onUndelivered != nil
+        if isUnwatchable || mustArrive && (hasPeerFinished || isClosedByPeer(socket)) {
+            response.discard()
+            return refuse(.abandoned, head: nil)
+        }
+        return hasRoom(for: response) ? response : refuse(.tooManyAnswers, head: nil)
+    }
+
+    /// Starts to send a stream as the body of the answer.
+    func begin(_ stream: HTTPBodyStream) {
+        stage = .streaming(stream)
+        loop.counters.streams.add(1, ordering: .relaxed)
+        let number = exchange.withLock { $0.beginStream() }
+        stream.begin(on: HTTPExchange(connection: self, number: number))
+        if !isWatched { watchPeer() }
+        limitSilence(socket, timeout: loop.configuration.stallTimeout)
+        if loop.isStopping { stream.stop() }
+        if hasPeerFinished { peerLeft() }
+    }
+
+    func refuse(_ refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {
+        loop.counters.refused.add(1, ordering: .relaxed)
+        return loop.handler.response(to: refusal, head: head)
+    }
+}
