@@ -158,7 +158,18 @@ package struct RequestCompiler: Sendable {
     private func replacement(
         of znode: ZnodeID, by creation: Creation, _ condition: Condition
     ) throws(Refusal) -> Condition {
-        try checkReplacement(of: znode, by: creation)
+        if let acl = creation.acl, acl != tree.acl(of: znode) {
+            throw Refusal(.creationOfExisting)
+        }
+        switch (creation.mode, tree.mode(of: znode)) {
+        case (nil, _), (.persistent, .persistent), (.ephemeral, .ephemeral),
+            (.container, .container):
+            break
+        case (.ttl(let wanted, _), .ttl(let actual)):
+            if wanted != actual { throw Refusal(.creationOfExisting) }
+        default:
+            throw Refusal(.modeMismatch)
+        }
         var condition = condition
         if leaderTakesGuards {
             if creation.mode != nil || creation.acl != nil {
@@ -168,23 +179,6 @@ package struct RequestCompiler: Sendable {
             condition.version = tree.stat(of: znode).version
         }
         return condition
-    }
-
-    private func checkReplacement(
-        of znode: ZnodeID, by creation: Creation
-    ) throws(Refusal) {
-        if let acl = creation.acl, acl != tree.acl(of: znode) {
-            throw Refusal(.creationOfExisting)
-        }
-        guard let mode = creation.mode else { return }
-        switch (mode, tree.mode(of: znode)) {
-        case (.persistent, .persistent), (.ephemeral, .ephemeral), (.container, .container):
-            break
-        case (.ttl(let wanted, _), .ttl(let actual)):
-            if wanted != actual { throw Refusal(.creationOfExisting) }
-        default:
-            throw Refusal(.modeMismatch)
-        }
     }
 
     private func create(

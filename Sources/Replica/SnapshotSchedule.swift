@@ -20,11 +20,6 @@ package struct SnapshotSchedule: Sendable {
 
         /// ZooKeeper's limit.
         package static let leastTransactions = 100_000
-
-        package init(transactions: Int? = nil, bytes: Int? = nil) {
-            self.transactions = transactions
-            self.bytes = bytes
-        }
     }
 
     /// What has been logged and applied since a snapshot.

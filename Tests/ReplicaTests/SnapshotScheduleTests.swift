@@ -1,5 +1,6 @@
-import Replica
 import Testing
+
+@testable import Replica
 
 /// A generator whose every number is the same.
 private struct Constant: RandomNumberGenerator {

@@ -1,0 +1,92 @@
+import DequeModule
+import Jute
+import Zab
+import ZnodeTree
+
+// On the leader: turns requests into transactions, and proposes them.
+extension Replica {
+    /// Proposes a request of this node or of a learner.
+    ///
+    /// - Returns: False if this node is not an established leader.
+    func propose(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {
+        guard canPropose else { return false }
+        var input = input
+        if case .success(.closeSession) = input.operation {
+            tracker.markClosing(input.session)
+            closings.append(input)
+            proposeClosings(now)
+            return true
+        }
+        if !input.isLeaderInternal, tracker.isClosing(input.session) {
+            input.operation = .failure(.sessionExpired)
+        }
+        return prepare(input, now)
+    }
+
+    func proposeClosings(_ now: Milliseconds) {
+        while let closing = closings.next(countingEphemerals: { session in
+            served.read { $0.ephemeralCount(of: session) }
+        }) {
+            _ = prepare(closing, now)
+        }
+    }
+
+    private func prepare(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {
+        guard let zxid = peer.zxidOfNextProposal(now: now) else { return false }
+        let record = served.read { tree in
+            preparer.prepare(input, zxid: zxid, time: environment.wallClock, tree: tree)
+        }
+        if case .createSession(let timeoutMs) = record.txn {
+            tracker.track(input.session, timeoutMs: timeoutMs, now: now)
+        }
+        prepared.append(record)
+        counters.proposed += 1
+        peer.propose(Proposal(zxid: zxid, payload: record.payload), now: now)
+        return true
+    }
+
+    func propose(
+        _ request: ForwardedRequest, _ identities: [Identity], from learner: LearnerConnection,
+        _ now: Milliseconds
+    ) {
+        var operation = Operation.decode(code: request.code, body: request.body)
+        // Renews the session now, and not only at the next PING, because the learner may fail
+        // before that PING.
+        if let timeoutMs = served.read({ $0.timeout(of: request.session) }) {
+            tracker.touch(request.session, timeoutMs: timeoutMs, now: now)
+        }
+        if request.code != .closeSession,
+            !mayWrite(peer.peer(of: learner), under: request.session)
+        {
+            operation = .failure(.sessionMoved)
+        }
+        if refusesGrowth, case .success(let asked) = operation, asked.grows,
+            !isAnnouncement(asked)
+        {
+            operation = .failure(.noSpace)
+        }
+        _ = propose(
+            RequestPreparer.Input(
+                session: request.session, cxid: request.cxid, identities: identities,
+                operation: operation),
+            now)
+    }
+
+    /// Whether a member publishes its address with this request. This must be possible even if a
+    /// disk is full.
+    private func isAnnouncement(_ operation: Operation) -> Bool {
+        guard case .multi(let operations) = operation else { return false }
+        return operations.allSatisfy { $0.path?.isAtOrBelow(Self.systemRoot) ?? false }
+    }
+
+    /// Proposes an operation of the leader itself, which needs no session and no permissions.
+    func proposeInternally(
+        _ operation: Operation, session: SessionID = .none, _ now: Milliseconds
+    ) {
+        _ = propose(
+            RequestPreparer.Input(
+                session: session, cxid: 0, identities: [], operation: .success(operation),
+                isLeaderInternal: true),
+            now)
+    }
+}
