@@ -37,7 +37,7 @@ final class EventLoop: @unchecked Sendable {
     private var active = ConnectionList()
     private var settled = ConnectionList()
     private var sweep = Sweep()
-    let peerWatch = PeerWatch()
+    let peerWatch = HangupPoller()
     /// A socket that is not connected. When a connection leaves libmicrohttpd (see
     /// `Connection+Outside.swift`), the library's descriptor is changed to refer to this socket. So
     /// when the library closes its descriptor, the client stays connected.

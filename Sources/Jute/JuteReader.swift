@@ -67,17 +67,13 @@ package struct JuteReader: Sendable {
     package mutating func readInt() throws(JuteError) -> Int32 {
         guard remaining >= 4 else { throw .truncated }
         defer { index += 4 }
-        return bytes.withUnsafeBytes {
-            Int32(bigEndian: $0.loadUnaligned(fromByteOffset: index, as: Int32.self))
-        }
+        return bytes.withUnsafeBytes { $0.loadBigEndian(Int32.self, at: index) }
     }
 
     package mutating func readLong() throws(JuteError) -> Int64 {
         guard remaining >= 8 else { throw .truncated }
         defer { index += 8 }
-        return bytes.withUnsafeBytes {
-            Int64(bigEndian: $0.loadUnaligned(fromByteOffset: index, as: Int64.self))
-        }
+        return bytes.withUnsafeBytes { $0.loadBigEndian(Int64.self, at: index) }
     }
 
     package mutating func readZxid() throws(JuteError) -> Zxid {

@@ -16,11 +16,11 @@ package struct JuteWriter: Sendable {
     }
 
     package mutating func write(int: Int32) {
-        withUnsafeBytes(of: int.bigEndian) { bytes.append(contentsOf: $0) }
+        bytes.append(bigEndian: int)
     }
 
     package mutating func write(long: Int64) {
-        withUnsafeBytes(of: long.bigEndian) { bytes.append(contentsOf: $0) }
+        bytes.append(bigEndian: long)
     }
 
     package mutating func write(zxid: Zxid) {

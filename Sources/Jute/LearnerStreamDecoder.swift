@@ -205,8 +205,6 @@ extension [UInt8] {
     /// The big-endian int at an index, or nil if it has not arrived completely.
     fileprivate func int(at index: Int) -> Int32? {
         guard count - index >= 4 else { return nil }
-        return withUnsafeBytes {
-            Int32(bigEndian: $0.loadUnaligned(fromByteOffset: index, as: Int32.self))
-        }
+        return withUnsafeBytes { $0.loadBigEndian(Int32.self, at: index) }
     }
 }

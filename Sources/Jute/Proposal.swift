@@ -16,7 +16,7 @@ extension Proposal {
     /// The checksum of the zxid and the payload, as it is sent in `QuorumPacket.identities`.
     package var checksum: [Identity] {
         var sum = CRC32()
-        withUnsafeBytes(of: zxid.rawValue.bigEndian) { sum.update($0) }
+        sum.update(bigEndian: zxid.rawValue)
         payload.withUnsafeBytes { sum.update($0) }
         return [Identity(scheme: "crc32", id: String(sum.value, radix: 16))]
     }

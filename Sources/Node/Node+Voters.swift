@@ -64,11 +64,11 @@ extension OpenedNode {
         guard let tree = try? directory.newestTree(), let root = tree.stat(of: ZnodePath.root),
             root.version == 0, root.aversion == 0
         else { return false }
-        let own: [ZnodePath] = [
-            .root, "/zookeeper", "/zookeeper/quota", "/zookeeper/config", "/aviary",
-            "/aviary/secret", Lineage.path, NodeAnnouncement.path,
-            NodeAnnouncement.path.appending(Array("\(node)".utf8)),
-        ]
+        let own =
+            SystemPath.builtIn + [
+                SystemPath.aviary, SystemPath.secret, SystemPath.lineage, SystemPath.nodes,
+                SystemPath.node(node),
+            ]
         return tree.nodeCount == own.count(where: { tree.find($0) != nil })
     }
 

@@ -95,7 +95,7 @@ extension Replica {
             counters.unrepairedMismatches += 1
         }
         environment.applied(result)
-        if result.changes.contains(where: { $0.path == Lineage.path }) { learnLineage() }
+        if result.changes.contains(where: { $0.path == SystemPath.lineage }) { learnLineage() }
         preparer.applied(through: proposal.zxid)
         sessionsApplied(record, now)
         answer(result, now)
@@ -125,7 +125,7 @@ extension Replica {
             // One transaction cannot be read. This node can never apply it or a later one, so only
             // the earlier ones count.
         }
-        guard let lineage = Lineage(in: tree), let stat = tree.stat(of: Lineage.path) else {
+        guard let lineage = Lineage(in: tree), let stat = tree.stat(of: SystemPath.lineage) else {
             return
         }
         peer.know(
@@ -240,8 +240,8 @@ extension Replica {
     /// not know yet whether its last transactions are committed. It sends them after its state, and
     /// one of them may contain the name.
     private func isOlderThanName(_ state: DataTree) -> Bool {
-        guard state.find(Lineage.path) == nil else { return false }
-        return served.read { $0.stat(of: Lineage.path).map { state.lastApplied < $0.czxid } }
+        guard state.find(SystemPath.lineage) == nil else { return false }
+        return served.read { $0.stat(of: SystemPath.lineage).map { state.lastApplied < $0.czxid } }
             ?? false
     }
 

@@ -76,7 +76,7 @@ extension Replica {
     /// disk is full.
     private func isAnnouncement(_ operation: Operation) -> Bool {
         guard case .multi(let operations) = operation else { return false }
-        return operations.allSatisfy { $0.path?.isAtOrBelow(Self.systemRoot) ?? false }
+        return operations.allSatisfy { $0.path?.isAtOrBelow(SystemPath.aviary) ?? false }
     }
 
     /// Proposes an operation of the leader itself, which needs no session and no permissions.

@@ -29,14 +29,12 @@ extension Replica {
 
     // MARK: Leading
 
-    /// The parent of the znodes that Aviary itself needs.
-    package static let systemRoot: ZnodePath = "/aviary"
-    /// Clients could replace the secret if they had more permissions.
+    /// The ACL of `/aviary`. Clients could replace the secret if they had more permissions.
     package static let rootACL = [ACL(.read, .anyone)]
 
-    /// Whether all clients can change `systemRoot`, because it was created under a ZooKeeper
+    /// Whether all clients can change `/aviary`, because it was created under a ZooKeeper
     /// leader.
-    package var isRootOpen: Bool { served.read { $0.acl(of: Self.systemRoot) } == ACL.open }
+    package var isRootOpen: Bool { served.read { $0.acl(of: SystemPath.aviary) } == ACL.open }
 
     /// Starts to lead, and proposes the first transactions of the new epoch.
     private func beginLeading(_ now: Milliseconds) {
@@ -53,7 +51,7 @@ extension Replica {
         let missing = missingSystemZnodes(rootACL: Self.rootACL)
         if !missing.isEmpty { proposeInternally(.multi(missing), now) }
         if isRootOpen {
-            proposeInternally(.setACL(path: Self.systemRoot, acl: Self.rootACL, version: -1), now)
+            proposeInternally(.setACL(path: SystemPath.aviary, acl: Self.rootACL, version: -1), now)
         }
         for session in orphans {
             proposeInternally(.closeSession, session: session, now)
@@ -62,7 +60,7 @@ extension Replica {
 
     /// The znodes that Aviary itself needs. The first Aviary node in an ensemble creates them.
     ///
-    /// - Parameter rootACL: The ACL of `systemRoot`. A ZooKeeper leader checks the permissions of
+    /// - Parameter rootACL: The ACL of `/aviary`. A ZooKeeper leader checks the permissions of
     ///   this node's requests, so under such a leader the root must be open.
     /// - Returns: The operations that create the znodes that do not exist yet.
     package func missingSystemZnodes(rootACL: [ACL]) -> [Operation] {
@@ -70,9 +68,9 @@ extension Replica {
         let secret = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) }
         let lineage = Lineage(ensemble: .random(in: .min ... .max, using: &random))
         let znodes: [(path: ZnodePath, data: [UInt8], acl: [ACL])] = [
-            (Self.systemRoot, [], rootACL), ("/aviary/nodes", [], ACL.open),
-            (ServedTree.secretPath, secret, [ACL([], .anyone)]),
-            (Lineage.path, lineage.data, [ACL(.read, .anyone)]),
+            (SystemPath.aviary, [], rootACL), (SystemPath.nodes, [], ACL.open),
+            (SystemPath.secret, secret, [ACL([], .anyone)]),
+            (SystemPath.lineage, lineage.data, [ACL(.read, .anyone)]),
         ]
         return served.read { tree in
             znodes.filter { tree.find($0.path) == nil }.map { path, data, acl in

@@ -8,9 +8,6 @@ package import ZnodeTree
 ///
 /// - Source: docs/internals/semantics.md, "Requests that ZooKeeper lacks".
 package struct RequestCompiler: Sendable {
-    /// The paths of guards begin with this path.
-    static let guardPath: ZnodePath = "/aviary/guard"
-
     /// A request, and how its results correspond to the client's operations.
     package struct Compiled: Equatable, Sendable {
         var operation: Operation
@@ -326,7 +323,7 @@ package struct RequestCompiler: Sendable {
     }
 
     private func guardPath(_ field: String, _ zxid: Zxid, _ path: ZnodePath) -> ZnodePath {
-        var bytes = Self.guardPath.bytes
+        var bytes = SystemPath.guards.bytes
         bytes += "/\(field)/\(zxid)".utf8
         bytes += path.isRoot ? Array("/".utf8) : path.bytes
         return ZnodePath(bytes: bytes)

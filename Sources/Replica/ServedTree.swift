@@ -18,19 +18,17 @@ package final class ServedTree: Sendable {
     /// Many requests need the lineage, and it changes very rarely. So it is read again only if its
     /// znode has changed.
     package var lineage: Lineage? {
-        guard let mzxid = read({ $0.stat(of: Lineage.path)?.mzxid }) else { return nil }
+        guard let mzxid = read({ $0.stat(of: SystemPath.lineage)?.mzxid }) else { return nil }
         return knownLineage.withLock { known in
             if let known, known.mzxid == mzxid { return known.lineage }
-            let (stat, lineage) = read { ($0.stat(of: Lineage.path), Lineage(in: $0)) }
+            let (stat, lineage) = read { ($0.stat(of: SystemPath.lineage), Lineage(in: $0)) }
             if let stat { known = (stat.mzxid, lineage) }
             return lineage
         }
     }
 
-    package static let secretPath: ZnodePath = "/aviary/secret"
-
     /// The key that only members know; nil if no Aviary node has taken part in the ensemble yet.
-    package var secret: [UInt8]? { read { $0.data(of: Self.secretPath) ?? nil } }
+    package var secret: [UInt8]? { read { $0.data(of: SystemPath.secret) ?? nil } }
 
     /// Runs `body` under the lock. `body` must be short, and must not call other components.
     package func read<Answer, Failure: Error>(

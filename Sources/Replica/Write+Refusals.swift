@@ -17,7 +17,7 @@ extension Write {
         case (.noAuth, .setACL(let path, _, _)): .forbidden(.admin, on: self.path ?? path)
         case (.noAuth, .check(let path, _)):
             // The path of a guard is not a znode. So the refusal names the znode of the write.
-            path.isAtOrBelow(RequestCompiler.guardPath)
+            path.isAtOrBelow(SystemPath.guards)
                 ? .forbidden(.write, on: self.path ?? path) : .forbidden(.read, on: path)
         case (.noNode, .create): .missingParent
         case (.noNode, _) where condition.mustExist: .conditionFailed

@@ -162,7 +162,7 @@ package final class NodeSimulation {
         if node.id == stranger { return fail("\(node.id), a stranger, applies \(result.zxid)") }
         checkIsUpToDate(node)
         if isChaotic, chronicle.last < result.zxid, random.oneIn(3),
-            result.changes.contains(where: { $0.path == Lineage.path })
+            result.changes.contains(where: { $0.path == SystemPath.lineage })
         {
             after(0) { [self] in if isChaotic { doubtFirstLeader(node) } }
         }

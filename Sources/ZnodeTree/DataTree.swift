@@ -40,8 +40,8 @@ package struct DataTree: Sendable {
     /// The tree of a new ensemble, with the built-in znodes.
     package init(options: Options = Options()) {
         self.init(bareRootWith: options)
-        insertBuiltIn("/zookeeper", acl: ACLTable.open)
-        insertBuiltIn("/zookeeper/quota", acl: ACLTable.open)
+        insertBuiltIn(SystemPath.zookeeper, acl: ACLTable.open)
+        insertBuiltIn(SystemPath.quota, acl: ACLTable.open)
         insertConfig()
     }
 
@@ -70,10 +70,10 @@ package struct DataTree: Sendable {
         store[number].stat.mtime = mtime
     }
 
-    static let configPath = Array("/zookeeper/config".utf8)
+    static let configPath = SystemPath.config.bytes
 
     private mutating func insertConfig() {
-        guard let number = insertBuiltIn("/zookeeper/config", acl: ACLTable.config) else { return }
+        guard let number = insertBuiltIn(SystemPath.config, acl: ACLTable.config) else { return }
         acls.retain(number: ACLTable.config)
         store[number].stat.aversion = -1
     }

@@ -15,8 +15,6 @@ package import Jute
 /// - Source: docs/internals/recovery.md, "Whose history it is" and "A new ensemble from the
 ///   state of an old one".
 package struct Lineage: Equatable, Sendable {
-    package static let path: ZnodePath = "/aviary/lineage"
-
     /// The id of the ensemble. It never changes.
     package var ensemble: EnsembleID
     /// The id of the current history. Every new lineage uses the id of the ensemble for it.
@@ -96,14 +94,14 @@ extension Lineage {
 
     /// Reads the lineage from a tree; nil if the tree has no lineage, or if the format is unknown.
     package init?(in tree: borrowing DataTree) {
-        guard let data = tree.data(of: Lineage.path) ?? nil else { return nil }
+        guard let data = tree.data(of: SystemPath.lineage) ?? nil else { return nil }
         self.init(data)
     }
 
     /// Whether a tree may belong to this ensemble. A tree without a lineage does not belong to it:
     /// this lineage is committed, so every later state of the ensemble has it.
     package func mayInclude(_ tree: borrowing DataTree) -> Bool {
-        guard tree.find(Lineage.path) != nil else { return false }
+        guard tree.find(SystemPath.lineage) != nil else { return false }
         // If the format is unknown, the tree may belong to this ensemble.
         return Lineage(in: tree).map { $0.ensemble == ensemble } ?? true
     }

@@ -5,7 +5,7 @@ import Jute
 ///
 /// - Source: docs/internals/semantics.md, "Quotas".
 enum Quotas {
-    static let prefix = Array("/zookeeper/quota".utf8)
+    static let prefix = SystemPath.quota.bytes
     static let limitsName = Array("zookeeper_limits".utf8)
     static let statsName = Array("zookeeper_stats".utf8)
 

@@ -69,9 +69,8 @@ package struct TreeDifference: Sendable {
         self.path = path
         self.currentTree = currentTree
         self.targetTree = targetTree
-        let system: [ZnodePath] = ["/aviary", "/zookeeper"]
         let pairs = currentTree.paired(
-            with: targetTree, at: path, without: system.filter { !path.isAtOrBelow($0) })
+            with: targetTree, at: path, without: SystemPath.roots.filter { !path.isAtOrBelow($0) })
         // The ancestors of znodes that are kept. These ancestors must be kept too.
         var holding: Set<ZnodeID> = []
         for pair in pairs {
@@ -151,7 +150,7 @@ package struct TreeDifference: Sendable {
     private func hasSameData(_ current: ZnodeID, _ target: ZnodeID) -> Bool {
         // A `zookeeper_stats` never counts as different, because each server updates its data
         // itself.
-        if path.isAtOrBelow("/zookeeper"), Quotas.isCount(currentTree.path(of: current)) {
+        if path.isAtOrBelow(SystemPath.zookeeper), Quotas.isCount(currentTree.path(of: current)) {
             return true
         }
         return currentTree.withData(of: current) { one in

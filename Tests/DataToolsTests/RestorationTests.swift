@@ -160,7 +160,7 @@ import ZnodeTree
         var recorder = try Recorder.open(on: disk)
         try recorder.perform(.create("/aviary"))
         try recorder.perform(
-            .create(Lineage.path, String(decoding: Lineage(ensemble: 7).data, as: UTF8.self)))
+            .create(SystemPath.lineage, String(decoding: Lineage(ensemble: 7).data, as: UTF8.self)))
         let last = try #require(recorder.finish().last).zxid
         var source = "data"
         for (output, replaced) in [("first", [7]), ("second", [7, 0])] {

@@ -36,7 +36,7 @@ import Testing
     @Test func `a state with another name, or without one, is of another ensemble`() {
         let own = Lineage(ensemble: 7)
         func named(_ data: [UInt8]) -> DataTree {
-            Self.tree([("/aviary", []), (Lineage.path, data)])
+            Self.tree([("/aviary", []), (SystemPath.lineage, data)])
         }
         #expect(own.mayInclude(named(own.data)))
         #expect(!own.mayInclude(named(Lineage(ensemble: 8).data)))

@@ -1,22 +1,7 @@
 import Jute
-import Replica
 import ZnodeTree
 
-enum SystemPath {
-    private static let aviary: ZnodePath = "/aviary"
-    private static let zookeeper: ZnodePath = "/zookeeper"
-    private static let quota: ZnodePath = "/zookeeper/quota"
-
-    /// Whether this is the znode with the key that signs session tokens. No HTTP client can read
-    /// this znode, even if its ACL allows it.
-    static func isSecret(_ path: ZnodePath) -> Bool { path == ServedTree.secretPath }
-
-    /// Whether to leave out `path` when the znodes below `above` are listed. True if `path` belongs
-    /// to the system and `above` does not.
-    static func isHidden(_ path: ZnodePath, from above: ZnodePath) -> Bool {
-        [aviary, zookeeper].contains { path.isAtOrBelow($0) && !above.isAtOrBelow($0) }
-    }
-
+extension SystemPath {
     /// Refuses writes to the system's znodes.
     ///
     /// - Throws: `forbidden` for `/aviary`, `/zookeeper` and everything below them. The znodes
@@ -44,7 +29,7 @@ extension Gateway {
     func check(
         _ permission: Permissions, on path: ZnodePath, _ acl: [ACL], _ credentials: Credentials
     ) throws(Problem) {
-        if SystemPath.isSecret(path) { throw Problem(.forbidden, path: path) }
+        if path == SystemPath.secret { throw Problem(.forbidden, path: path) }
         if AccessPolicy.allows(permission, to: credentials.identities, by: acl) { return }
         throw refusal(permission, by: acl, path, credentials)
     }

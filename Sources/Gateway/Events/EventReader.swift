@@ -129,7 +129,7 @@ struct EventReader: Sendable {
     /// Whether the client is allowed to see an event. The ACL that the znode had at the time of the
     /// event must allow reading. If the znode still exists, its present ACL must allow this too.
     private func maySee(_ event: Event, _ access: inout RememberedAccess) -> Bool {
-        guard !SystemPath.isSecret(event.path), access.allows(.read, by: event.znode.acl) else {
+        guard event.path != SystemPath.secret, access.allows(.read, by: event.znode.acl) else {
             return false
         }
         let current = gateway.node.served.read { $0.acl(of: event.path) }

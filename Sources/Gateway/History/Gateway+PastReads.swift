@@ -15,7 +15,7 @@ extension Gateway {
         guard call.wait == nil, !call.query.contains("until") else {
             throw Problem(.badParameter, "at cannot be combined with wait or until.")
         }
-        guard !path.isAtOrBelow("/zookeeper") else {
+        guard !path.isAtOrBelow(SystemPath.zookeeper) else {
             throw Problem(
                 .badParameter,
                 "at does not work below /zookeeper, which servers change without transactions.",
@@ -97,7 +97,7 @@ extension Gateway {
         let attributes = past.attributes
         let isReadable =
             mayRead(attributes.acl, call) && presentACL.map { mayRead($0, call) } ?? true
-            && !SystemPath.isSecret(path)
+            && path != SystemPath.secret
         return ListedChild(
             name: name, state: ZnodeState(attributes), data: isReadable ? past.data ?? [] : nil)
     }

@@ -1,4 +1,5 @@
 import HTTPServer
+import Jute
 import Synchronization
 
 /// Counts the requests since the start of the process, and measures how long they take.
@@ -111,8 +112,7 @@ struct Histogram: Sendable {
     var count: Int { counts.reduce(0, +) }
 
     mutating func add(_ duration: Duration) {
-        let (wholeSeconds, attoseconds) = duration.components
-        let nanoseconds = wholeSeconds * 1_000_000_000 + attoseconds / 1_000_000_000
+        let nanoseconds = duration.nanoseconds
         let place = Histogram.bounds.firstIndex { nanoseconds <= $0.nanoseconds }
         counts[place ?? Histogram.bounds.count] += 1
         seconds += Double(nanoseconds) / 1e9

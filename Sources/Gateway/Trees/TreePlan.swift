@@ -120,7 +120,7 @@ struct TreePlan: Sendable {
                 TransactionStep(step.operation, step.mzxid.map { .mzxid([$0]) } ?? .none))
             // End the batch after a quota. A leader accepts only a few quotas in one transaction,
             // because it has to count a subtree for each quota.
-            if step.operation.path?.isAtOrBelow("/zookeeper/quota") == true { break }
+            if step.operation.path?.isAtOrBelow(SystemPath.quota) == true { break }
         }
         return batch
     }

@@ -110,7 +110,7 @@ struct ChildrenRequest: Sendable {
         let name = tree.name(of: child)
         let isReadable =
             includesData && mayRead(tree.acl(of: child))
-            && !SystemPath.isSecret(parent.appending(name))
+            && parent.appending(name) != SystemPath.secret
         return ListedChild(
             name: name, state: ZnodeState(child, in: tree),
             data: isReadable ? tree.data(of: child) ?? [] : nil)

@@ -93,7 +93,7 @@ extension Gateway {
         do throws(Problem) {
             guard json.bytes.count < Gateway.largestReads else { throw Problem(.tooLarge) }
             guard let znode = tree.find(path) else { throw Problem(.noNode) }
-            if SystemPath.isSecret(path) { throw Problem(.forbidden) }
+            if path == SystemPath.secret { throw Problem(.forbidden) }
             let acl = tree.acl(of: znode)
             guard access.allows(acl) else { throw Problem(access.refusal(by: acl, self, path)) }
             json.member("status", 200)

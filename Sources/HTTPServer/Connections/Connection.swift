@@ -83,7 +83,7 @@ final class Connection: @unchecked Sendable {
     var largeAnswer: (bytes: Int, since: UInt64)?
     /// The bytes that our code is sending without libmicrohttpd.
     var outbox = Outbox()
-    /// Whether `PeerWatch` calls `sendOn` when there is room to send.
+    /// Whether `HangupPoller` calls `sendOn` when there is room to send.
     var awaitsRoom = false
 
     /// The number of the present pause, in which the connection is suspended until the receiver of

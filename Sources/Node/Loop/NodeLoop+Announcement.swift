@@ -5,7 +5,7 @@ import Zab
 import ZnodeTree
 
 extension NodeLoop {
-    private var ownPath: ZnodePath { NodeAnnouncement.path.appending(Array("\(settings.id)".utf8)) }
+    private var ownPath: ZnodePath { SystemPath.node(settings.id) }
 
     /// Publishes the address of this node in an ephemeral znode. The znode belongs to the node's
     /// own session, so it is deleted when the node is gone.
@@ -44,7 +44,7 @@ extension NodeLoop {
         // Under a ZooKeeper leader, the root had to be open until the znodes below it existed.
         if let replica, !replica.status.isLedByAviary, replica.isRootOpen {
             replica.submit(
-                .setACL(Replica.systemRoot, Replica.rootACL, .none), Caller(identities: []),
+                .setACL(SystemPath.aviary, Replica.rootACL, .none), Caller(identities: []),
                 deadline: now + 10_000, now: now
             ) { _ in }
         }

@@ -47,7 +47,7 @@ package final class Members: Sendable {
     let options: Options
     let backups: BackupSchedule?
     let poller: PeerPoller
-    package let watch: PeerWatch
+    package let watch: PeerMonitor
     package let digestWatch = DigestWatch()
     let lastKnown = LastKnown()
     let startedAt = ContinuousClock.now
@@ -66,7 +66,7 @@ package final class Members: Sendable {
         self.options = options
         self.backups = backups
         poller = PeerPoller(path: "/v1/node", patience: options.quorumPatience)
-        watch = PeerWatch(patience: options.quorumPatience)
+        watch = PeerMonitor(patience: options.quorumPatience)
     }
 
     package func start() {
@@ -104,7 +104,7 @@ package final class Members: Sendable {
     package static func announcements(
         in tree: borrowing DataTree
     ) -> [PeerID: NodeAnnouncement] {
-        guard let parent = tree.find(NodeAnnouncement.path) else { return [:] }
+        guard let parent = tree.find(SystemPath.nodes) else { return [:] }
         var found: [PeerID: NodeAnnouncement] = [:]
         for (name, znode) in tree.namedChildren(of: parent).prefix(1_000) {
             guard let id = PeerID(String(decoding: name, as: UTF8.self)),

@@ -93,7 +93,6 @@ package struct PeerReport: Equatable, Sendable {
 /// What a member publishes about itself in `/aviary/nodes/<id>`, an ephemeral znode of its own
 /// session.
 package struct NodeAnnouncement: Equatable, Sendable {
-    static let path: ZnodePath = "/aviary/nodes"
     /// `host:port`.
     package var http: String
     package var version: String?

@@ -289,9 +289,7 @@ package final class LogWriter: Sendable {
     ) {
         switch result {
         case .success(let written):
-            let (seconds, attoseconds) = written.syncTime.components
-            lastSyncNanoseconds.store(
-                seconds * 1_000_000_000 + attoseconds / 1_000_000_000, ordering: .relaxed)
+            lastSyncNanoseconds.store(written.syncTime.nanoseconds, ordering: .relaxed)
             measured.withLock { counters in
                 counters.syncs += 1
                 counters.bytes += records.reduce(0) { $0 + $1.payload.count }

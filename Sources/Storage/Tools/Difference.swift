@@ -53,7 +53,9 @@ package struct Difference: Codable, Equatable, Sendable {
         let two = try second.newestTree()
         self.first = try State(of: first, one)
         self.second = try State(of: second, two)
-        for pair in one.paired(with: two, at: .root, without: ["/zookeeper/config", Lineage.path]) {
+        for pair in one.paired(
+            with: two, at: .root, without: [SystemPath.config, SystemPath.lineage])
+        {
             if let znode = Znode(pair, one, two) { znodes.append(znode) }
         }
         let all = Set((one.sessions + two.sessions).map(\.id)).sorted()

@@ -200,13 +200,14 @@ package struct Restoration: Sendable {
         let base = Zxid(epoch: epoch, counter: 0)
         var successor = tree
         var txn = Txn.error(.ok)
-        if let lineage = Lineage(in: tree), let stat = tree.stat(of: Lineage.path) {
+        if let lineage = Lineage(in: tree), let stat = tree.stat(of: SystemPath.lineage) {
             let next = lineage.replaced(
                 by: .random(in: .min ... .max), after: zxid, from: base)
-            txn = .setData(path: Lineage.path, data: next.data, version: stat.version + 1)
+            txn = .setData(path: SystemPath.lineage, data: next.data, version: stat.version + 1)
         }
         let header = TxnHeader(
-            session: .none, cxid: 0, zxid: base, time: tree.stat(of: Lineage.path)?.mtime ?? 0,
+            session: .none, cxid: 0, zxid: base,
+            time: tree.stat(of: SystemPath.lineage)?.mtime ?? 0,
             type: txn.type)
         _ = successor.apply(TxnRecord(header: header, txn: txn, digest: nil))
         return successor
@@ -223,7 +224,7 @@ package struct Restoration: Sendable {
             sessions, digest \(hexadecimal(tree.digest)), epochs \(epoch)
             """
         ]
-        if tree.find("/aviary") != nil {
+        if tree.find(SystemPath.aviary) != nil {
             lines.append(
                 """
                 it replaces its ensemble: give a copy of it to every member, because each restore \

@@ -21,18 +21,18 @@ struct Guard: Equatable {
     /// The znode that the condition is about.
     let path: ZnodePath
 
-    private static let reserved: ZnodePath = "/aviary/guard"
+    private static let unchanged = SystemPath.guards.appending(Field.unchanged.rawValue.utf8)
 
     /// Whether the path is reserved for guards, so that no znode may be created there.
     static func isReserved(_ path: ZnodePath) -> Bool {
-        path.isAtOrBelow(reserved)
+        path.isAtOrBelow(SystemPath.guards)
     }
 
     /// Whether an operation is a guard with `unchanged`. Checking it can take milliseconds, so a
     /// multi may have only one.
     static func needsHistory(_ operation: Operation) -> Bool {
         if case .check(let path, _) = operation {
-            path.isAtOrBelow("/aviary/guard/unchanged")
+            path.isAtOrBelow(unchanged)
         } else {
             false
         }
@@ -46,7 +46,7 @@ struct Guard: Equatable {
     /// - Throws: `.badArguments` for a reserved path that is not a valid guard.
     init?(_ path: ZnodePath, version: Int32) throws(ErrorCode) {
         guard Guard.isReserved(path) else { return nil }
-        let parts = path.bytes.dropFirst(Guard.reserved.bytes.count + 1).split(
+        let parts = path.bytes.dropFirst(SystemPath.guards.bytes.count + 1).split(
             separator: UInt8(ascii: "/"), maxSplits: 2, omittingEmptySubsequences: false)
         // Refuse a long field, because comparing text with many combining characters takes seconds.
         guard version == -1, parts.count >= 2, parts[0].count <= 16,

@@ -131,7 +131,7 @@ struct OutstandingChanges: Sendable {
             if step.zxid <= zxid { break }
             guard case .znode(let key) = step.subject else { continue }
             let changed = ZnodePath(bytes: Array(key.bytes))
-            if changed.isAtOrBelow(top), !changed.isOfTheSystem || top.isOfTheSystem {
+            if changed.isAtOrBelow(top), !SystemPath.isHidden(changed, from: top) {
                 return false
             }
         }
@@ -222,10 +222,6 @@ struct OutstandingChanges: Sendable {
             if sessions[session]?.zxid == step.zxid { sessions[session] = nil }
         }
     }
-}
-
-extension ZnodePath {
-    fileprivate var isOfTheSystem: Bool { isAtOrBelow("/aviary") || isAtOrBelow("/zookeeper") }
 }
 
 extension SpeculativeZnode {

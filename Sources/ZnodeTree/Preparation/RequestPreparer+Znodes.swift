@@ -127,14 +127,11 @@ extension RequestPreparer {
 
     /// The path of the parent. Throws for the built-in znodes, which cannot be deleted.
     private func parentOfDeletable(_ path: ZnodePath) throws(ErrorCode) -> ArraySlice<UInt8> {
-        guard let slash = path.lastSlash, !path.bytes.contains(0), !Self.permanent.contains(path)
+        guard let slash = path.lastSlash, !path.bytes.contains(0),
+            !SystemPath.builtIn.contains(path)
         else { throw .badArguments }
         return path.bytes[..<slash]
     }
-
-    private static let permanent: [ZnodePath] = [
-        "/", "/zookeeper", "/zookeeper/quota", "/zookeeper/config",
-    ]
 
     private mutating func remove(
         _ path: ZnodePath, _ znode: SpeculativeZnode, from parentPath: ArraySlice<UInt8>,
@@ -240,7 +237,7 @@ extension RequestPreparer {
     /// not fit into the tree, every member would crash at each start. Writes below `/aviary` are
     /// still accepted, because they are small and members need them.
     private func requireRoom(for path: ZnodePath, in tree: DataTree) throws(ErrorCode) {
-        if tree.store.isNearlyFull, !path.isAtOrBelow("/aviary") { throw .noSpace }
+        if tree.store.isNearlyFull, !path.isAtOrBelow(SystemPath.aviary) { throw .noSpace }
     }
 }
 

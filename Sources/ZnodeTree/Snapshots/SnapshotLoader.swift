@@ -295,11 +295,11 @@ private struct RawReader {
     }
 
     mutating func int() throws(SnapshotError) -> Int32 {
-        Int32(bigEndian: try bytes(4).loadUnaligned(as: Int32.self))
+        try bytes(4).loadBigEndian(Int32.self, at: 0)
     }
 
     mutating func long() throws(SnapshotError) -> Int64 {
-        Int64(bigEndian: try bytes(8).loadUnaligned(as: Int64.self))
+        try bytes(8).loadBigEndian(Int64.self, at: 0)
     }
 
     mutating func count() throws(SnapshotError) -> Int32 {

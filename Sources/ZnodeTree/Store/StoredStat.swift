@@ -48,12 +48,8 @@ package struct StoredStat: BitwiseCopyable, Hashable, Sendable {
     ///
     /// - Precondition: `bytes` has at least 60 bytes.
     init(persisted bytes: UnsafeRawBufferPointer) {
-        func long(_ offset: Int) -> Int64 {
-            Int64(bigEndian: bytes.loadUnaligned(fromByteOffset: offset, as: Int64.self))
-        }
-        func int(_ offset: Int) -> Int32 {
-            Int32(bigEndian: bytes.loadUnaligned(fromByteOffset: offset, as: Int32.self))
-        }
+        func long(_ offset: Int) -> Int64 { bytes.loadBigEndian(Int64.self, at: offset) }
+        func int(_ offset: Int) -> Int32 { bytes.loadBigEndian(Int32.self, at: offset) }
         czxid = long(0)
         mzxid = long(8)
         ctime = long(16)

@@ -3,6 +3,13 @@ extension Duration {
         components.seconds * 1_000 + components.attoseconds / 1_000_000_000_000_000
     }
 
+    /// - Precondition: The duration is shorter than 292 years.
+    @inlinable
+    package var nanoseconds: Int64 {
+        let (seconds, attoseconds) = components
+        return seconds * 1_000_000_000 + attoseconds / 1_000_000_000
+    }
+
     /// Reads `30s`, `500ms`, `5m`, `2h` or `7d`. A number without a unit means seconds.
     package init?(parsing text: some StringProtocol) {
         let digits = text.prefix { $0.isASCII && $0.isWholeNumber }

@@ -4,7 +4,7 @@ internal import Glibc
 /// Tells a connection when its client disconnects, or when its socket was full and can send again.
 ///
 /// May be used only on the loop's thread.
-final class PeerWatch {
+final class HangupPoller {
     /// An epoll descriptor. It is readable when `notice` has something to report. Negative if the
     /// system could not create it.
     let descriptor = CMicroHTTPDWatchDescriptor()

@@ -4,7 +4,7 @@ import Synchronization
 
 /// Checks the health of the other members and this node's own clock, a few times a second. Each
 /// change is logged once.
-package final class PeerWatch: Sendable {
+package final class PeerMonitor: Sendable {
     private struct State {
         var detector: FailureDetector
         var clock = ClockWatch()

@@ -1,0 +1,33 @@
+/// The znodes that belong to Aviary and to ZooKeeper, and not to their clients.
+package enum SystemPath {
+    /// The parent of the znodes that Aviary itself needs.
+    package static let aviary: ZnodePath = "/aviary"
+    /// Each member publishes its HTTP address in an ephemeral child of this znode.
+    package static let nodes: ZnodePath = "/aviary/nodes"
+    /// The key that signs session tokens. No HTTP client can read it, even if its ACL allows it.
+    package static let secret: ZnodePath = "/aviary/secret"
+    /// The names of the ensemble and of its history.
+    package static let lineage: ZnodePath = "/aviary/lineage"
+    /// The paths of guards begin with this path. No znode may exist there.
+    package static let guards: ZnodePath = "/aviary/guard"
+
+    package static let zookeeper: ZnodePath = "/zookeeper"
+    /// Clients write below this znode to set quotas.
+    package static let quota: ZnodePath = "/zookeeper/quota"
+    /// The members of the ensemble, as ZooKeeper prints them.
+    package static let config: ZnodePath = "/zookeeper/config"
+
+    /// The tops of the system's subtrees.
+    package static let roots = [aviary, zookeeper]
+    /// The znodes that every tree has. They cannot be deleted.
+    package static let builtIn = [.root, zookeeper, quota, config]
+
+    /// The znode in which a member publishes its HTTP address.
+    package static func node(_ id: PeerID) -> ZnodePath { nodes.appending("\(id)".utf8) }
+
+    /// Whether to leave out `path` when the znodes below `above` are listed. True if `path` belongs
+    /// to the system and `above` does not.
+    package static func isHidden(_ path: ZnodePath, from above: ZnodePath) -> Bool {
+        roots.contains { path.isAtOrBelow($0) && !above.isAtOrBelow($0) }
+    }
+}
