@@ -104,18 +104,12 @@ let package = Package(
                 "PeerTransport", "HTTPServer", logging,
             ],
             swiftSettings: strict),
-        // zoo.cfg, environment and flags as one validated value.
-        .target(name: "Configuration", dependencies: ["Jute"], swiftSettings: strict),
-        // An ensemble of child processes on loopback, for trying it out.
-        .target(name: "LocalEnsemble", dependencies: ["PeerTransport"], swiftSettings: strict),
-
-        // serve, local, data.
+        // The program: its configuration, and the commands serve, local and data.
         .executableTarget(
             name: "aviary",
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
-                "Gateway", "Configuration", "LocalEnsemble", "CDeflate", "CJemalloc",
-                arguments, logging,
+                "Gateway", "CDeflate", "CJemalloc", arguments, logging,
             ],
             swiftSettings: strict),
 
@@ -204,11 +198,8 @@ let package = Package(
             dependencies: ["Jute", "PeerTransport", nioCore, nioPosix, logging],
             swiftSettings: strict),
         .testTarget(name: "HTTPServerTests", dependencies: ["HTTPServer"], swiftSettings: strict),
-        .testTarget(
-            name: "ConfigurationTests", dependencies: ["Configuration"], swiftSettings: strict),
-        .testTarget(
-            name: "LocalEnsembleTests", dependencies: ["Configuration", "LocalEnsemble"],
-            swiftSettings: strict),
+        .testTarget(name: "ConfigurationTests", dependencies: ["aviary"], swiftSettings: strict),
+        .testTarget(name: "LocalEnsembleTests", dependencies: ["aviary"], swiftSettings: strict),
     ],
     swiftLanguageModes: [.v6]
 )

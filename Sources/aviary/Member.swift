@@ -1,4 +1,3 @@
-import Configuration
 import Gateway
 import HTTPServer
 import Logging

@@ -1,7 +1,5 @@
 import ArgumentParser
-import Configuration
 import Foundation
-import LocalEnsemble
 import Logging
 import Node
 

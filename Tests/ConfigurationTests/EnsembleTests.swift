@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Configuration
+@testable import aviary
 
 @Suite struct `An ensemble is its server lines` {
     @Test(arguments: [

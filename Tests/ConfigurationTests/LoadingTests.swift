@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Configuration
+@testable import aviary
 
 @Suite struct `A configuration is put together` {
     @Test func `from nothing: one node on loopback with its data beside it`() throws {

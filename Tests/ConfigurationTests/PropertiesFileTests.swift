@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Configuration
+@testable import aviary
 
 @Suite struct `A configuration file has the form of Java's properties` {
     private func pairs(_ text: String) -> [String] {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Configuration
+@testable import aviary
 
 @Suite struct `A bad configuration stops the start with one line that says` {
     @Test(arguments: [

@@ -1,6 +1,6 @@
 import Foundation
 
-@testable import Configuration
+@testable import aviary
 
 /// A folder of its own for one test, gone with it.
 final class Scratch {

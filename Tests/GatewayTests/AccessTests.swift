@@ -6,7 +6,7 @@ import Testing
 
 @testable import Gateway
 
-@Suite struct BrowserGateTests {
+@Suite struct OriginCheckTests {
     private func check(
         _ gate: OriginCheck, _ method: HTTPMethod, host: String?, origin: String...
     ) -> ProblemCode? {

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Synchronization
 
-@testable import LocalEnsemble
+@testable import aviary
 
 /// A folder and ports of one test's own.
 final class Place {

@@ -1,8 +1,7 @@
-import Configuration
 import Foundation
 import Testing
 
-@testable import LocalEnsemble
+@testable import aviary
 
 @Suite struct `A local ensemble is planned` {
     @Test func `each member with the ports and the folder of its number`() throws {

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import LocalEnsemble
+@testable import aviary
 
 @Suite(.timeLimit(.minutes(1))) struct `A local ensemble runs` {
     /// A member that is ready at once and stops when asked to.

@@ -13,7 +13,7 @@ extension LocalEnsemble {
     ///   - show: Gets each complete line for the user. Called on any thread.
     /// - Returns: Whether all members started, ran until the stop, and then ended without an error.
     /// - Throws: `.cannotStart`, after the other members were stopped.
-    package func run(
+    func run(
         executable: String, patience: Duration = .seconds(10),
         until stop: @escaping @Sendable () async -> Void,
         show: @escaping @Sendable (String) -> Void

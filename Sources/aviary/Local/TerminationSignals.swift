@@ -3,12 +3,12 @@ import Glibc
 
 // `@unchecked Sendable` is correct, because only `init` and `deinit` use the sources.
 /// Lets a task wait for SIGINT and SIGTERM.
-package final class TerminationSignals: @unchecked Sendable {
+final class TerminationSignals: @unchecked Sendable {
     private let sources: [any DispatchSourceSignal]
     private let arrivals: AsyncStream<Void>
 
     /// From now on, SIGINT and SIGTERM do not end the process.
-    package init() {
+    init() {
         let (arrivals, continuation) = AsyncStream.makeStream(of: Void.self)
         self.arrivals = arrivals
         let queue = DispatchQueue(label: "aviary.signals")
@@ -32,7 +32,7 @@ package final class TerminationSignals: @unchecked Sendable {
     }
 
     /// Returns at the first signal, or when the task is cancelled.
-    package func wait() async {
+    func wait() async {
         for await _ in arrivals { return }
     }
 }

@@ -14,7 +14,7 @@ extension Configuration {
     ///     or false, such as `--http-insecure`, means true if it has no value.
     /// - Returns: The configuration, and warnings for the operator.
     /// - Throws: The first error, with its place: the file and line, the variable, or the flag.
-    package static func load(
+    static func load(
         file: String? = nil, environment: [String: String] = [:], arguments: [String] = []
     ) throws(ConfigurationError) -> (configuration: Configuration, warnings: [String]) {
         var draft = Draft()
@@ -26,7 +26,7 @@ extension Configuration {
     }
 
     /// Every key with its flag, its default and its meaning.
-    package static var help: String {
+    static var help: String {
         let keys = ConfigurationKey.all.map { key in
             (key.flag, key.summary, key.note ?? key.defaultText.map { "default: \($0)" } ?? "")
         }

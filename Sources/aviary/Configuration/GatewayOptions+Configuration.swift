@@ -1,5 +1,4 @@
 private import CDeflate
-import Configuration
 import Gateway
 import HTTPServer
 import Jute

@@ -4,20 +4,20 @@ import Foundation
 ///
 /// Each member has a folder `<id>` below the root, with its configuration and its data. The next
 /// run continues with these data.
-package struct LocalEnsemble: Equatable, Sendable {
+struct LocalEnsemble: Equatable, Sendable {
     /// One member, with its folder and its ports.
-    package struct Member: Equatable, Sendable {
-        package let id: Int
-        package let folder: String
-        package let httpPort: Int
-        package let quorumPort: Int
-        package let electionPort: Int
+    struct Member: Equatable, Sendable {
+        let id: Int
+        let folder: String
+        let httpPort: Int
+        let quorumPort: Int
+        let electionPort: Int
 
-        package var configurationFile: String { folder + "/aviary.cfg" }
-        package var url: String { "http://127.0.0.1:\(httpPort)" }
+        var configurationFile: String { folder + "/aviary.cfg" }
+        var url: String { "http://127.0.0.1:\(httpPort)" }
     }
 
-    package let members: [Member]
+    let members: [Member]
     private let root: String
 
     /// Chooses the folders and ports of an ensemble. Does not write or start anything.
@@ -30,7 +30,7 @@ package struct LocalEnsemble: Equatable, Sendable {
     ///   - quorumPort: The port of member 1 for learners.
     ///   - electionPort: The port of member 1 for elections.
     /// - Throws: `.badCount` for another number of members.
-    package init(
+    init(
         nodes: Int, root: String = "aviary-data/local", httpPort: Int = 7181,
         quorumPort: Int = 2888, electionPort: Int = 3888
     ) throws(LocalEnsembleError) {
@@ -48,7 +48,7 @@ package struct LocalEnsemble: Equatable, Sendable {
     /// - Throws: `.portInUse` if a port is not free; `.otherSize` if the folder belongs to an
     ///   ensemble of more or fewer members; `.cannotWrite` if a folder cannot be read or written.
     ///   Before the first two errors, nothing is written.
-    package func prepare() throws(LocalEnsembleError) {
+    func prepare() throws(LocalEnsembleError) {
         for member in members {
             let ports = [
                 (member.httpPort, "HTTP"), (member.quorumPort, "quorum"),
@@ -92,7 +92,7 @@ package struct LocalEnsemble: Equatable, Sendable {
     }
 
     /// The lines of a member's `aviary.cfg`.
-    package func configuration(of member: Member) -> String {
+    func configuration(of member: Member) -> String {
         let servers = members.map {
             "server.\($0.id)=127.0.0.1:\($0.quorumPort):\($0.electionPort):participant\n"
         }
@@ -105,7 +105,7 @@ package struct LocalEnsemble: Equatable, Sendable {
     }
 
     /// The text for the user when the ensemble is ready: the addresses, and three commands to try.
-    package var welcome: String {
+    var welcome: String {
         let urls = members.map(\.url)
         let addresses = members.map { "  node \($0.id)  \($0.url)" }.joined(separator: "\n")
         return """
@@ -125,14 +125,14 @@ package struct LocalEnsemble: Equatable, Sendable {
 }
 
 /// Why an ensemble was not started: one line for the user.
-package enum LocalEnsembleError: Error, Equatable, Sendable, CustomStringConvertible {
+enum LocalEnsembleError: Error, Equatable, Sendable, CustomStringConvertible {
     case badCount(Int)
     case portInUse(Int, purpose: String, member: Int)
     case otherSize(String, present: Int)
     case cannotWrite(String, reason: String)
     case cannotStart(String, reason: String)
 
-    package var description: String {
+    var description: String {
         switch self {
         case .badCount(let nodes):
             "a local ensemble has 1 to 9 nodes, not \(nodes)"

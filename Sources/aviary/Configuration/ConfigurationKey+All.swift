@@ -1,7 +1,7 @@
 extension ConfigurationKey {
     /// Every key with a fixed name, in the order of `--help`. The keys `server.N`, `group.G` and
     /// `weight.N` are not in this list.
-    package static let all: [ConfigurationKey] =
+    static let all: [ConfigurationKey] =
         identity + timing + storage + http + history + backup + clientPort + unsupported
 
     private static let identity: [ConfigurationKey] = [

@@ -1,55 +1,55 @@
-package import Jute
+import Jute
 
 extension Configuration {
     /// One `server.N` line.
-    package struct Member: Equatable, Sendable {
-        package enum Role: String, Equatable, Sendable {
+    struct Member: Equatable, Sendable {
+        enum Role: String, Equatable, Sendable {
             case participant
             case observer
         }
 
-        package var id: PeerID
-        package var host: String
+        var id: PeerID
+        var host: String
         /// The port for learners. It is open only while this member leads.
-        package var quorumPort: Int
+        var quorumPort: Int
         /// The port for election messages. It is always open.
-        package var electionPort: Int
-        package var role = Role.participant
+        var electionPort: Int
+        var role = Role.participant
         /// The address for ZooKeeper's clients, if the server line has one.
-        package var clientAddress: HostPort?
+        var clientAddress: HostPort?
 
-        package var quorumAddress: HostPort { HostPort(host: host, port: quorumPort) }
-        package var electionAddress: HostPort { HostPort(host: host, port: electionPort) }
+        var quorumAddress: HostPort { HostPort(host: host, port: quorumPort) }
+        var electionAddress: HostPort { HostPort(host: host, port: electionPort) }
     }
 
     /// The servers that keep the same tree, and the rules for their quorum.
-    package struct Ensemble: Equatable, Sendable {
+    struct Ensemble: Equatable, Sendable {
         /// The members in the order of their ids. Empty for a single node.
-        package var members: [Member] = []
+        var members: [Member] = []
         /// Groups of a hierarchical quorum (`group.G`, `weight.N`); nil if a quorum is a majority
         /// of the voters.
-        package var hierarchy: Hierarchy?
+        var hierarchy: Hierarchy?
         /// Whether to listen on every address of the machine, not only on the address in the server
         /// line (`quorumListenOnAllIPs`).
-        package var listensOnAllAddresses = false
+        var listensOnAllAddresses = false
         /// How many times to try to bind the election port (`electionPortBindRetry`). There is one
         /// attempt each second. Nil means that there is no limit.
-        package var bindAttempts: Int? = 3
+        var bindAttempts: Int? = 3
 
-        package subscript(id: PeerID) -> Member? { members.first { $0.id == id } }
+        subscript(id: PeerID) -> Member? { members.first { $0.id == id } }
 
-        package var voters: [Member] { members.filter { $0.role == .participant } }
+        var voters: [Member] { members.filter { $0.role == .participant } }
 
         /// The groups and weights of a hierarchical quorum.
         ///
         /// Every voter is in exactly one group. A quorum needs more than half of the groups, and in
         /// each of these groups more than half of the group's weight. Groups with the weight 0 do
         /// not count.
-        package struct Hierarchy: Equatable, Sendable {
+        struct Hierarchy: Equatable, Sendable {
             /// The voters of each group.
-            package var groups: [Int64: Set<PeerID>]
+            var groups: [Int64: Set<PeerID>]
             /// The weight of each voter: 0 or more.
-            package var weights: [PeerID: Int]
+            var weights: [PeerID: Int]
         }
     }
 }
@@ -61,7 +61,7 @@ extension Configuration.Ensemble {
     /// reconfigurations. For a single node the text is empty, as in ZooKeeper.
     ///
     /// - Source: docs/internals/quorum-protocol.md, "Configuration text".
-    package var text: String {
+    var text: String {
         guard !members.isEmpty else { return "" }
         var lines = members.map { "server.\($0.id)=\($0)" }
         if let hierarchy {
@@ -77,7 +77,7 @@ extension Configuration.Ensemble {
 extension Configuration.Member: CustomStringConvertible {
     /// The text after `server.N=`, always with the role, and with the client address if there is
     /// one.
-    package var description: String {
+    var description: String {
         let address = "\(quorumAddress):\(electionPort):\(role.rawValue)"
         return clientAddress.map { "\(address);\($0)" } ?? address
     }

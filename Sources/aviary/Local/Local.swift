@@ -1,6 +1,5 @@
 import ArgumentParser
 import Foundation
-import LocalEnsemble
 import Node
 
 /// Runs an ensemble of several processes on loopback.

@@ -1,24 +1,24 @@
 /// One key of a configuration file. Each key is also an environment variable and a flag.
-package struct ConfigurationKey: Sendable {
+struct ConfigurationKey: Sendable {
     /// The name in a file: `tickTime`, `http.port`, `server.N`.
-    package let name: String
+    let name: String
     /// The default, as `--help` shows it.
-    package let defaultText: String?
+    let defaultText: String?
     /// One line for `--help`.
-    package let summary: String
+    let summary: String
     /// A remark for `--help` about a key that has no effect yet, or that Aviary supports only with
     /// one value. Nil for all other keys.
-    package let note: String?
+    let note: String?
     /// Whether error messages must leave out the value.
-    package let isSecret: Bool
+    let isSecret: Bool
     /// Whether the flag can be used without a value. It then means true.
-    package let isFlag: Bool
+    let isFlag: Bool
     let apply: @Sendable (String, inout Configuration) throws(BadValue) -> Void
 
     /// `--http-tls-client-ca` for `http.tls.clientCA`.
-    package var flag: String { Self.flag(of: name) }
+    var flag: String { Self.flag(of: name) }
     /// `AVIARY_HTTP_TLS_CLIENT_CA` for `http.tls.clientCA`.
-    package var environmentVariable: String { Self.environmentVariable(of: name) }
+    var environmentVariable: String { Self.environmentVariable(of: name) }
 
     static func flag(of name: String) -> String {
         "--" + words(of: name).replacing(".", with: "-")

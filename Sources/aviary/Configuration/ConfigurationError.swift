@@ -1,16 +1,16 @@
 /// Why a configuration is refused: one line for the operator.
-package struct ConfigurationError: Error, Equatable, Sendable {
+struct ConfigurationError: Error, Equatable, Sendable {
     /// Where the bad value comes from: `zoo.cfg:7`, `environment variable AVIARY_MYID`, `--myid`.
-    package var origin: String?
+    var origin: String?
     /// Nil if the error is not about one key.
-    package var key: String?
-    package var value: String?
+    var key: String?
+    var value: String?
     /// What is wrong, and what is allowed.
-    package var problem: String
+    var problem: String
 }
 
 extension ConfigurationError: CustomStringConvertible {
-    package var description: String {
+    var description: String {
         let setting = key.map { key in value.map { "\(key)=\($0)" } ?? key }
         return [origin, setting, problem].compactMap(\.self).joined(separator: ": ")
     }

@@ -1,18 +1,18 @@
 import Jute
 
 /// A host, by name or address, and a TCP port.
-package struct HostPort: Hashable, Sendable {
+struct HostPort: Hashable, Sendable {
     /// The host as in the configuration, but an IPv6 address has no brackets.
-    package var host: String
-    package var port: Int
+    var host: String
+    var port: Int
 
     /// Whether the host is a loopback host, which only this machine can reach.
-    package var isLoopback: Bool { host.lowercased().isLoopbackHost }
+    var isLoopback: Bool { host.lowercased().isLoopbackHost }
 }
 
 extension HostPort: CustomStringConvertible {
     /// `host:port`. An IPv6 address is in brackets.
-    package var description: String {
+    var description: String {
         host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
     }
 }
