@@ -2391,8 +2391,9 @@ components:
         - `disk-failed`: a write or sync has failed. The node has left the ensemble, and its process
           ends soon.
         - `slow-disk`: a sync of the log takes longer than `fsync.warningthresholdms`, or did so in
-          the last half minute.
-        - `clock-jump`: in the last minute, the wall clock was changed by more than a second.
+          the last minute (`cluster.alarmTime`).
+        - `clock-jump`: in the last minute (`cluster.alarmTime`), the wall clock was changed by more
+          than a second.
         - `clock-skew`: the wall clock differs by more than a second from the clocks of at least
           half of the members.
         - `held`: the node is excluded from the ensemble until an administrator decides.

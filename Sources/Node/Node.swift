@@ -18,6 +18,7 @@ package final class Node: NodeInterface {
     package let recovery: RecoveryDesk
     private let digestLog: DigestLog
     private let log: LogWriter
+    private let alarmTime: Duration
     package let id: PeerID
     package let startedAt: Int64
 
@@ -33,6 +34,7 @@ package final class Node: NodeInterface {
     /// - Throws: One line that describes the problem.
     package init(_ settings: NodeSettings, logger: Logger) throws(NodeError) {
         id = settings.id
+        alarmTime = settings.alarmTime
         startedAt = Node.wallClock
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let shared = NodeShared(
@@ -115,7 +117,7 @@ package final class Node: NodeInterface {
         var status = shared.status
         // These values are read directly, because a disk that hangs can also block the thread that
         // publishes the status.
-        status.isDiskSlow = log.isSlow
+        status.isDiskSlow = log.wasSlow(within: alarmTime)
         status.slowSyncs = log.counters.slowSyncs
         return status
     }

@@ -30,6 +30,8 @@ package struct NodeSettings: Sendable {
     /// If a sync of the log takes longer than this, it causes an alarm
     /// (`fsync.warningthresholdms`).
     package var slowSync = Duration.seconds(1)
+    /// How long the alarm stays visible after a slow sync (`cluster.alarmTime`).
+    package var alarmTime = Duration.seconds(60)
 
     package init(id: PeerID, ensemble: Ensemble, directory: DataDirectory.Configuration) {
         self.id = id

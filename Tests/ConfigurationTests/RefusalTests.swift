@@ -68,7 +68,7 @@ import Testing
             "recovery.maxLost=1",
             "there is no such key; known keys: recovery.maxLostTransactions, recovery.scrub"
         ),
-        ("cluster.name=a", "there is no such key; known keys: cluster.id"),
+        ("cluster.name=a", "there is no such key; known keys: cluster.id, cluster.alarmTime"),
         ("sslQuorum=true", "is not supported yet with a value other than false"),
         ("http.tls.certificate=a.pem", "is not supported yet"),
         ("dynamicConfigFile=x", "is not supported yet"),

@@ -15,7 +15,7 @@ from harness.waiting import eventually
 TICK = 1.0
 SYNC_LIMIT = 4
 PROMISE = SYNC_LIMIT * TICK
-SETTINGS = {"tickTime": int(TICK * 1000), "syncLimit": SYNC_LIMIT}
+SETTINGS = {"tickTime": int(TICK * 1000), "syncLimit": SYNC_LIMIT, "cluster.alarmTime": "8s"}
 
 
 @pytest.fixture
@@ -197,8 +197,7 @@ def test_a_slow_disk_is_an_alarm(faulty):
     assert all("slow-disk" not in seen(victim, other)["alarms"] for other in others)
     assert victim.metric("aviary_log_slow_syncs_total") >= 1
     assert "the disk is slow" in victim.process.output()
-    # It is remembered for half a minute, and then forgotten.
-    alarm_is_known(faulty, victim, "slow-disk", present=False, timeout=60)
+    alarm_is_known(faulty, victim, "slow-disk", present=False, timeout=25)
 
 
 def test_a_disk_that_hangs_is_an_alarm_while_it_does(faulty):
@@ -266,7 +265,7 @@ def test_a_clock_that_jumps_is_an_alarm_and_so_is_one_that_differs(faulty):
     (victim.folder / "clock").write_text("0")
     alarm_is_known(faulty, victim, "clock-skew", present=False)
     assert victim.metric("aviary_clock_jumps_total") == 2
-    alarm_is_known(faulty, victim, "clock-jump", present=False, timeout=90)
+    alarm_is_known(faulty, victim, "clock-jump", present=False, timeout=25)
 
 
 # Broken networks

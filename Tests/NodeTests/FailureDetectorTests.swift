@@ -202,7 +202,7 @@ import Zab
             #expect(watch.look(wall: wall, steady: start + .seconds(second)) == nil)
         }
         #expect(watch.jumps == 0)
-        #expect(!watch.hasJumped(now: start))
+        #expect(!watch.hasJumped(within: .seconds(60), now: start))
     }
 
     @Test(arguments: [3_600, -3_600, 2, -2])
@@ -214,8 +214,8 @@ import Zab
         let wall = Duration.seconds(1_000_000 + seconds) + .milliseconds(200)
         #expect(watch.look(wall: wall, steady: later) == .seconds(seconds))
         #expect(watch.look(wall: wall, steady: later) == nil)
-        #expect(watch.hasJumped(now: later + .seconds(59)))
-        #expect(!watch.hasJumped(now: later + .seconds(61)))
+        #expect(watch.hasJumped(within: .seconds(60), now: later + .seconds(59)))
+        #expect(!watch.hasJumped(within: .seconds(60), now: later + .seconds(61)))
         #expect(watch.jumps == 1)
     }
 

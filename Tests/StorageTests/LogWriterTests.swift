@@ -63,10 +63,10 @@ import Testing
         let member = Member()
         let found = try member.recover()
         let writer = LogWriter(found.log(), slowSync: isSlow ? .zero : .seconds(600)) { _ in }
-        #expect(!writer.isSlow)
+        #expect(!writer.wasSlow(within: .seconds(60)))
         writer.append([Proposal(zxid(1, 1))], generation: 1)
         writer.stop()
-        #expect(writer.isSlow == isSlow)
+        #expect(writer.wasSlow(within: .seconds(60)) == isSlow)
         #expect((writer.counters.slowSyncs > 0) == isSlow)
     }
 

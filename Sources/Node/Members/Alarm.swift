@@ -13,7 +13,7 @@ package enum Alarm: String, CaseIterable, Sendable {
     case diskFailed = "disk-failed"
     /// An `fdatasync` takes longer than the configured limit, or did so a short time ago.
     case slowDisk = "slow-disk"
-    /// In the last minute, the node's wall clock was changed by more than a second.
+    /// A short time ago, the node's wall clock was changed by more than a second.
     case clockJump = "clock-jump"
     /// The node's wall clock differs by more than a second from at least half of all members'
     /// clocks.

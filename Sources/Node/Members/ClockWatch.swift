@@ -5,8 +5,6 @@
 package struct ClockWatch: Sendable {
     /// Only differences that are larger than this are reported.
     static let tolerance = Duration.seconds(1)
-    /// How long a jump is reported.
-    static let memory = Duration.seconds(60)
 
     private var last: (wall: Duration, steady: ContinuousClock.Instant)?
     private var jumpedAt: ContinuousClock.Instant?
@@ -30,8 +28,8 @@ package struct ClockWatch: Sendable {
         return jump
     }
 
-    func hasJumped(now: ContinuousClock.Instant) -> Bool {
-        jumpedAt.map { now - $0 < ClockWatch.memory } ?? false
+    func hasJumped(within period: Duration, now: ContinuousClock.Instant) -> Bool {
+        jumpedAt.map { now - $0 < period } ?? false
     }
 
     /// Compares this clock with the other members' clocks. If this clock differs from at least half

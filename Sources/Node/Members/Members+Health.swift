@@ -123,7 +123,7 @@ extension Members {
         }
         if disk?.isLow == true { alarms.append(.diskLow) }
         if status.isDiskSlow { alarms.append(.slowDisk) }
-        if clock.hasJumped(now: .now) { alarms.append(.clockJump) }
+        if clock.hasJumped(within: options.alarmTime, now: .now) { alarms.append(.clockJump) }
         if clock.isSkewed { alarms.append(.clockSkew) }
         if node.history.isMissingPart { alarms.append(.historyLost) }
         return alarms

@@ -21,6 +21,8 @@ package final class Members: Sendable {
         package var quorumPatience = Duration.seconds(10)
         /// How often the digest of the whole state is computed again (`recovery.scrub`).
         package var scrubInterval = Duration.seconds(600)
+        /// How long an alarm stays visible after a jump of the clock (`cluster.alarmTime`).
+        package var alarmTime = Duration.seconds(60)
         /// The directory whose free space is reported.
         package var dataDirectory = "."
 

@@ -67,8 +67,6 @@ package final class LogWriter: Sendable {
     /// The approximate limit for the size of a batch. A record is acknowledged only when its whole
     /// batch is synced, so a batch must not be too large.
     private static let batchBytes = 4 << 20
-    /// After a slow sync, `isSlow` stays true for this time.
-    private static let slownessMemory = Duration.seconds(30)
     /// The log must be idle for this time before the sidecar is synced.
     private static let idleMilliseconds = 20
     /// If the log is never idle, the sidecar is synced after this many batches.
@@ -189,12 +187,12 @@ package final class LogWriter: Sendable {
     package var failure: StorageError? { mailbox.withLock { $0.failure } }
 
     /// Whether the current sync has already taken longer than `slowSync`, or a slow sync has ended
-    /// in the last 30 seconds.
-    package var isSlow: Bool {
+    /// within the last `period`.
+    package func wasSlow(within period: Duration) -> Bool {
         let times = writing.withLock { $0 }
         let now = ContinuousClock.now
         if let beganAt = times.beganAt, now - beganAt > slowSync { return true }
-        return times.lastSlowAt.map { now - $0 < LogWriter.slownessMemory } ?? false
+        return times.lastSlowAt.map { now - $0 < period } ?? false
     }
 
     package var counters: LogCounters { measured.withLock { $0 } }

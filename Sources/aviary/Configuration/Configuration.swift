@@ -16,6 +16,9 @@ struct Configuration: Equatable, Sendable {
     /// The name of the ensemble (`cluster.id`). A node does not start if its data belong to an
     /// ensemble with another name.
     var clusterID: String?
+    /// How long an alarm stays visible after a slow sync or a jump of the clock
+    /// (`cluster.alarmTime`).
+    var alarmTime = Duration.seconds(60)
 
     var timing = Timing()
     var sessions = Sessions()

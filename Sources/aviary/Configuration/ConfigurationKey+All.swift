@@ -44,6 +44,9 @@ extension ConfigurationKey {
             "cnxTimeout", .milliseconds(atLeast: 1), \.timing.electionConnectTimeout,
             default: "5000", "milliseconds to connect to an election port"),
         .init(
+            "cluster.alarmTime", .duration, \.alarmTime, default: "60s",
+            "how long an alarm stays after a slow sync or a jump of the clock"),
+        .init(
             "minSessionTimeout", .milliseconds(atLeast: 1), \.sessions.minimumTimeout,
             default: "2 ticks", "shortest timeout of a session, milliseconds"),
         .init(

@@ -22,6 +22,7 @@ extension GatewayOptions {
             configuration.sessions.minimumTimeout...configuration.sessions.maximumTimeout
         cluster.quorumPatience = configuration.timing.syncTimeout
         cluster.scrubInterval = configuration.recovery.scrubInterval
+        cluster.alarmTime = configuration.alarmTime
         mostLostTransactions = configuration.recovery.maximumLostTransactions
         clusterID = configuration.clusterID
         cluster.quorum = QuorumVerifier(configuration)

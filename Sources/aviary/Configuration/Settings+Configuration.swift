@@ -69,6 +69,7 @@ extension NodeSettings {
         waitLimit = configuration.http.maximumWaits
         clusterName = configuration.clusterID
         slowSync = configuration.log.slowSync
+        alarmTime = configuration.alarmTime
         mostLostTransactions = configuration.recovery.maximumLostTransactions
     }
 }
