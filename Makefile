@@ -15,8 +15,13 @@ SOURCES := Sources Tests Benchmarks Package.swift
 WAITING_TESTS := ^(HTTPServer|PeerTransport)Tests
 TIMED_TESTS := ^(Gateway|LocalEnsemble|PeerHTTP)Tests|^NodeTests.EnsembleTests
 SLOW_TESTS := ^(Simulation|History|Backup)Tests|SnapshotTests|TreeDifferenceTests
+PYTEST = "$$(scripts/python)" -m pytest
+# The tests of one file share ensembles, so one worker runs them all.
+PARALLEL := --numprocesses 2 --dist loadfile
 CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" \
-	"$$(scripts/python)" -m pytest Tests/Integration/contract
+	$(PYTEST) $(PARALLEL) Tests/Integration/contract
+# The version from which upgrades are tested.
+EARLIER := b223883
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run
@@ -60,9 +65,17 @@ test-more: build release ## All other tests: ZooKeeper's own servers, faults, fu
 	$(BUILD_RELEASE) --product Simulate
 	.build/release/Simulate --seeds 3000
 	export AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)"
-	# Many ensembles share this machine, so tests that were too slow are repeated alone.
-	"$$(scripts/python)" -m pytest Tests/Integration \
-		|| "$$(scripts/python)" -m pytest Tests/Integration --last-failed
+	$(PYTEST) $(PARALLEL) Tests/Integration -m 'not timing and not old_binary'
+	$(PYTEST) Tests/Integration -m timing
+
+.PHONY: test-upgrade
+test-upgrade: release ## Build an earlier version, and replace its nodes one by one under load.
+	@scripts/install-dependencies test
+	mkdir -p .build/earlier
+	git archive $(EARLIER) | tar -x -C .build/earlier
+	swift build -c release --product aviary --package-path .build/earlier
+	export AVIARY_OLD_BINARY="$(CURDIR)/.build/earlier/$(RELEASE)"
+	$(PYTEST) Tests/Integration -m old_binary
 
 .PHONY: fuzz
 fuzz: ## Search for inputs that crash a node, for ten minutes or `SECONDS=…`.
@@ -91,8 +104,8 @@ soak: release ## Kill, freeze and cut off members while clients check all: an ho
 	@scripts/install-dependencies test
 	export AVIARY_BINARY="$(CURDIR)/$(RELEASE)"
 	export AVIARY_RIVALS_SECONDS=$$((60 * $(or $(MINUTES),60)))
-	exec "$$(scripts/python)" -m pytest -s -o faulthandler_timeout=0 \
-		Tests/Integration/test_linearizability.py
+	exec $(PYTEST) -s -o faulthandler_timeout=0 \
+		Tests/Integration/ensembles/test_linearizability.py
 
 bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/performance.md; 20 minutes.
 	"$$(scripts/python bench)" Benchmarks/run.py --json docs/performance.json \

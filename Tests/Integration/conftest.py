@@ -7,17 +7,27 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from harness import zookeeper
+from harness import CANNOT, zookeeper
 from harness.ensemble import Ensemble
-from harness.networks import NetworkedEnsemble, why_no_networks
+from harness.faults.networks import NetworkedEnsemble, why_no_networks
 from harness.processes import kill_all, take_faults
 
 _failed = pytest.StashKey[bool]()
 
 
+def pytest_collection_modifyitems(items):
+    """A test that depends on the machine's speed may run twice. No other test may."""
+    for item in items:
+        if item.get_closest_marker("timing"):
+            item.add_marker(pytest.mark.flaky(reruns=1))
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item, call):
     report = yield
+    if report.skipped and os.environ.get("AVIARY_REQUIRE_ALL") and CANNOT not in str(report.longrepr):
+        report.outcome = "failed"
+        report.longrepr = f"skipped, although AVIARY_REQUIRE_ALL is set: {report.longrepr}"
     if report.failed:
         for node in item.listchain():
             node.stash[_failed] = True
@@ -75,18 +85,18 @@ def make_networked_ensemble(make_ensemble):
     """As `make_ensemble`, with a network between the members that can be broken."""
     reason = why_no_networks()
     if reason:
-        pytest.skip(f"no network can be made: {reason}")
+        pytest.skip(f"{CANNOT} make networks: {reason}")
     return functools.partial(make_ensemble, networked=True)
 
 
 @pytest.fixture(scope="session")
 def faults(tmp_path_factory):
-    """The library that makes disks and clocks obey: harness/faults.c."""
+    """The library that makes disks and clocks obey: harness/faults/preload.c."""
     compiler = shutil.which("clang") or shutil.which("gcc")
     if compiler is None:
         pytest.skip("there is no C compiler to make the faults with")
     library = tmp_path_factory.mktemp("faults") / "faults.so"
-    source = Path(__file__).parent / "harness" / "faults.c"
+    source = Path(__file__).parent / "harness/faults/preload.c"
     subprocess.run([compiler, "-shared", "-fPIC", "-O1", "-o", library, source], check=True)
     return library
 
@@ -107,17 +117,14 @@ def make_faulty_ensemble(make_ensemble, faults):
     return make
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")
 def make_shared_ensemble(request, tmp_path_factory):
     yield from _ensembles(request, tmp_path_factory.mktemp("shared"))
 
 
 @pytest.fixture(scope="session")
 def java():
-    """The original is installed. `AVIARY_REQUIRE_ALL` makes its absence a failure."""
+    """ZooKeeper is installed."""
     absent = zookeeper.missing()
     if absent:
-        reason = f"Apache ZooKeeper is not installed (no {', '.join(absent)})"
-        if os.environ.get("AVIARY_REQUIRE_ALL"):
-            pytest.fail(reason)
-        pytest.skip(reason)
+        pytest.skip(f"Apache ZooKeeper is not installed (no {', '.join(absent)})")

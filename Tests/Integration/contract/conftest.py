@@ -1,4 +1,4 @@
-"""One ensemble for the whole contract."""
+"""One ensemble for each file of the contract."""
 
 import itertools
 import re
@@ -7,7 +7,7 @@ import pytest
 from harness.client import znode
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="module")
 def ensemble(make_shared_ensemble):
     return make_shared_ensemble()
 

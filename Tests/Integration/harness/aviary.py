@@ -24,10 +24,10 @@ def environment():
     return {name: value for name, value in os.environ.items() if not name.startswith("AVIARY_")}
 
 
-def run(*arguments, cwd=None, timeout=30, env=None):
-    """Runs the executable to its end."""
+def run(*arguments, cwd=None, timeout=30, env=None, wrapper=()):
+    """Runs the executable to its end. `wrapper` is a command that starts it."""
     return subprocess.run(
-        [binary(), *arguments],
+        [*wrapper, binary(), *arguments],
         cwd=cwd,
         env={**environment(), **(env or {})},
         stdin=subprocess.DEVNULL,

@@ -1,11 +1,18 @@
 """Free ports on loopback."""
 
+import os
 import random
 import socket
 
 # Below the range from which the system takes the ports of outgoing connections, so that nobody
 # can take one between this check and its use.
-_candidates = iter(random.sample(range(10_000, 30_000), 20_000))
+_PORTS = range(10_000, 30_000)
+
+# Workers that run tests in parallel (pytest-xdist) use different ports.
+_worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+_workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+_own = _PORTS[_worker % _workers :: _workers]
+_candidates = iter(random.sample(_own, len(_own)))
 
 
 def free_port():

@@ -210,6 +210,7 @@ class TestOnThreeNodes:
         for member in ensemble:
             assert holders(member, "/lock") == ["next"]
 
+    @pytest.mark.timing
     def test_it_passes_on_when_its_client_vanishes(self, ensemble):
         first, second, third = ensemble
         gone, next_one = Contender(first, timeout="4s", value="gone"), Contender(second, value="n")
@@ -247,6 +248,7 @@ class TestOnThreeNodes:
                 znode("/guarded"), b"the next", Aviary_Fence=fence("/lock", answer.json["token"])
             ).expect(200)
 
+    @pytest.mark.timing
     def test_a_held_request_keeps_its_session(self, ensemble):
         first, second, third = ensemble
         holder, waiter = Contender(first, value="h"), Contender(second, timeout="4s", value="w")
@@ -262,6 +264,7 @@ class TestOnThreeNodes:
         holder.leave("/lock", token)
         waiting.result().expect(201)
 
+    @pytest.mark.timing
     def test_a_session_outlives_a_pause_of_the_node_that_its_client_waits_at(self, ensemble):
         follower = ensemble.followers()[0]
         others = [member for member in ensemble if member is not follower]
@@ -280,6 +283,7 @@ class TestOnThreeNodes:
         holder.leave("/lock", token)
         waiting.result().expect(201)
 
+    @pytest.mark.timing
     def test_a_stream_keeps_its_session_as_long_as_it_is_there(self, ensemble):
         first, second, third = ensemble
         holder = Contender(first, timeout="4s", value="h")

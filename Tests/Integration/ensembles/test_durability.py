@@ -33,6 +33,7 @@ def slow_down(members, seconds=SLOW):
         (member.folder / "sync").write_text(str(seconds * 1000))
 
 
+@pytest.mark.timing
 def test_a_write_waits_for_the_disks_of_a_quorum_and_no_more(ensemble):
     for slow in itertools.combinations(ensemble, 2):
         slow_down(slow)

@@ -8,16 +8,16 @@ import socket
 import subprocess
 
 import pytest
-from harness import aviary
+from harness import CANNOT, aviary
 from harness.client import Client, children, znode
 from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
 
 
-def refused(*arguments, cwd, naming, env=None):
+def refused(*arguments, cwd, naming, **options):
     """Runs it: it must end by itself, say one line that names this, and fail."""
-    ended = aviary.run(*arguments, cwd=cwd, env=env)
+    ended = aviary.run(*arguments, cwd=cwd, **options)
     assert ended.returncode > 0, ended
     lines = [line for line in ended.stderr.splitlines() if line.strip()]
     assert len(lines) == 1, ended.stderr
@@ -49,11 +49,13 @@ def test_a_data_folder_that_is_a_file_is_one_line(tmp_path):
     refused("serve", "--data-dir", "data", "--http-port", "0", cwd=tmp_path, naming="data")
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="root reads and writes everything")
 def test_a_data_folder_that_cannot_be_read_is_one_line(tmp_path):
     folder = tmp_path / "data"
     folder.mkdir(mode=0)
-    refused("serve", "--data-dir", "data", "--http-port", "0", cwd=tmp_path, naming="data")
+    # Without its capabilities, root too must obey the permissions of files.
+    wrapper = ["setpriv", "--inh-caps=-all", "--bounding-set=-all"] if os.geteuid() == 0 else []
+    flags = ["--data-dir", "data", "--http-port", "0"]
+    refused("serve", *flags, cwd=tmp_path, naming="data", wrapper=wrapper)
     folder.chmod(0o700)
 
 
@@ -140,7 +142,7 @@ def test_help_names_every_command_and_the_keys():
 
 def test_a_local_ensemble_serves_stops_and_finds_its_data_again(tmp_path):
     if not all(_is_free(port) for port in (7181, 7182, 7183, 2888, 3888)):
-        pytest.skip("the ports of `aviary local` are in use on this machine")
+        pytest.skip(f"{CANNOT} use the ports of `aviary local`: they are in use")
     for value in ("first", "second"):
         ensemble = Process(
             "aviary local",
@@ -207,7 +209,7 @@ def test_a_local_ensemble_on_used_ports_is_one_line(tmp_path):
             taken.bind(("127.0.0.1", 7182))
             taken.listen()
         except OSError:
-            pytest.skip("port 7182 is in use on this machine")
+            pytest.skip(f"{CANNOT} use port 7182: it is in use")
         refused("local", "--nodes", "3", cwd=tmp_path, naming="7182")
 
 

@@ -1,6 +1,5 @@
 """The container's files, without an engine: their steps are run as the plain commands they are."""
 
-import os
 import re
 import shutil
 import subprocess
@@ -52,10 +51,6 @@ def test_what_is_copied_is_a_whole_package(tmp_path):
     assert "Name: aviary" in told.stdout
 
 
-@pytest.mark.skipif(
-    not os.environ.get("AVIARY_REQUIRE_ALL"),
-    reason="a release build, which `make test` has made before: AVIARY_REQUIRE_ALL is not set",
-)
 def test_the_build_makes_an_executable_that_runs_alone(tmp_path):
     assert ["RUN", "docker/build /out"] in instructions()
     subprocess.run([ROOT / "docker/build", tmp_path], check=True, timeout=1500)

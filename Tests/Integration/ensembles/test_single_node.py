@@ -7,7 +7,7 @@ import time
 import pytest
 from harness import aviary
 from harness.client import Client, children, raw_exchange, znode
-from harness.memory import rot
+from harness.faults.memory import rot
 from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually

@@ -9,7 +9,7 @@ from http.client import HTTPConnection
 import pytest
 from harness.client import znode
 from harness.events import Held, Stream
-from harness.firewall import forget
+from harness.faults.firewall import forget
 from harness.waiting import eventually
 
 TICK = 1.0
@@ -78,6 +78,7 @@ def lines(observer, peer):
     return re.findall(rf"server {peer.id} has failed: .*", observer.process.output())
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("who", ["follower", "leader"])
 def test_a_process_that_is_gone_is_known_at_once(ensemble, who):
     leader = ensemble.leader()
@@ -116,6 +117,7 @@ def test_a_process_that_is_gone_is_known_at_once(ensemble, who):
         assert f"server {victim.id} works again" in observer.process.output()
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("who", ["follower", "leader"])
 def test_a_process_that_stands_still_is_known_within_sync_limit(ensemble, who):
     leader = ensemble.leader()
@@ -185,6 +187,7 @@ def alarm_is_known(ensemble, peer, alarm, present=True, timeout=3 * PROMISE):
         )
 
 
+@pytest.mark.timing
 def test_a_slow_disk_is_an_alarm(faulty):
     victim = faulty.followers()[0]
     began = time.monotonic()
@@ -200,6 +203,7 @@ def test_a_slow_disk_is_an_alarm(faulty):
     alarm_is_known(faulty, victim, "slow-disk", present=False, timeout=25)
 
 
+@pytest.mark.timing
 def test_a_disk_that_hangs_is_an_alarm_while_it_does(faulty):
     victim = faulty.followers()[0]
     other = next(member for member in faulty.followers() if member is not victim)
@@ -228,6 +232,7 @@ def test_slow_disks_do_not_prevent_an_election(make_faulty_ensemble):
         (member.folder / "sync").write_text("0")
 
 
+@pytest.mark.timing
 def test_a_disk_that_fails_to_sync_ends_the_process_and_all_know(faulty):
     victim = faulty.followers()[0]
     others = [member for member in faulty if member is not victim]
@@ -278,6 +283,7 @@ def networked(make_networked_ensemble):
     return ensemble.network, ensemble
 
 
+@pytest.mark.timing
 def test_a_member_that_is_cut_off_from_one_other_is_told_from_one_that_fails(networked):
     network, members = networked
     leader, (one, two) = members.leader(), members.followers()
@@ -298,6 +304,7 @@ def test_a_member_that_is_cut_off_from_one_other_is_told_from_one_that_fails(net
     wait_all_well(members)
 
 
+@pytest.mark.timing
 def test_packets_lost_in_one_direction_are_noticed_on_both_sides(networked):
     network, members = networked
     leader, (one, two) = members.leader(), members.followers()
@@ -313,6 +320,7 @@ def test_packets_lost_in_one_direction_are_noticed_on_both_sides(networked):
     wait_all_well(members)
 
 
+@pytest.mark.timing
 def test_a_leader_that_hears_and_is_not_heard_by_one_follower_is_told(networked):
     network, members = networked
     leader, (one, two) = members.leader(), members.followers()
@@ -326,6 +334,7 @@ def test_a_leader_that_hears_and_is_not_heard_by_one_follower_is_told(networked)
     wait_all_well(members)
 
 
+@pytest.mark.timing
 def test_a_firewall_between_two_members_is_a_one_way_failure(networked):
     network, members = networked
     leader, (deaf, heard) = members.leader(), members.followers()
@@ -414,6 +423,7 @@ def test_writes_of_a_broken_connection_are_settled_when_the_node_is_back(network
         assert client.get(znode("/contested")).json["text"] == "new"
 
 
+@pytest.mark.timing
 def test_a_lock_is_free_when_the_session_of_its_vanished_client_ends(networked):
     network, members = networked
     leader, (member, _) = members.leader(), members.followers()

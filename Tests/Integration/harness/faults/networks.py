@@ -10,9 +10,9 @@ import socket
 import subprocess
 from pathlib import Path
 
-from .aviary import AviaryMember
-from .client import Client
-from .ensemble import Ensemble, Seat
+from ..aviary import AviaryMember
+from ..client import Client
+from ..ensemble import Ensemble, Seat
 
 _CLONE_NEWNET = 0x40000000
 _numbers = itertools.count()

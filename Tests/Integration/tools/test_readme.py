@@ -202,13 +202,10 @@ class Page:
 
 @pytest.fixture
 def chromium(start, tmp_path):
-    """Opens a page. `AVIARY_REQUIRE_ALL` makes the browser's absence a failure."""
+    """Opens a page."""
     executable = shutil.which("chromium") or shutil.which("google-chrome")
     if executable is None:
-        reason = "neither chromium nor google-chrome is installed"
-        if os.environ.get("AVIARY_REQUIRE_ALL"):
-            pytest.fail(reason)
-        pytest.skip(reason)
+        pytest.skip("neither chromium nor google-chrome is installed")
 
     def open_page(address):
         flags = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"]

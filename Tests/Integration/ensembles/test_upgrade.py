@@ -64,10 +64,9 @@ def test_an_ensemble_goes_on(earlier, make_ensemble):
     ensemble.wait_equal()
 
 
+@pytest.mark.old_binary
 def test_members_are_replaced_one_by_one_under_load(make_ensemble):
-    executable = os.environ.get("AVIARY_OLD_BINARY")
-    if not executable:
-        pytest.skip("AVIARY_OLD_BINARY names no executable of an earlier version")
+    executable = os.environ["AVIARY_OLD_BINARY"]
     ensemble = make_ensemble(start=False)
     for member in ensemble:
         runs(member, executable)

@@ -6,9 +6,10 @@ import shutil
 import threading
 import time
 
+import pytest
 from harness.client import znode
-from harness.disk import flip, records
-from harness.link import SlowLink
+from harness.faults.disk import flip, records
+from harness.faults.link import SlowLink
 from harness.load import Load
 from harness.ports import free_port
 from harness.waiting import eventually
@@ -90,6 +91,7 @@ class Overwriting:
             self.written += ZNODE
 
 
+@pytest.mark.timing
 def test_a_node_joins_within_a_minute_over_a_slow_link_while_much_is_written(
     make_ensemble, tmp_path
 ):

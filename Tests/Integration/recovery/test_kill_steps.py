@@ -6,7 +6,7 @@ import time
 
 import pytest
 from harness.client import znode
-from harness.disk import append_tail, falsify, order_rebuild
+from harness.faults.disk import append_tail, falsify, order_rebuild
 from harness.waiting import eventually
 
 # No session of a killed node ends meanwhile: the leader makes no transactions of its own accord.

@@ -212,6 +212,7 @@ def test_large_writes_and_deletes_leave_the_history_whole(node):
         restart(node)
 
 
+@pytest.mark.timing
 @pytest.mark.parametrize("is_hard", [False, True])
 @pytest.mark.parametrize("wait", ["", "?wait=20s"])
 def test_a_client_that_disconnects_before_the_answer_holds_no_lock(make_ensemble, is_hard, wait):
@@ -272,6 +273,7 @@ def test_a_client_that_disconnects_before_the_answer_holds_no_lock(make_ensemble
     raise AssertionError("no entry was made for a client that was not told")
 
 
+@pytest.mark.timing
 def test_whoever_leaves_a_long_queue_wakes_one(node):
     """The work of a release grows with the queue, not with its square."""
     count = 1_500
@@ -301,6 +303,7 @@ def test_whoever_leaves_a_long_queue_wakes_one(node):
         connection.close()
 
 
+@pytest.mark.timing
 def test_a_stream_reads_a_long_transaction_in_linear_time(node):
     node.http.put(znode("/a")).expect(201)
     count = 20_000
@@ -324,6 +327,7 @@ def cost(node, request):
     return answer, node.process.cpu_seconds() - before
 
 
+@pytest.mark.timing
 def test_no_request_costs_the_square_of_its_length(node):
     checks = [{"op": "check", "path": "/"}] * 40_000 + [{"op": "check", "path": "/missing"}]
     answer, used = cost(node, lambda c: c.post("/v1/transactions", {"operations": checks}))
@@ -382,6 +386,7 @@ def test_a_client_refused_because_of_too_many_waits_is_not_queued(make_ensemble)
         )
 
 
+@pytest.mark.timing
 def test_long_reads_do_not_end_a_leader(make_ensemble):
     settings = {"tickTime": 500, "initLimit": 10, "syncLimit": 4}
     ensemble = make_ensemble(settings=settings).wait_sessions()

@@ -6,14 +6,14 @@ import time
 from contextlib import contextmanager
 
 import pytest
-from harness import disks
+from harness import CANNOT
+from harness.faults import disks
 from harness.client import znode
 from harness.load import Load
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.skipif(
-    disks.why_no_mounts() is not None, reason=f"no file system can be mounted: {disks.why_no_mounts()}"
-)
+NO_MOUNTS = disks.why_no_mounts()
+pytestmark = pytest.mark.skipif(NO_MOUNTS is not None, reason=f"{CANNOT} mount: {NO_MOUNTS}")
 
 SETTINGS = {"tickTime": 400, "disk.reserve": "2MiB", "preAllocSize": 1024}
 

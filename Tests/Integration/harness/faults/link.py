@@ -9,7 +9,7 @@ import sys
 import time
 from pathlib import Path
 
-from .processes import Process
+from ..processes import Process
 
 
 class SlowLink:
@@ -18,8 +18,8 @@ class SlowLink:
     def __init__(self, folder, rate, ports):
         self.ports = ports
         pairs = [f"{own}={target}" for target, own in ports.items()]
-        command = [sys.executable, "-m", "harness.link", rate, *pairs]
-        root = Path(__file__).parents[1]
+        command = [sys.executable, "-m", "harness.faults.link", rate, *pairs]
+        root = Path(__file__).parents[2]
         self._process = Process("slow link", command, folder / "link.log", cwd=root)
 
     def __enter__(self):

@@ -5,7 +5,7 @@ import time
 
 import pytest
 from harness.client import znode
-from harness.disk import flip, flip_somewhere, kept_aside, needed_files, records
+from harness.faults.disk import flip, flip_somewhere, kept_aside, needed_files, records
 from harness.load import Load
 from harness.waiting import eventually
 

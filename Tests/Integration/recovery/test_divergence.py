@@ -2,9 +2,9 @@
 
 import pytest
 from harness.client import znode
-from harness.disk import falsify
+from harness.faults.disk import falsify
 from harness.load import Load
-from harness.memory import rot
+from harness.faults.memory import rot
 from harness.waiting import eventually
 
 

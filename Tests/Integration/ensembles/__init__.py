@@ -1,0 +1,1 @@
+"""Members together: elections, failures, consistency, ZooKeeper servers, upgrades."""

@@ -1,0 +1,1 @@
+"""What clients use: events, locks, sessions, history, rollbacks, imports."""

@@ -1,0 +1,1 @@
+"""Faults of disks, memory and networks."""

@@ -1,0 +1,1 @@
+"""Damaged, full and lost disks, and how nodes come back."""

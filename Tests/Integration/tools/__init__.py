@@ -1,0 +1,1 @@
+"""The command line, the container, the examples of the README, and the harness itself."""
