@@ -123,6 +123,9 @@ struct Entry: Sendable {
                 case .committed(let committed):
                     throw Problem(.held, path: path, zxid: committed.zxid)
                 case .refused(let refusal) where refusal.reason == .conditionFailed:
+                    // Another request has joined an earlier entry, perhaps one that the client has
+                    // broken off. That request would not delete the entry, so start again.
+                    if made == nil { return try again() }
                     giveUpOwnEntry()
                     throw Problem(.held, path: path, zxid: refusal.zxid)
                 // `blocker` or the session's entry no longer exists. Start again.

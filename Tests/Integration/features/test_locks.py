@@ -397,6 +397,17 @@ class TestOnThreeNodes:
             time.sleep(0.02)
             assert told in [entry["token"] for entry in picture(other, path)["queue"]]
 
+    def test_a_request_that_does_not_queue_removes_the_entry_after_a_broken_request(self, ensemble):
+        node, other = ensemble.followers()
+        holder, waiting = Contender(other), Contender(node)
+        holder.lock("/try").expect(201)
+        for _ in range(100):
+            waiting.lock("/try").expect(202)
+            waiting.break_off("POST", "/try?wait=30s")
+            waiting.lock("/try", {"queue": False}).problem(409, "held")
+            eventually(lambda: not queue(node, "/try"), "the entry is removed", 10)
+            holder.lock("/try").expect(201)
+
     def test_the_value_of_an_entry_has_a_limit(self, ensemble):
         """Each request that joins the entry writes it again."""
         contender = Contender(ensemble[1])
