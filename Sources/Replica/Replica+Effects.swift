@@ -14,9 +14,9 @@ extension Replica {
         case .drainLog:
             // If the log cannot be written, `drained` must not be called. Otherwise, the only voter
             // of an ensemble would commit transactions that are not on its disk.
-            if environment.drainLog() { peer.drained(now: now) }
+            if environment.drainLog() { peer.step(.drained, now: now) }
         case .truncateLog(let zxid):
-            peer.truncated(to: environment.truncateLog(after: zxid), now: now)
+            peer.step(.truncated(environment.truncateLog(after: zxid)), now: now)
         case .answerPing(let packet):
             answerPing(packet, now)
         case .beginSnapshot(let zxid, let isExact, let digest):
@@ -171,13 +171,13 @@ extension Replica {
     // MARK: Inputs of the protocol
 
     /// Tells the protocol what has happened, and performs the effects.
-    package func tell(_ now: Milliseconds, _ input: (inout Peer, Milliseconds) -> Void) {
-        input(&peer, now)
+    package func step(_ input: Input, now: Milliseconds) {
+        peer.step(input, now: now)
         settle(now)
     }
 
     package func logged(through zxid: Zxid, generation: Int, now: Milliseconds) {
-        tell(now) { $0.logged(through: zxid, generation: generation, now: $1) }
+        step(.logged(through: zxid, generation: generation), now: now)
         snapshotIfDue()
     }
 
@@ -185,7 +185,7 @@ extension Replica {
     package func distrust(_ reason: String, now: Milliseconds) {
         counters.repairs += 1
         isDistrusted = true
-        tell(now) { $0.distrust(reason, now: $1) }
+        step(.distrust(reason: reason), now: now)
     }
 
     // MARK: A state from the leader
@@ -206,10 +206,11 @@ extension Replica {
             let state = unused.map { Array(chunk.dropLast($0)) } ?? chunk
             receivedBytes = (receivedBytes ?? 0) + state.count
             environment.receive(state)
-            peer.snapshotProgressed(now: now)
+            peer.step(.snapshotProgressed, now: now)
         } catch {
             loader = nil
-            peer.snapshotFailed("the leader's state cannot be read: \(error)", now: now)
+            peer.step(
+                .snapshotFailed(reason: "the leader's state cannot be read: \(error)"), now: now)
         }
         settle(now)
         return unused
@@ -225,13 +226,14 @@ extension Replica {
             if let stagedDigest, state.digest != stagedDigest { return }
             counters.snapshotsReceived += 1
             if let own = served.lineage, !own.mayInclude(state), !isOlderThanName(state) {
-                peer.hold(.otherEnsemble(Lineage(in: state)?.ensemble), now: now)
+                peer.step(.hold(.otherEnsemble(Lineage(in: state)?.ensemble)), now: now)
             } else {
                 staged = state
-                peer.snapshotReceived(now: now)
+                peer.step(.snapshotReceived, now: now)
             }
         } catch {
-            peer.snapshotFailed("the leader's state is not complete: \(error)", now: now)
+            peer.step(
+                .snapshotFailed(reason: "the leader's state is not complete: \(error)"), now: now)
         }
         settle(now)
     }

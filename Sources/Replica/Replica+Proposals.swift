@@ -41,7 +41,7 @@ extension Replica {
         }
         prepared.append(record)
         counters.proposed += 1
-        peer.propose(Proposal(zxid: zxid, payload: record.payload), now: now)
+        peer.step(.propose(Proposal(zxid: zxid, payload: record.payload)), now: now)
         return true
     }
 

@@ -116,7 +116,7 @@ extension Replica {
             resume([write], now)
         case .takeover(let session, let learner):
             guard outcome == .ready else { return }
-            peer.answerRevalidation(session, valid: true, to: learner, now: now)
+            peer.step(.revalidated(session, valid: true, for: learner), now: now)
         }
     }
 
@@ -137,7 +137,7 @@ extension Replica {
             let request = ForwardedRequest(
                 session: gateway.live ?? .none, cxid: 0, code: .sync,
                 body: Operation.delete(path: .root, version: 0).body)
-            if !peer.forward(request, identities: nil, now: now) { reads.regather(token) }
+            if !peer.forward(request, identities: nil) { reads.regather(token) }
         } else {
             // A Java leader answers a SYNC without asking its followers. Only a committed
             // transaction proves that this leader still has a quorum.

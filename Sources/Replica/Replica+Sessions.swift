@@ -58,7 +58,7 @@ extension Replica {
         if previous == peer.state.id {
             sessionLeft(session)
         } else if let previous {
-            peer.tellMoved(session, to: previous, now: now)
+            peer.step(.sessionMoved(session, from: previous), now: now)
         }
     }
 
@@ -100,7 +100,7 @@ extension Replica {
         _ session: SessionID, takesOver: Bool, _ now: Milliseconds
     ) -> Bool {
         let touch = SessionTouch(session: session, timeoutMs: timeout(of: session))
-        guard peer.revalidate(touch, takesOver: takesOver, now: now) else { return false }
+        guard peer.revalidate(touch, takesOver: takesOver) else { return false }
         revalidations[session, default: 0] += 1
         return true
     }
@@ -352,7 +352,7 @@ extension Replica {
                     [.init(deadline: .max, completion: .takeover(touch.session, learner))])
             }
         }
-        peer.answerRevalidation(touch.session, valid: valid, to: learner, now: now)
+        peer.step(.revalidated(touch.session, valid: valid, for: learner), now: now)
     }
 
     // MARK: Expiry

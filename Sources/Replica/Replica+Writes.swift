@@ -136,7 +136,7 @@ extension Replica {
                 pending[key] = nil
                 return end(write, .refused(.init(.tooLarge(operation))))
             }
-            isSent = peer.forward(request, identities: identities, now: now)
+            isSent = peer.forward(request, identities: identities)
             if isSent { counters.forwarded += 1 }
         }
         if !isSent, pending.removeValue(forKey: key) != nil { parked.append(write) }

@@ -172,7 +172,7 @@ package final class Replica {
     /// Must be called at `nextDeadline` or earlier.
     package func tick(now: Milliseconds) {
         used.look(now: now, longest: Int64(options.tickMs) / 2)
-        peer.tick(now: now)
+        peer.step(.tick, now: now)
         useAnswers(now)
         if now >= nextHousekeeping {
             nextHousekeeping = now + Int64(options.tickMs) / 8

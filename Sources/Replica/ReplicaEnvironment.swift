@@ -16,8 +16,8 @@ package protocol ReplicaEnvironment: AnyObject {
     /// Cuts the log after a transaction. Durable on return.
     ///
     /// - Parameter zxid: The last transaction to keep.
-    /// - Returns: The new end of the log; nil if the log could not be cut.
-    func truncateLog(after zxid: Zxid) -> Zxid?
+    /// - Returns: What the disk has done. After a failure of the disk, the result has no meaning.
+    func truncateLog(after zxid: Zxid) -> TruncationOutcome
     /// Called when the served tree has this transaction.
     func applied(_ result: TxnResult)
     /// Called when another state has replaced the served tree. The new state contains all
@@ -30,7 +30,7 @@ package protocol ReplicaEnvironment: AnyObject {
     func replacedState(through zxid: Zxid, insteadOf former: FormerState)
     /// Writes the next part of a leader's state to the disk.
     func receive(_ chunk: [UInt8])
-    /// Replaces the old state on disk by the received one, and then calls `Peer.snapshotInstalled`.
+    /// Replaces the old state on disk by the received one, and then sends `Input.snapshotInstalled`.
     ///
     /// - Parameters:
     ///   - zxid: The last transaction of the state.

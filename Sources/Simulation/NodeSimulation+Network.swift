@@ -77,7 +77,7 @@ extension NodeSimulation {
         let node = self[link.to]
         let life = node.life
         after(latency(link)) {
-            node.tell(life) { $0.receive(notification, from: link.from, now: $1) }
+            node.tell(life, .notification(notification, from: link.from))
         }
     }
 
@@ -96,7 +96,7 @@ extension NodeSimulation {
     func reportLost(_ id: PeerID) {
         for node in nodes where node.id != id && network.joins(id, node.id) {
             let life = node.life
-            after(delay(faults.delay)) { node.tell(life) { $0.lost(id, now: $1) } }
+            after(delay(faults.delay)) { node.tell(life, .lost(id)) }
         }
     }
 
@@ -112,7 +112,7 @@ extension NodeSimulation {
         let dial = learner.dials
         let fail = {
             // If the learner has dialed again, this attempt no longer matters.
-            if learner.dials == dial { learner.tell(life) { $0.disconnectedFromLeader(now: $1) } }
+            if learner.dials == dial { learner.tell(life, .disconnectedFromLeader) }
         }
         after(learner.pause + delay(faults.delay)) { [self] in
             guard learner.life == life, learner.isRunning else { return }
@@ -125,8 +125,8 @@ extension NodeSimulation {
             network.connections[number] = Network.Connection(
                 learner: learner, leader: target, lives: (life, target.life))
             learner.uplink = number
-            target.tell(target.life) { $0.learnerConnected(number, now: $1) }
-            learner.tell(life) { $0.connectedToLeader(now: $1) }
+            target.tell(target.life, .learnerConnected(number))
+            learner.tell(life, .connectedToLeader)
         }
     }
 
@@ -142,9 +142,7 @@ extension NodeSimulation {
         noteSent(packet, on: number, toLeader: true)
         send(on: number, toLeader: true) { [self] in
             guard let connection = network.connections[number] else { return }
-            connection.leader.tell(connection.lives.leader) {
-                $0.receive(packet, from: number, now: $1)
-            }
+            connection.leader.tell(connection.lives.leader, .fromLearner(packet, number))
         }
     }
 
@@ -153,7 +151,7 @@ extension NodeSimulation {
         let packet = isChaotic && random.oneIn(2_000) ? damaged(packet) : packet
         sendToLearner(on: number) { [self] replica, now in
             if packet.kind == .upToDate { network.connections[number]?.isUpToDate = true }
-            replica.tell(now) { $0.receiveFromLeader(packet, now: $1) }
+            replica.step(.fromLeader(packet), now: now)
         }
     }
 
@@ -214,15 +212,13 @@ extension NodeSimulation {
         send(on: number, toLeader: toLeader) { [self] in
             network.connections[number]?.isBroken = true
             if toLeader {
-                connection.leader.tell(connection.lives.leader) {
-                    $0.learnerClosed(number, now: $1)
-                }
+                connection.leader.tell(connection.lives.leader, .learnerClosed(number))
             } else {
                 let learner = connection.learner
                 learner.take(connection.lives.learner) { replica, now in
                     guard learner.uplink == number else { return }
                     learner.uplink = nil
-                    replica.tell(now) { $0.disconnectedFromLeader(now: $1) }
+                    replica.step(.disconnectedFromLeader, now: now)
                 }
             }
         }

@@ -45,7 +45,7 @@ extension SimulatedNode: ReplicaEnvironment {
         case .awaitLearner(let learner):
             let life = life
             world.after(world.delay(world.faults.delay)) { [self] in
-                tell(life) { $0.learnerReady(learner, now: $1) }
+                tell(life, .learnerReady(learner))
             }
         case .saveAcceptedEpoch(let epoch):
             storing { () throws(StorageError) in try epochs?.setAccepted(epoch) }
@@ -107,12 +107,12 @@ extension SimulatedNode: ReplicaEnvironment {
                     world.sendToLearner(on: learner) {
                         $0.finishSnapshot(now: $1)
                     }
-                    return replica.tell(now) { $0.learnerReady(learner, now: $1) }
+                    return replica.step(.learnerReady(learner), now: now)
                 }
                 world.sendToLearner(on: learner) {
                     $0.receiveSnapshot(chunk, now: $1)
                 }
-                replica.tell(now) { $0.learnerProgressed(learner, now: $1) }
+                replica.step(.learnerProgressed(learner), now: now)
                 sendNext(chunks.dropFirst(), every: interval, to: learner, life)
             }
         }
@@ -137,22 +137,18 @@ extension SimulatedNode: ReplicaEnvironment {
         if let state = replica?.peer.state { trust(state) }
     }
 
-    func truncateLog(after zxid: Zxid) -> Zxid? {
-        guard acts() else { return nil }
+    func truncateLog(after zxid: Zxid) -> TruncationOutcome {
+        var outcome = TruncationOutcome.needsSnapshot
+        guard acts() else { return outcome }
         drain()
-        var end: Zxid?
         willCut(after: zxid)
         storing { () throws(StorageError) in
             guard let directory, var log = log.take() else { return }
-            let outcome = try directory.truncate(to: zxid, &log)
+            outcome = try directory.truncate(to: zxid, &log)
             self.log = consume log
-            switch outcome {
-            case .truncated(let last, reload: false): end = last
-            case .truncated(_, reload: true): perform(.restart(reason: "a snapshot is cut off"))
-            case .needsSnapshot: break
-            }
         }
-        return end
+        if case .truncated(_, reload: true) = outcome { world.count(.snapshotCutOff) }
+        return outcome
     }
 
     private func readLog(after zxid: Zxid, for learner: LearnerConnection) {
@@ -171,7 +167,7 @@ extension SimulatedNode: ReplicaEnvironment {
         }
         let (proposals, life) = (found, life)
         world.after(world.delay(20)) { [self] in
-            tell(life) { $0.logRead(proposals, for: learner, now: $1) }
+            tell(life, .logRead(proposals, for: learner))
         }
     }
 

@@ -164,6 +164,6 @@ extension SimulatedNode {
         }
         guard isDone else { return finishStep() }
         hasUnservedState = true
-        tell(life) { $0.snapshotInstalled(now: $1) }
+        tell(life, .snapshotInstalled)
     }
 }

@@ -138,7 +138,7 @@ final class SimulatedNode {
         }
         serveReplacedState()
         let life = life
-        tell(life) { $0.start(now: $1) }
+        tell(life, .start(heldFor: nil))
         scheduleTick(life)
         world.greet(self)
     }
@@ -250,8 +250,8 @@ final class SimulatedNode {
     }
 
     /// Gives an input to the protocol of a process.
-    func tell(_ life: Int, _ input: @escaping (inout Peer, Milliseconds) -> Void) {
-        take(life) { $0.tell($1, input) }
+    func tell(_ life: Int, _ input: Zab.Input) {
+        take(life) { $0.step(input, now: $1) }
     }
 
     private func step(_ input: Input) {

@@ -27,12 +27,12 @@ package enum Effect: Equatable, Sendable {
     /// that restarts before this effect is complete must not rely on its history yet, even if an
     /// epoch or a leader's state was already saved.
     case trustHistory
-    /// Append to the log. When the entry is on disk, call `Peer.logged` with the same generation.
+    /// Append to the log. When the entry is on disk, send `Input.logged` with the same generation.
     case append(Proposal, generation: Int)
-    /// Wait until everything appended is on disk, then call `Peer.drained`.
+    /// Wait until everything appended is on disk, then send `Input.drained`.
     case drainLog
-    /// Remove everything after this zxid from the log, durably. Then call `Peer.truncated` with the
-    /// new end of the log.
+    /// Remove everything after this zxid from the log, durably. Then send `Input.truncated` with the
+    /// outcome.
     case truncateLog(after: Zxid)
 
     // MARK: Learner
@@ -43,11 +43,11 @@ package enum Effect: Equatable, Sendable {
     /// Answer a PING. The answer lists the sessions that clients used since the previous answer.
     case answerPing(QuorumPacket)
     /// The leader begins to send its whole state (SNAP). Build a new state from the bytes that
-    /// follow. Until `serveSnapshot`, clients read the old state. Call `Peer.snapshotReceived` when
+    /// follow. Until `serveSnapshot`, clients read the old state. Send `Input.snapshotReceived` when
     /// the new state is complete.
     case beginSnapshot(Zxid, isExact: Bool, digest: UInt64?)
-    /// Replace the old state on disk by the new state and the ends of its epochs. Then call
-    /// `Peer.snapshotInstalled`. Later transactions are delivered to the new state.
+    /// Replace the old state on disk by the new state and the ends of its epochs. Then send
+    /// `Input.snapshotInstalled`. Later transactions are delivered to the new state.
     /// `losesTransactions`: the old state has committed transactions that the new state lacks.
     case installSnapshot(Zxid, EpochEnds, losesTransactions: Bool)
     /// From now on, clients read the new state.
@@ -71,13 +71,13 @@ package enum Effect: Equatable, Sendable {
     case stopListening
     case send(QuorumPacket, LearnerConnection)
     /// Send a SNAP packet with the zxid of the served state and with `data`, and then the served
-    /// state itself. Then call `Peer.learnerReady`.
+    /// state itself. Then send `Input.learnerReady`.
     case sendSnapshot(LearnerConnection, data: [UInt8]?)
-    /// Call `Peer.learnerReady` as soon as the learner has received almost everything that was sent
+    /// Send `Input.learnerReady` as soon as the learner has received almost everything that was sent
     /// to it.
     case awaitLearner(LearnerConnection)
     /// Read some committed transactions from the log files, beginning after the given zxid. Then
-    /// call `Peer.logRead` with these transactions.
+    /// send `Input.logRead` with these transactions.
     case readLog(after: Zxid, LearnerConnection)
     case close(LearnerConnection, reason: String)
     /// A learner forwards a write.

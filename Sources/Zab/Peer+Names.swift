@@ -63,7 +63,7 @@ extension Peer {
         if notification.replaced.contains(own)
             || (!state.replacedEnsembles.contains(name) && state.ensemble.quorum.isQuorum(others))
         {
-            hold(.otherEnsemble(name), now: state.now)
+            hold(.otherEnsemble(name))
         }
         return false
     }

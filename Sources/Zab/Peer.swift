@@ -3,10 +3,9 @@ package import Jute
 /// The protocol ZAB on one server. The caller, called the *driver*, reports what has happened.
 /// `Peer` answers with effects: the actions that the driver must perform.
 ///
-/// `Peer` has no sockets, files, threads or clock. The driver passes the present time to each
-/// method, and performs the effects of `takeEffects()` in order. If an effect has a result, its
-/// comment names the method that must get the result. A real server and the simulation run the same
-/// code.
+/// `Peer` has no sockets, files, threads or clock. The driver passes each `Input` with the present
+/// time to `step`, and performs the effects of `takeEffects()` in order. If an effect has a result,
+/// its comment names the input that reports it. A real server and the simulation run the same code.
 package struct Peer: Sendable {
     private enum Role: Sendable {
         /// Between two roles. The server waits until its whole log is on disk, because its next
@@ -75,7 +74,7 @@ package struct Peer: Sendable {
         return state.effects
     }
 
-    /// The driver must call `tick` at this time, or earlier.
+    /// The driver must send `Input.tick` at this time, or earlier.
     package var nextDeadline: Milliseconds {
         switch role {
         case .draining, .held: .max
@@ -85,28 +84,22 @@ package struct Peer: Sendable {
         }
     }
 
-    /// Starts the server. It looks for a leader, or it is held.
-    ///
-    /// - Parameters:
-    ///   - hold: The reason to exclude the server; nil if there is none.
-    ///   - now: The time.
-    package mutating func start(heldFor hold: Hold? = nil, now: Milliseconds) {
+    mutating func start(heldFor hold: Hold?) {
         // A server with an empty disk asks the other voters whether they have data. If it is the
         // only voter, it can trust its empty history immediately.
         if state.integrity == .empty, state.ensemble.voters == [state.id] { state.trustHistory() }
         state.hold = hold
         // At the start, the whole log is already on disk.
-        drained(now: now)
+        drained()
     }
 
-    package mutating func tick(now: Milliseconds) {
-        state.now = now
-        if emptinessPoll?.isReportDue(now) == true, let missing = emptinessPoll?.missing {
+    mutating func tick() {
+        if emptinessPoll?.isReportDue(state.now) == true, let missing = emptinessPoll?.missing {
             state.perform(.awaitsEmptyVoters(missing))
         }
         withElection { election, state in election.tick(state.now) }
-        withLearner(now) { learner, state throws(Departure) in try learner.tick(&state) }
-        withLeader(now) { leader, state throws(Departure) in try leader.tick(&state) }
+        withLearner { learner, state throws(Departure) in try learner.tick(&state) }
+        withLeader { leader, state throws(Departure) in try leader.tick(&state) }
     }
 
     package var status: Status {
@@ -131,10 +124,7 @@ package struct Peer: Sendable {
 
     // MARK: Doubt
 
-    /// Called when this server's tree is wrong. This server gives up its role, and cannot become
-    /// leader until it has received a leader's whole state.
-    package mutating func distrust(_ reason: String, now: Milliseconds) {
-        state.now = now
+    mutating func distrust(_ reason: String) {
         guard state.integrity == .trusted, state.ensemble.voters != [state.id] else { return }
         // From now on, this server votes only for candidates that have everything up to `last`. For
         // a follower, `last` is the end of its log on disk, because it has acknowledged this log.
@@ -144,18 +134,16 @@ package struct Peer: Sendable {
         let last = isEstablished ? state.history.lastCommitted : state.history.durable
         state.giveUpHistory(through: last)
         state.perform(.saveLoss(through: last))
-        withLearner(now) { _, _ throws(Departure) in throw Departure(reason) }
-        withLeader(now) { _, _ throws(Departure) in throw Departure(reason) }
+        withLearner { _, _ throws(Departure) in throw Departure(reason) }
+        withLeader { _, _ throws(Departure) in throw Departure(reason) }
         if isLooking { look() }
     }
 
-    /// Gives up the role and excludes this server from the ensemble. After a restart, this server
-    /// checks again whether it is held.
-    package mutating func hold(_ hold: Hold, now: Milliseconds) {
+    mutating func hold(_ hold: Hold) {
         state.hold = hold
         let departure = Departure("an administrator has to decide")
-        withLearner(now) { _, _ throws(Departure) in throw departure }
-        withLeader(now) { _, _ throws(Departure) in throw departure }
+        withLearner { _, _ throws(Departure) in throw departure }
+        withLeader { _, _ throws(Departure) in throw departure }
         if case .draining = role { return }
         role = .held(hold)
         report()
@@ -183,9 +171,8 @@ package struct Peer: Sendable {
 
     /// Runs a step of the learner if this server is a learner. An error ends the role.
     mutating func withLearner(
-        _ now: Milliseconds, _ step: (inout Learner, inout PeerState) throws(Departure) -> Void
+        _ step: (inout Learner, inout PeerState) throws(Departure) -> Void
     ) {
-        state.now = now
         guard case .following(var learner) = role else { return }
         // Now only `learner` refers to the collections of the role. So Swift does not copy them
         // when a step changes them.
@@ -207,9 +194,8 @@ package struct Peer: Sendable {
 
     /// Runs a step of the leader if this server leads. An error ends the role.
     mutating func withLeader(
-        _ now: Milliseconds, _ step: (inout Leader, inout PeerState) throws(Departure) -> Void
+        _ step: (inout Leader, inout PeerState) throws(Departure) -> Void
     ) {
-        state.now = now
         guard case .leading(var leader) = role else { return }
         role = .draining
         do throws(Departure) {
@@ -250,9 +236,8 @@ package struct Peer: Sendable {
     }
 
     /// Called when the whole log is on disk. The server then looks for a leader, or it is held.
-    package mutating func drained(now: Milliseconds) {
+    mutating func drained() {
         guard case .draining = role else { return }
-        state.now = now
         state.history.markDurable(state.history.lastLogged)
         if let hold = state.hold {
             role = .held(hold)
@@ -304,7 +289,7 @@ package struct Peer: Sendable {
             role = .following(Learner(leader: vote.leader, state: &state))
         }
         report()
-        withLeader(state.now) { leader, state throws(Departure) in try leader.advance(&state) }
+        withLeader { leader, state throws(Departure) in try leader.advance(&state) }
     }
 
     // MARK: Questions

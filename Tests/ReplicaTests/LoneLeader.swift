@@ -35,7 +35,7 @@ final class LoneLeader: ReplicaEnvironment {
     init(log: [Proposal] = [], starts: Bool = true) {
         self.log = log
         guard starts else { return }
-        replica.tell(0) { $0.start(now: $1) }
+        replica.step(.start(heldFor: nil), now: 0)
         while !replica.status.isSynchronized, now < 10_000 {
             now += 100
             replica.tick(now: now)
@@ -87,7 +87,7 @@ final class LoneLeader: ReplicaEnvironment {
     var isSavingSnapshot: Bool { false }
 
     func drainLog() -> Bool { !isDiskBroken }
-    func truncateLog(after zxid: Zxid) -> Zxid? { nil }
+    func truncateLog(after zxid: Zxid) -> TruncationOutcome { .needsSnapshot }
     func applied(_ result: TxnResult) {}
     func replacedState(through zxid: Zxid, insteadOf former: FormerState) {}
     func receive(_ chunk: [UInt8]) {}

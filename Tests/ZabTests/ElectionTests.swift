@@ -96,7 +96,7 @@ import Testing
 
     @Test func `nobody waits for the vote of a server whose connection has ended`() {
         var server = PeerHarness()
-        server.step { peer, now in peer.lost(3, now: now) }
+        server.step(.lost(3))
         server.hear(.looking, for: 2, from: 2)
         #expect(server.status.leader == 2)
 
@@ -104,20 +104,20 @@ import Testing
         server = PeerHarness()
         server.hear(.looking, for: 2, from: 2)
         #expect(server.status.leader == nil)
-        server.step { peer, now in peer.lost(3, now: now) }
+        server.step(.lost(3))
         #expect(server.status.leader == 2)
     }
 
     @Test func `a lost candidate, or a voter that is back, prevents an early decision`() {
         var server = PeerHarness(of: [1, 2, 3, 4, 5])
-        for lost: PeerID in [3, 4] { server.step { peer, now in peer.lost(lost, now: now) } }
+        for lost: PeerID in [3, 4] { server.step(.lost(lost)) }
         server.hear(.looking, for: 3, at: zxid(1, 1), epoch: 1, from: 4)
         server.hear(.looking, for: 3, at: zxid(1, 1), epoch: 1, from: 2)
         server.hear(.looking, for: 3, at: zxid(1, 1), epoch: 1, from: 5)
         #expect(server.status.leader == nil)
 
         server = PeerHarness()
-        server.step { peer, now in peer.lost(3, now: now) }
+        server.step(.lost(3))
         server.hear(.looking, for: 1, round: 0, from: 3)
         server.hear(.looking, for: 2, from: 2)
         #expect(server.status.leader == nil)
@@ -357,7 +357,7 @@ import Testing
             server.pass(5_000)
         }
         #expect(server.effects.notifications(to: 2).last?.standing?.reachable == [1, 3])
-        server.step { peer, now in peer.lost(3, now: now) }
+        server.step(.lost(3))
         #expect(server.pass(1_600).notifications(to: 2).last?.standing?.reachable == [1])
     }
 

@@ -111,10 +111,10 @@ import Testing
             count += 1
             let (receiver, message) = messages.removeFirst()
             if receiver == 1 {
-                let said = one.step { $0.receive(message, from: 2, now: $1) }
+                let said = one.step(.notification(message, from: 2))
                 messages += said.notifications(to: 2).map { (PeerID(2), $0) }
             } else {
-                let said = other.step { $0.receive(message, from: 1, now: $1) }
+                let said = other.step(.notification(message, from: 1))
                 messages += said.notifications(to: 1).map { (PeerID(1), $0) }
             }
         }
@@ -362,7 +362,7 @@ extension Vote {
         var leader = PeerHarness()
         leader.winElection()
         #expect(leader.peer.status.role == .leading)
-        leader.step { peer, now in peer.distrust("outvoted", now: now) }
+        leader.step(.distrust(reason: "outvoted"))
         #expect(leader.effects.contains(.saveLoss(through: .zero)))
         leader.drain()
         let votes = leader.effects.compactMap { effect in
@@ -382,7 +382,7 @@ extension Vote {
         // It is on no other disk, and was never acknowledged.
         leader.propose()
         leader.sync()
-        leader.step { peer, now in peer.distrust("outvoted", now: now) }
+        leader.step(.distrust(reason: "outvoted"))
         #expect(leader.effects.contains(.saveLoss(through: zxid(1, 1))))
         #expect(
             leader.peer.state.integrity == .mayHaveLost(bound: Bound(epoch: 1, zxid: zxid(1, 1))))
@@ -390,14 +390,14 @@ extension Vote {
 
     @Test func `doubt is noted once, and alone it helps nobody`() {
         var single = PeerHarness(of: [1])
-        single.step { peer, now in peer.distrust("rotten", now: now) }
+        single.step(.distrust(reason: "rotten"))
         #expect(single.effects.isEmpty)
         #expect(single.peer.status.role == .leading)
         var follower = PeerHarness()
         follower.joinQuorum(of: 3)
-        follower.step { peer, now in peer.distrust("outvoted", now: now) }
+        follower.step(.distrust(reason: "outvoted"))
         follower.drain()
-        follower.step { peer, now in peer.distrust("outvoted", now: now) }
+        follower.step(.distrust(reason: "outvoted"))
         #expect(follower.effects.isEmpty)
     }
 }

@@ -57,7 +57,7 @@ import Testing
         leader.acknowledge(zxid(2, 0), on: quick)
         for _ in 0..<5 {
             leader.pass(15_000)
-            leader.step { peer, now in peer.learnerProgressed(slow, now: now) }
+            leader.step(.learnerProgressed(slow))
         }
         leader.ready(slow)
         leader.acknowledge(zxid(2, 0), on: slow)
@@ -77,8 +77,8 @@ import Testing
         _ = leader.lead(with: [1])
         leader.drain()
         leader.step { peer, now in
-            peer.pause(now: now)
-            peer.resign("its disk is full", now: now)
+            peer.step(.pause, now: now)
+            peer.step(.resign(reason: "its disk is full"), now: now)
         }
         #expect(leader.effects.departs)
         #expect(leader.peer.state.standing?.canLead == false)
@@ -157,7 +157,7 @@ import Testing
         var leader = PeerHarness(id: 3)
         leader.winElection()
         let first = leader.introduce(1)
-        leader.step { peer, now in peer.wasBusy(for: 12_000, now: now) }
+        leader.step(.wasBusy(for: 12_000))
         #expect(leader.pass(31_999).to(first) == [])
         #expect(leader.pass(1).departs)
     }
@@ -303,7 +303,7 @@ import Testing
     @Test func `a leader without a quorum of learners steps down`() {
         var leader = PeerHarness(id: 3)
         let follower = leader.lead(with: [1])[0]
-        leader.step { peer, now in peer.learnerClosed(follower, now: now) }
+        leader.step(.learnerClosed(follower))
         #expect(leader.effects.departs)
         #expect(leader.effects.contains(.stopListening))
         #expect(leader.effects.contains(.drainLog))
@@ -341,7 +341,7 @@ import Testing
         follower.connect()
         var large: [QuorumPacket.Kind] = []
         for case .send(let packet, connection) in sent {
-            let answers = follower.step { peer, now in peer.receiveFromLeader(packet, now: now) }
+            let answers = follower.step(.fromLeader(packet))
             for effect in [Effect.send(packet, connection)] + answers {
                 switch effect {
                 case .send(let packet, _), .sendToLeader(let packet), .answerPing(let packet):
@@ -358,7 +358,7 @@ import Testing
         var leader = PeerHarness(id: 3)
         let followers = leader.lead(with: [1, 2])
         leader.introduce(1, accepted: 1)
-        leader.step { peer, now in peer.learnerClosed(followers[1], now: now) }
+        leader.step(.learnerClosed(followers[1]))
         #expect(leader.effects.departs)
     }
 
@@ -494,7 +494,7 @@ import Testing
         let followers = leader.lead(with: [1, 2])
         leader.propose()
         leader.acknowledge(zxid(2, 1), on: followers[0])
-        leader.step { peer, now in peer.learnerClosed(followers[0], now: now) }
+        leader.step(.learnerClosed(followers[0]))
         // It loses it again, by the TRUNC that brings it in line.
         let again = leader.introduce(1, accepted: 2)
         let effects = leader.promise(current: -1, last: zxid(2, 1), on: again)
@@ -520,7 +520,7 @@ import Testing
         var leader = PeerHarness(id: 3)
         let follower = leader.lead(with: [1])[0]
         leader.propose()
-        leader.step { peer, now in peer.learnerClosed(follower, now: now) }
+        leader.step(.learnerClosed(follower))
         #expect(leader.drain().notifications(to: 1).map(\.zxid) == [zxid(1, 1)])
     }
 

@@ -67,7 +67,7 @@ import Testing
     @Test func `the time in which it saved an epoch is no silence of the leader`() {
         var follower = PeerHarness()
         follower.discover(epoch: 1)
-        follower.step { peer, now in peer.wasBusy(for: 12_000, now: now) }
+        follower.step(.wasBusy(for: 12_000))
         #expect(!follower.pass(31_999).departs)
         #expect(follower.pass(1).departs)
     }
@@ -165,9 +165,7 @@ import Testing
             follower.follow(epoch: 1)
             let packet = QuorumPacket(
                 .proposal, zxid: zxid(1, 1), data: [1, 2], identities: checksum)
-            let effects = follower.step { peer, now in
-                peer.receiveFromLeader(packet, now: now)
-            }
+            let effects = follower.step(.fromLeader(packet))
             #expect(effects.departs && effects.appended.isEmpty)
         }
     }
@@ -315,6 +313,18 @@ import Testing
         #expect(effects.contains(.disconnectFromLeader))
         #expect(!effects.departs, "its promise counts only while it stays with this leader")
         #expect(follower.history.lastLogged == zxid(1, 5))
+    }
+
+    @Test
+    func `a server whose snapshot was cut off with its log restarts before it sends anything`() {
+        var follower = PeerHarness(log: log(1, 1...5), accepted: 1, current: 1)
+        follower.discover(epoch: 2)
+        follower.receive(.trunc, zxid(1, 3))
+        let effects = follower.step(.truncated(.truncated(last: zxid(1, 3), reload: true)))
+        guard case .restart? = effects.first else {
+            Issue.record("it continues with transactions that its disk no longer has: \(effects)")
+            return
+        }
     }
 
     @Test func `an unfinished TRUNC leaves memory and disk agreeing (rule 5, ZOOKEEPER-5094)`() {

@@ -251,7 +251,7 @@ import Testing
         var server = PeerHarness()
         server.joinQuorum(of: 3)
         server.connect()
-        server.step { peer, now in peer.hold(.otherEnsemble(3), now: now) }
+        server.step(.hold(.otherEnsemble(3)))
         #expect(server.effects.contains(.disconnectFromLeader))
         #expect(server.effects.contains(.drainLog))
         server.drain()

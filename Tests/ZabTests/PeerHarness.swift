@@ -34,7 +34,7 @@ struct PeerHarness {
             acceptedEpoch: accepted, currentEpoch: current, integrity: integrity,
             mostLost: mostLost, now: now)
         if let ensembleID { peer.know(ensembleID, isCommitted: isNameCommitted) }
-        step { peer, now in peer.start(heldFor: hold, now: now) }
+        step(.start(heldFor: hold))
     }
 
     @discardableResult
@@ -45,6 +45,11 @@ struct PeerHarness {
         return effects
     }
 
+    @discardableResult
+    mutating func step(_ input: Input) -> [Effect] {
+        step { peer, now in peer.step(input, now: now) }
+    }
+
     /// Time passes, and the server is told as often as it wants to be.
     @discardableResult
     mutating func pass(_ duration: Milliseconds) -> [Effect] {
@@ -52,10 +57,10 @@ struct PeerHarness {
         var all: [Effect] = []
         while peer.nextDeadline <= end {
             now = max(now + 1, peer.nextDeadline)
-            all += step { peer, now in peer.tick(now: now) }
+            all += step(.tick)
         }
         now = max(now, end)
-        all += step { peer, now in peer.tick(now: now) }
+        all += step(.tick)
         effects = all
         return all
     }
@@ -71,7 +76,7 @@ struct PeerHarness {
         let notification = Notification(
             state: stand, leader: leader, zxid: zxid, electionEpoch: round, peerEpoch: epoch,
             config: nil, ensemble: ensemble, replaced: replaced, standing: standing)
-        return step { peer, now in peer.receive(notification, from: sender, now: now) }
+        return step(.notification(notification, from: sender))
     }
 
     /// An empty server speaks of empty disks.
@@ -85,7 +90,7 @@ struct PeerHarness {
             config: nil,
             emptiness: Notification.Emptiness(
                 question: question, answer: answer, acceptedEpoch: accepted))
-        return step { peer, now in peer.receive(notification, from: sender, now: now) }
+        return step(.notification(notification, from: sender))
     }
 
     /// Every other voter votes for this server.
@@ -116,30 +121,30 @@ struct PeerHarness {
     mutating func sync(generation: Int? = nil) -> [Effect] {
         let last = peer.state.history.lastLogged
         let generation = generation ?? peer.state.generation
-        return step { peer, now in peer.logged(through: last, generation: generation, now: now) }
+        return step(.logged(through: last, generation: generation))
     }
 
     @discardableResult
     mutating func drain() -> [Effect] {
-        step { peer, now in peer.drained(now: now) }
+        step(.drained)
     }
 
     @discardableResult
     mutating func truncated(succeeded: Bool = true) -> [Effect] {
-        let cut = cut
-        return step { peer, now in peer.truncated(to: succeeded ? cut : nil, now: now) }
+        guard succeeded, let cut else { return step(.truncated(.needsSnapshot)) }
+        return step(.truncated(.truncated(last: cut, reload: false)))
     }
 
     // MARK: Learner
 
     @discardableResult
     mutating func connect() -> [Effect] {
-        step { peer, now in peer.connectedToLeader(now: now) }
+        step(.connectedToLeader)
     }
 
     @discardableResult
     mutating func disconnect() -> [Effect] {
-        step { peer, now in peer.disconnectedFromLeader(now: now) }
+        step(.disconnectedFromLeader)
     }
 
     @discardableResult
@@ -150,7 +155,7 @@ struct PeerHarness {
         let proposal = data.map { Proposal(zxid: zxid, payload: $0) }
         let packet = QuorumPacket(
             kind, zxid: zxid, data: data, identities: isTransaction ? proposal?.checksum : nil)
-        return step { peer, now in peer.receiveFromLeader(packet, now: now) }
+        return step(.fromLeader(packet))
     }
 
     @discardableResult
@@ -191,12 +196,12 @@ struct PeerHarness {
     @discardableResult
     mutating func receiveSnapshot(at zxid: Zxid, ends: EpochEnds? = nil) -> [Effect] {
         receive(.snap, zxid, data: ends?.snapshotData)
-        return step { peer, now in peer.snapshotReceived(now: now) }
+        return step(.snapshotReceived)
     }
 
     @discardableResult
     mutating func installSnapshot() -> [Effect] {
-        step { peer, now in peer.snapshotInstalled(now: now) }
+        step(.snapshotInstalled)
     }
 
     // MARK: Leader
@@ -208,7 +213,7 @@ struct PeerHarness {
     ) -> LearnerConnection {
         lastConnection += 1
         let connection = lastConnection
-        step { peer, now in peer.learnerConnected(connection, now: now) }
+        step(.learnerConnected(connection))
         let info = LearnerInfo(id: id, configVersion: 0)
         receive(
             observes ? .observerInfo : .followerInfo, zxid(accepted, 0), data: info.data,
@@ -221,15 +226,13 @@ struct PeerHarness {
         _ kind: QuorumPacket.Kind, _ zxid: Zxid, data: [UInt8]? = nil,
         on connection: LearnerConnection
     ) -> [Effect] {
-        step { peer, now in
-            peer.receive(QuorumPacket(kind, zxid: zxid, data: data), from: connection, now: now)
-        }
+        step(.fromLearner(QuorumPacket(kind, zxid: zxid, data: data), connection))
     }
 
     /// A learner has taken what was sent to it.
     @discardableResult
     mutating func ready(_ connection: LearnerConnection) -> [Effect] {
-        step { peer, now in peer.learnerReady(connection, now: now) }
+        step(.learnerReady(connection))
     }
 
     /// ACKEPOCH, as from a server of the original; with `ends` as from one of Aviary's.
@@ -283,7 +286,7 @@ struct PeerHarness {
     mutating func propose(_ text: String = "write") -> [Effect] {
         step { peer, now in
             guard let zxid = peer.zxidOfNextProposal(now: now) else { return }
-            peer.propose(Proposal(zxid: zxid, payload: Array(text.utf8)), now: now)
+            peer.step(.propose(Proposal(zxid: zxid, payload: Array(text.utf8))), now: now)
         }
     }
 

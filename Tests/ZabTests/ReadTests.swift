@@ -56,7 +56,7 @@ import Testing
         var leader = PeerHarness(id: 3)
         let followers = leader.lead(with: [1, 2])
         leader.read(7)
-        leader.step { peer, now in peer.learnerClosed(followers[0], now: now) }
+        leader.step(.learnerClosed(followers[0]))
         let again = leader.admit(1, last: .zero)
         leader.pass(1000)
         #expect(pong(&leader, again).confirmedReads == [7])
@@ -78,7 +78,7 @@ import Testing
         leader.read(7)
         leader.read(8)
         let again = leader.admit(1, last: .zero)
-        leader.step { peer, now in peer.learnerClosed(followers[1], now: now) }
+        leader.step(.learnerClosed(followers[1]))
         leader.pass(1000)
         #expect(pong(&leader, again).confirmedReads == [7, 8])
     }
@@ -87,7 +87,7 @@ import Testing
         var leader = PeerHarness(id: 3)
         let follower = leader.lead(with: [1])[0]
         leader.read(7)
-        leader.step { peer, now in peer.learnerClosed(follower, now: now) }
+        leader.step(.learnerClosed(follower))
         #expect(leader.effects.contains(.readsAbandoned))
     }
 

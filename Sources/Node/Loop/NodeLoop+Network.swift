@@ -15,7 +15,7 @@ extension NodeLoop {
             if settings.election?.peers[sender] != nil { heardInElections[sender] = now }
             do throws(JuteError) {
                 let notification = try Notification(message: message)
-                tell { $0.receive(notification, from: sender, now: $1) }
+                step(.notification(notification, from: sender))
             } catch {
                 logger.warning("server \(sender) sent a malformed notification: \(error)")
             }
@@ -24,21 +24,21 @@ extension NodeLoop {
         // connection has closed.
         election?.onPeerLost = { [unowned self] peer in
             publishStatus(now)
-            tell { $0.lost(peer, now: $1) }
+            step(.lost(peer))
         }
         listener.onConnected = { [unowned self] learner in
-            tell { $0.learnerConnected(learner, now: $1) }
+            step(.learnerConnected(learner))
         }
         listener.onPacket = { [unowned self] learner, packet in
             let now = now
             heardFromLearners[learner] = now
-            replica?.tell(now) { $0.receive(packet, from: learner, now: $1) }
+            replica?.step(.fromLearner(packet, learner), now: now)
         }
         listener.onReadComplete = { [unowned self] in batch { _, _ in } }
         listener.onClosed = { [unowned self] learner, reason in
             heardFromLearners[learner] = nil
             logger.info("learner's connection \(learner) closed: \(reason)")
-            tell { $0.learnerClosed(learner, now: $1) }
+            step(.learnerClosed(learner))
         }
     }
 
@@ -50,7 +50,7 @@ extension NodeLoop {
         let connection = LeaderConnection(eventLoop: eventLoop, logger: logger)
         leaderConnection = connection
         connection.onConnected = { [unowned self] in
-            tell { $0.connectedToLeader(now: $1) }
+            step(.connectedToLeader)
         }
         connection.onPacket = { [unowned self] packet in
             let now = now
@@ -58,7 +58,7 @@ extension NodeLoop {
             // The answer to a PING lists the sessions that clients have used. Some of these uses
             // may still wait in the mailbox, so the mailbox is emptied first.
             if packet.kind == .ping { drainMailbox() }
-            replica?.tell(now) { $0.receiveFromLeader(packet, now: $1) }
+            replica?.step(.fromLeader(packet), now: now)
         }
         connection.onSnapshotChunk = { [unowned self] chunk in
             replica?.receiveSnapshot(chunk, now: now)
@@ -74,7 +74,7 @@ extension NodeLoop {
             guard leaderConnection === connection else { return }
             leaderConnection = nil
             logger.info("connection to leader \(leader) closed: \(reason)")
-            tell { $0.disconnectedFromLeader(now: $1) }
+            step(.disconnectedFromLeader)
         }
         connection.connect(
             to: address, timeout: .milliseconds(settings.timing.tickTime * 2))
@@ -122,7 +122,7 @@ extension NodeLoop {
                 if chunk == nil || now - toldAt > 500 {
                     toldAt = now
                     eventLoop.execute { [bound] in
-                        bound.value.tell { $0.learnerProgressed(learner, now: $1) }
+                        bound.value.step(.learnerProgressed(learner))
                         if chunk == nil { bound.value.perform(.awaitLearner(learner)) }
                     }
                 }
@@ -145,7 +145,7 @@ extension NodeLoop {
         storage.readLog(after: zxid, through: min(history.durable, history.lastCommitted)) {
             [shared] proposals in
             shared.post { loop, replica in
-                replica.tell(loop.now) { $0.logRead(proposals, for: learner, now: $1) }
+                replica.step(.logRead(proposals, for: learner), now: loop.now)
             }
         }
     }
@@ -167,7 +167,7 @@ extension NodeLoop {
             try storage.directory.checkInPlace()
             try change(&storage.epochs)
         }
-        tell { $0.wasBusy(for: $1 - start, now: $1) }
+        step(.wasBusy(for: now - start))
     }
 }
 
@@ -223,7 +223,7 @@ extension NodeLoop: ReplicaEnvironment {
             sendSnapshot(data, to: learner)
         case .awaitLearner(let learner):
             listener.whenReady(learner) { [unowned self] in
-                tell { $0.learnerReady(learner, now: $1) }
+                step(.learnerReady(learner))
             }
         case .readLog(let zxid, let learner):
             readLog(after: zxid, for: learner)
@@ -260,19 +260,14 @@ extension NodeLoop: ReplicaEnvironment {
         return !hasLeft
     }
 
-    func truncateLog(after zxid: Zxid) -> Zxid? {
-        if hasLeft { return nil }
+    func truncateLog(after zxid: Zxid) -> TruncationOutcome {
+        var outcome = TruncationOutcome.needsSnapshot
+        if hasLeft { return outcome }
         logger.info("cutting the log after \(zxid)")
-        var end: Zxid?
         store("the log cannot be cut") { () throws(StorageError) in
-            switch try storage.truncate(after: zxid) {
-            case .truncated(let last, reload: false): end = last
-            case .truncated(_, reload: true):
-                restart(because: "the snapshot that the state comes from was cut off with the log")
-            case .needsSnapshot: break
-            }
+            outcome = try storage.truncate(after: zxid)
         }
-        return end
+        return outcome
     }
 
     func applied(_ result: TxnResult) {
@@ -306,7 +301,7 @@ extension NodeLoop: ReplicaEnvironment {
         ) { [shared] result in
             shared.post { loop, replica in
                 switch result {
-                case .success: replica.tell(loop.now) { $0.snapshotInstalled(now: $1) }
+                case .success: replica.step(.snapshotInstalled, now: loop.now)
                 case .failure(let error):
                     loop.storageFailed(
                         error, "the leader's state cannot be written",

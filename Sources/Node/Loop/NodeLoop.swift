@@ -149,8 +149,8 @@ final class NodeLoop {
     }
 
     /// Tells the protocol what has happened, as a part of the present batch.
-    func tell(_ input: (inout Peer, Milliseconds) -> Void) {
-        batch { replica, now in replica.tell(now, input) }
+    func step(_ input: Input) {
+        batch { replica, now in replica.step(input, now: now) }
     }
 
     private func endBatch() {
@@ -185,7 +185,7 @@ final class NodeLoop {
         }
         // Ask the other voters to prefer other candidates in the next election. Stop asking when
         // there is no leader, because perhaps only this server can lead.
-        if replica.status.isSynchronized { tell { $0.pause(now: $1) } }
+        if replica.status.isSynchronized { step(.pause) }
         let since = unfitSince ?? now
         unfitSince = since
         let followers = Set(replica.peer.learners.filter { $0.isActive }.map { $0.id })
@@ -202,7 +202,7 @@ final class NodeLoop {
             isSlow
             ? "the disk of this server is too slow"
             : "this server has too little room, and others have enough"
-        tell { $0.resign(reason, now: $1) }
+        step(.resign(reason: reason))
     }
 
     private static let shortestPatience: Milliseconds = 5_000
@@ -334,7 +334,7 @@ final class NodeLoop {
         roomWatch?.start()
         let begin = { [self] in
             whenBound(.success(()))
-            tell { $0.start(heldFor: initialHold, now: $1) }
+            step(.start(heldFor: initialHold))
         }
         guard let election else { return begin() }
         let fail = { (error: BindError) in

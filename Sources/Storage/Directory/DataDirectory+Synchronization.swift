@@ -1,15 +1,5 @@
 package import Jute
 
-package enum TruncationOutcome: Equatable, Sendable {
-    /// The log now ends with `last`. This is the requested transaction, or an earlier one if the
-    /// log does not have the requested transaction. If `reload` is true, a snapshot was set aside,
-    /// so the tree must be read again with `recover`.
-    case truncated(last: Zxid, reload: Bool)
-    /// The snapshots and the log do not contain the state at the requested transaction. Nothing was
-    /// changed, and the leader has to send its whole state.
-    case needsSnapshot
-}
-
 extension DataDirectory {
     /// Removes every transaction above `zxid`, for a leader's TRUNC. Durable on return.
     ///

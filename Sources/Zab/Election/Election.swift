@@ -194,7 +194,7 @@ struct Election: Sendable {
     }
 
     /// Whether a vote beats the present one. If both candidates have the same history, but one of
-    /// them asks the voters to prefer others (`Peer.pause`), this candidate loses. ZooKeeper
+    /// them asks the voters to prefer others (`Input.pause`), this candidate loses. ZooKeeper
     /// servers do not know this rule, so it does not apply to them.
     private func isBetter(_ vote: Vote) -> Bool {
         if (vote.peerEpoch, vote.zxid) == (proposal.peerEpoch, proposal.zxid),

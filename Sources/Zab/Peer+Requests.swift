@@ -1,0 +1,96 @@
+package import Jute
+
+// Requests of the driver that have an immediate result, unlike an `Input`.
+
+extension Peer {
+    // MARK: Learner
+
+    /// Sends a write to the leader.
+    ///
+    /// - Returns: False if this server is not synchronized with a leader. In this case, nothing is
+    ///   sent.
+    package mutating func forward(
+        _ request: ForwardedRequest, identities: [Identity]?
+    ) -> Bool {
+        guard isSynchronizedLearner else { return false }
+        state.perform(
+            .sendToLeader(
+                QuorumPacket(
+                    .request, zxid: .untrusted, data: request.data, identities: identities)))
+        return true
+    }
+
+    /// Asks the leader whether a session is alive, and renews it.
+    ///
+    /// - Parameters:
+    ///   - touch: The session and its timeout.
+    ///   - takesOver: Whether this server now owns the session. A ZooKeeper leader always treats
+    ///     this as true.
+    /// - Returns: False if this server is not synchronized with a leader. In this case, nothing is
+    ///   sent.
+    package mutating func revalidate(
+        _ touch: SessionTouch, takesOver: Bool
+    ) -> Bool {
+        guard isSynchronizedLearner else { return false }
+        state.perform(
+            .sendToLeader(
+                QuorumPacket(
+                    .revalidate, zxid: .untrusted,
+                    data: SessionTouch.data([touch]) + (takesOver ? [] : [0]))))
+        return true
+    }
+
+    // MARK: Leader
+
+    /// The zxid of the next proposal; nil if this server cannot propose now.
+    package mutating func zxidOfNextProposal(now: Milliseconds) -> Zxid? {
+        var zxid: Zxid?
+        state.now = now
+        withLeader { leader, _ throws(Departure) in zxid = try leader.zxidOfNextProposal() }
+        return zxid
+    }
+
+    /// Begins a linearizable read. Later, the effect `readConfirmed` or `readsAbandoned` ends it.
+    ///
+    /// - Returns: True if this server is an established leader. Otherwise, no read begins.
+    package mutating func confirmRead(_ token: ReadToken, now: Milliseconds) -> Bool {
+        var begun = false
+        state.now = now
+        withLeader { leader, state in
+            guard leader.isEstablished else { return }
+            begun = true
+            leader.beginRead(.own(token), &state)
+        }
+        return begun
+    }
+
+    /// The servers that follow or observe this leader now.
+    package var learners: [(id: PeerID, acknowledged: Zxid, isActive: Bool)] {
+        withReadOnlyLeader { $0.learners() } ?? []
+    }
+
+    /// The zxid after which the log must keep all transactions, because a learner still needs them.
+    /// Nil if every learner has everything.
+    package var oldestAwaited: Zxid? { withReadOnlyLeader { $0.oldestAwaited } ?? nil }
+
+    /// Returns the time up to which the leader knows every use of a session, on any server.
+    /// Learners report later uses with their next answers to PINGs.
+    package func reportedAt(now: Milliseconds) -> Milliseconds {
+        withReadOnlyLeader { $0.reportedAt(now: now) } ?? now
+    }
+
+    /// Returns for how long the reports of a disconnected learner are missing, and sets this time
+    /// to 0. If this time is long, the caller must renew all sessions.
+    ///
+    /// Learners regularly report which sessions their clients have used. When a learner
+    /// disconnects, the leader does not know which sessions were used after the last report. If
+    /// several learners have disconnected since the last call, the longest time is returned.
+    package mutating func takeSilence() -> Milliseconds {
+        defer { state.silence = 0 }
+        return state.silence
+    }
+
+    package func peer(of connection: LearnerConnection) -> PeerID? {
+        withReadOnlyLeader { $0.followers[connection]?.id } ?? nil
+    }
+}
