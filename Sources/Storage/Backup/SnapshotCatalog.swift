@@ -74,10 +74,9 @@ package final class SnapshotCatalog: Sendable {
                 known[key] = .some(entry)
             }
             return entry.map { ($0, file) }
-        } catch {
+        } catch .disk(let error) where error.reason == .notFound {
             // The snapshot never existed, or was purged after it was listed.
-            if error.reason == .notFound { return nil }
-            throw error
+            return nil
         }
     }
 
@@ -90,9 +89,8 @@ package final class SnapshotCatalog: Sendable {
         let summary: SnapshotSummary
         do throws(StorageError) {
             summary = try store.verify(name)
-        } catch {
-            if case .damagedSnapshot = error { return nil }
-            throw error
+        } catch .damagedSnapshot {
+            return nil
         }
         let digest = summary.digest.flatMap { $0.zxid == name.zxid ? $0.digest : nil }
         return CatalogEntry(

@@ -284,9 +284,8 @@ extension Disk {
     fileprivate func lock(folder: String) throws(StorageError) -> any DiskLock {
         do throws(StorageError) {
             return try lock(folder + "/" + FileNames.lock)
-        } catch {
-            if error.reason == .locked { throw .locked(path: folder) }
-            throw error
+        } catch .disk(let error) where error.reason == .locked {
+            throw .locked(path: folder)
         }
     }
 

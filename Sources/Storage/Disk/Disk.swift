@@ -128,16 +128,10 @@ extension DiskFile {
 
     /// Up to `count` bytes from `offset` on.
     package func read(_ count: Int, at offset: Int) throws(StorageError) -> [UInt8] {
-        var failure: StorageError?
-        let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
-            do throws(StorageError) {
-                initialized = try read(into: UnsafeMutableRawBufferPointer(buffer), at: offset)
-            } catch {
-                failure = error
-            }
+        try [UInt8](unsafeUninitializedCapacity: count) {
+            buffer, initialized throws(StorageError) in
+            initialized = try read(into: UnsafeMutableRawBufferPointer(buffer), at: offset)
         }
-        if let failure { throw failure }
-        return bytes
     }
 }
 
@@ -147,9 +141,8 @@ extension Disk {
         do throws(StorageError) {
             let file = try open(path, .read)
             return try file.read(try file.size(), at: 0)
-        } catch {
-            if error.reason == .notFound { return nil }
-            throw error
+        } catch .disk(let error) where error.reason == .notFound {
+            return nil
         }
     }
 

@@ -85,9 +85,8 @@ package final class PosixDisk: Disk {
             let file = PosixFile(try openDescriptor(path, O_RDONLY, .lock), path: path)
             // A shared lock, so that two simultaneous checks do not disturb each other.
             return try !file.lock(LOCK_SH)
-        } catch {
-            if error.reason == .notFound { return false }
-            throw error
+        } catch .disk(let error) where error.reason == .notFound {
+            return false
         }
     }
 
@@ -142,11 +141,7 @@ package final class PosixDisk: Disk {
     private func openDescriptor(
         _ path: String, _ flags: Int32, _ operation: DiskError.Operation
     ) throws(StorageError) -> Int32 {
-        while true {
-            let descriptor = Glibc.open(path, flags | O_CLOEXEC, 0o600)
-            if descriptor >= 0 { return descriptor }
-            if errno != EINTR { throw lastError(operation, path) }
-        }
+        try uninterrupted(operation, path) { Glibc.open(path, flags | O_CLOEXEC, 0o600) }
     }
 }
 
@@ -188,13 +183,11 @@ private final class PosixFile: DiskFile, DiskLock {
         var done = 0
         while done < buffer.count {
             let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[done...])
-            let count = pread(descriptor, rest.baseAddress, rest.count, off_t(offset + done))
-            if count == 0 { break }
-            if count > 0 {
-                done += count
-            } else if errno != EINTR {
-                throw lastError(.read, path)
+            let count = try uninterrupted(.read, path) {
+                pread(descriptor, rest.baseAddress, rest.count, off_t(offset + done))
             }
+            if count == 0 { break }
+            done += count
         }
         return done
     }
@@ -204,20 +197,15 @@ private final class PosixFile: DiskFile, DiskLock {
         var done = 0
         while done < bytes.count {
             let rest = UnsafeRawBufferPointer(rebasing: bytes[done...])
-            let count = pwrite(descriptor, rest.baseAddress, rest.count, off_t(offset + done))
-            if count >= 0 {
-                done += count
-            } else if errno != EINTR {
-                throw lastError(.write, path)
+            done += try uninterrupted(.write, path) {
+                pwrite(descriptor, rest.baseAddress, rest.count, off_t(offset + done))
             }
         }
     }
 
     func resize(to size: Int) throws(StorageError) {
         try checkTrust(.resize)
-        while ftruncate(descriptor, off_t(size)) != 0 {
-            if errno != EINTR { throw lastError(.resize, path) }
-        }
+        _ = try uninterrupted(.resize, path) { ftruncate(descriptor, off_t(size)) }
     }
 
     func allocate(to size: Int) throws(StorageError) {
@@ -245,6 +233,17 @@ private final class PosixFile: DiskFile, DiskLock {
         if poisoned.load(ordering: .acquiring) {
             throw .disk(DiskError(.poisoned, operation, path))
         }
+    }
+}
+
+/// Makes a system call, and repeats it if a signal has interrupted it.
+private func uninterrupted<Number: SignedInteger>(
+    _ operation: DiskError.Operation, _ path: String, _ call: () -> Number
+) throws(StorageError) -> Number {
+    while true {
+        let result = call()
+        if result >= 0 { return result }
+        if errno != EINTR { throw lastError(operation, path) }
     }
 }
 

@@ -61,8 +61,7 @@ extension DataDirectory {
                 }
                 try note(outcome.repairs, besides: outcome.damage, in: &audit)
                 found = outcome.damage
-            } catch {
-                guard case .damagedLog(let damage) = error else { throw error }
+            } catch .damagedLog(let damage) {
                 found = damage
                 mayBeBridged = true
             }

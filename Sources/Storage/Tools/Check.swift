@@ -170,21 +170,15 @@ package struct Check: Codable, Equatable, Sendable {
             let loaded = try store.load(name)
             snapshots += 1
             return loaded
-        } catch {
-            switch error {
-            case .damagedSnapshot(_, let problem):
-                // The content is damaged, so the zxid is known only if the file's name contains it.
-                let isNamed = SnapshotName(fileName: name.fileName) != nil
-                problems.append(
-                    Problem(file: path, zxid: isNamed ? "\(name.zxid)" : nil, what: problem))
-                return nil
-            case .compressedSnapshot:
-                notes.append("\(path): it is compressed, and Aviary cannot read it")
-                return nil
-            default:
-                throw error
-            }
+        } catch .damagedSnapshot(_, let problem) {
+            // The content is damaged, so the zxid is known only if the file's name contains it.
+            let isNamed = SnapshotName(fileName: name.fileName) != nil
+            problems.append(
+                Problem(file: path, zxid: isNamed ? "\(name.zxid)" : nil, what: problem))
+        } catch .compressedSnapshot {
+            notes.append("\(path): it is compressed, and Aviary cannot read it")
         }
+        return nil
     }
 }
 

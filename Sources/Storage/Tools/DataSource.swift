@@ -118,11 +118,8 @@ extension SnapshotStore {
             let summary = try store.verify(name)
             if let digest = summary.digest { name.zxid = digest.zxid }
             loaded = try store.load(name)
-        } catch {
-            if case .damagedSnapshot(_, let problem) = error {
-                throw .refused("it is not a complete snapshot: \(problem)")
-            }
-            throw error
+        } catch .damagedSnapshot(_, let problem) {
+            throw .refused("it is not a complete snapshot: \(problem)")
         }
         guard let digest = loaded.summary.digest else {
             throw .refused("it has no digest, so its zxid is unknown")

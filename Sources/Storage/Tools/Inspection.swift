@@ -134,12 +134,10 @@ package struct Inspection: Codable, Equatable, Sendable {
             let summary = try store.verify(name)
             snapshot.digest = summary.digest.map { hexadecimal($0.digest) }
             snapshot.through = summary.upperBound?.description
-        } catch {
-            switch error {
-            case .damagedSnapshot(_, let problem): snapshot.problem = problem
-            case .compressedSnapshot: snapshot.problem = "it is compressed"
-            default: throw error
-            }
+        } catch .damagedSnapshot(_, let problem) {
+            snapshot.problem = problem
+        } catch .compressedSnapshot {
+            snapshot.problem = "it is compressed"
         }
         return snapshot
     }
