@@ -36,7 +36,7 @@ package struct BackupFolder: Sendable {
             let file = path + "/" + SnapshotName(zxid).fileName
             let time = try disk.modificationTime(of: file).milliseconds
             if time > newest?.time ?? .min {
-                newest = (try disk.open(file, .read).size(), time)
+                newest = (try disk.size(of: file), time)
             }
         }
         return newest

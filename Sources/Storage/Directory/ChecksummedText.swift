@@ -29,3 +29,17 @@ struct ChecksummedText {
         return Array("\(text)crc32c \(String(checksum, radix: 16))\n".utf8)
     }
 }
+
+extension Disk {
+    /// A value in a `ChecksummedText` file; nil if the file is missing or damaged.
+    func value(_ key: String, in path: String) throws(StorageError) -> String? {
+        try content(of: path).flatMap { ChecksummedText($0)?[key] }
+    }
+
+    /// Replaces the content of a file with a `ChecksummedText`. Durable on return.
+    func write(
+        values: KeyValuePairs<String, String>, as name: String, in directory: String
+    ) throws(StorageError) {
+        try write(ChecksummedText(values).bytes, as: name, in: directory)
+    }
+}

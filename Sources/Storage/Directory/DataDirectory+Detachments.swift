@@ -26,8 +26,7 @@ extension DataDirectory {
                         time: try disk.exists(about) ? disk.modificationTime(of: about) : .zero)
                 }
                 for file in try disk.names(in: place) {
-                    let size = try disk.open(place + "/" + file, .read).size()
-                    found[number]?.files.append((file, size))
+                    found[number]?.files.append((file, try disk.size(of: place + "/" + file)))
                 }
             }
         }
@@ -37,9 +36,7 @@ extension DataDirectory {
 
 extension Disk {
     fileprivate func cause(of place: String) throws(StorageError) -> DetachmentCause? {
-        try content(of: place + FileNames.aboutSuffix)
-            .flatMap { ChecksummedText($0)?["cause"] }
-            .flatMap { DetachmentCause(rawValue: $0) }
+        try value("cause", in: place + FileNames.aboutSuffix).flatMap(DetachmentCause.init)
     }
 
     /// The numbers of a folder's detachments.

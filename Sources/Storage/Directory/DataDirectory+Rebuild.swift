@@ -49,18 +49,13 @@ extension Disk {
             try expectNoLog(in: folder)
             let cause: DetachmentCause = isNew ? .unused : .adoptedQuorum
             let replaced = try names(in: folder).filter { name in
-                isState(name) || (from != "quorum" && isPromise(name))
+                FileNames.isState(name) || name == FileNames.identity
+                    || (from != "quorum" && isPromise(name))
             }
             try setAside(replaced, of: folder, because: cause, into: number)
         }
         try remove(path)
         try syncDirectory(snapshotPath)
-    }
-
-    /// Whether a file is a part of the member's data: a snapshot, a log, a sidecar or the identity.
-    func isState(_ name: String) -> Bool {
-        SnapshotName(fileName: name) != nil || FileNames.log(named: name) != nil
-            || FileNames.sidecar(named: name) != nil || name == FileNames.identity
     }
 
     /// Whether a file has this member's epochs or the name of its ensemble.

@@ -13,8 +13,7 @@ extension Disk {
         let path = snapshotPath + "/" + FileNames.restored
         guard let marker = try content(of: path) else { return }
         // Without this check, the members would start an ensemble with an empty tree.
-        guard try names(in: snapshotPath).contains(where: { SnapshotName(fileName: $0) != nil })
-        else {
+        guard try names(in: snapshotPath).contains(where: FileNames.isSnapshot) else {
             throw .layout(
                 "\(snapshotPath) has restored data without a snapshot: the restore was not finished"
             )
@@ -47,7 +46,7 @@ extension Disk {
         guard try exists(folder + "/" + FileNames.identity) else { return }
         try expectNoLog(in: folder)
         let aside = try SetAside(on: self, from: folder, because: .replacedEnsemble)
-        for name in try names(in: folder) where isState(name) && name != FileNames.identity {
+        for name in try names(in: folder) where FileNames.isState(name) {
             try aside.move(name)
         }
         try aside.finish()

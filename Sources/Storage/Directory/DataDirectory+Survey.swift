@@ -21,11 +21,8 @@ extension DataDirectory {
     ///
     /// - Throws: `.disk`.
     package func isUnfinished() throws(StorageError) -> Bool {
-        for name in [FileNames.install, FileNames.rebuild]
-        where try disk.exists(snapshotPath + "/" + name) {
-            return true
-        }
-        return false
+        try disk.exists(snapshotPath + "/" + FileNames.install)
+            || disk.exists(snapshotPath + "/" + FileNames.rebuild)
     }
 
     /// The epochs in the files. Repairs nothing.

@@ -86,14 +86,12 @@ extension Disk {
         let name = FileNames.snapshot(zxid)
         let number = try nextDetachment(in: [snapshotPath, logPath])
         if try !exists(snapshotPath + "/" + name + FileNames.temporarySuffix) {
-            let snapshots = try names(in: snapshotPath).filter { other in
-                SnapshotName(fileName: other) != nil && other != name
+            let snapshots = try names(in: snapshotPath).filter {
+                FileNames.isSnapshot($0) && $0 != name
             }
             try setAside(snapshots, of: snapshotPath, because: cause, into: number)
             try expectNoLog(in: logPath)
-            let logs = try names(in: logPath).filter { log in
-                FileNames.log(named: log) != nil || FileNames.sidecar(named: log) != nil
-            }
+            let logs = try names(in: logPath).filter(FileNames.isLogOrSidecar)
             try setAside(logs, of: logPath, because: cause, into: number)
             try removeOldCopies(in: [snapshotPath, logPath])
         }

@@ -175,8 +175,7 @@ package final class DataDirectory: Sendable {
     ///
     /// - Throws: `.disk`.
     package func clusterName() throws(StorageError) -> String? {
-        try disk.content(of: snapshotPath + "/" + FileNames.cluster)
-            .flatMap { ChecksummedText($0)?["name"] }
+        try disk.value("name", in: snapshotPath + "/" + FileNames.cluster)
     }
 
     /// Saves the name of the ensemble. Durable on return.
@@ -184,8 +183,7 @@ package final class DataDirectory: Sendable {
     /// - Parameter name: The name, without a newline.
     /// - Throws: `.disk`.
     package func setClusterName(_ name: String) throws(StorageError) {
-        try disk.write(
-            ChecksummedText(["name": name]).bytes, as: FileNames.cluster, in: snapshotPath)
+        try disk.write(values: ["name": name], as: FileNames.cluster, in: snapshotPath)
     }
 
     /// The voters at the last start; nil if they are not known. If this member was the only voter,
@@ -193,8 +191,7 @@ package final class DataDirectory: Sendable {
     ///
     /// - Throws: `.disk`.
     package func voters() throws(StorageError) -> Set<PeerID>? {
-        try disk.content(of: snapshotPath + "/" + FileNames.voters)
-            .flatMap { ChecksummedText($0)?["ids"] }
+        try disk.value("ids", in: snapshotPath + "/" + FileNames.voters)
             .map { Set($0.split(separator: ",").compactMap { PeerID($0) }) }
     }
 
@@ -204,8 +201,8 @@ package final class DataDirectory: Sendable {
     /// - Throws: `.disk`.
     package func setVoters(_ voters: Set<PeerID>) throws(StorageError) {
         if try self.voters() == voters { return }
-        let text = ChecksummedText(["ids": voters.sorted().map(String.init).joined(separator: ",")])
-        try disk.write(text.bytes, as: FileNames.voters, in: snapshotPath)
+        let ids = voters.sorted().map(String.init).joined(separator: ",")
+        try disk.write(values: ["ids": ids], as: FileNames.voters, in: snapshotPath)
     }
 
     /// The last transaction of each epoch, up to a snapshot. These transactions show where the
@@ -215,9 +212,8 @@ package final class DataDirectory: Sendable {
     /// - Returns: The transactions, the oldest first; empty if they are not known.
     /// - Throws: `.disk`.
     package func epochEnds(through zxid: Zxid) throws(StorageError) -> [EpochEnd] {
-        let text = try disk.content(of: snapshotPath + "/" + FileNames.epochEnds)
-            .flatMap { ChecksummedText($0) }
-        let ends = text?["ends"]?.split(separator: ",").compactMap { EpochEnd(parsing: $0) } ?? []
+        let text = try disk.value("ends", in: snapshotPath + "/" + FileNames.epochEnds)
+        let ends = text?.split(separator: ",").compactMap { EpochEnd(parsing: $0) } ?? []
         // Aviary writes `aviary.ends` before the snapshot. If the snapshot has a higher zxid than
         // this file, ZooKeeper has written the snapshot, and the result is not known.
         guard let last = ends.last, last.last >= zxid else { return [] }
@@ -231,8 +227,8 @@ package final class DataDirectory: Sendable {
     ///
     /// - Throws: `.disk`.
     package func noteEpochEnds(_ ends: [EpochEnd]) throws(StorageError) {
-        let text = ChecksummedText(["ends": ends.map(\.description).joined(separator: ",")])
-        try disk.write(text.bytes, as: FileNames.epochEnds, in: snapshotPath)
+        let text = ends.map(\.description).joined(separator: ",")
+        try disk.write(values: ["ends": text], as: FileNames.epochEnds, in: snapshotPath)
     }
 
     /// Removes the operator's file `initialize`, after the empty tree was saved. Durable on return,
@@ -275,7 +271,7 @@ package final class DataDirectory: Sendable {
     /// again after its folder was emptied.
     private static func isUsed(_ names: [String]) -> Bool {
         names.contains(where: FileNames.belongsToLogs)
-            || names.contains { SnapshotName(fileName: $0) != nil }
+            || names.contains(where: FileNames.isSnapshot)
                 && names.contains(FileNames.acceptedEpoch) && names.contains(FileNames.currentEpoch)
     }
 }
@@ -302,8 +298,7 @@ extension Disk {
         // too. So they count as misplaced only if the folder of the snapshots has no identity.
         let hasIdentity = try exists(snapshots + "/" + FileNames.identity)
         if let name = try names(in: logs).first(where: {
-            SnapshotName(fileName: $0) != nil
-                || (!hasIdentity && FileNames.epochCopies.contains($0))
+            FileNames.isSnapshot($0) || (!hasIdentity && FileNames.epochCopies.contains($0))
         }) {
             throw .layout(
                 """

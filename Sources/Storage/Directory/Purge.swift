@@ -127,8 +127,7 @@ extension DataDirectory {
         let files = try found.map { kind, zxid, name throws(StorageError) in
             let path = folder(of: kind) + "/" + name
             return Purge.File(
-                kind: kind, zxid: zxid, fileName: name,
-                sizeBytes: try disk.open(path, .read).size(),
+                kind: kind, zxid: zxid, fileName: name, sizeBytes: try disk.size(of: path),
                 modified: try disk.modificationTime(of: path))
         }
         let removable = Purge.plan(files, policy: policy, awaited: awaited, now: now)

@@ -384,9 +384,9 @@ package final class HistoryFiles {
     ) throws(StorageError) -> [String] {
         var files = (older?.segments ?? []) + segments
         var sizes = try files.map { segment throws(StorageError) in
-            let size = try disk.open(segment.path, .read).size()
+            let size = try disk.size(of: segment.path)
             guard try disk.exists(segment.indexPath) else { return size }
-            return try size + disk.open(segment.indexPath, .read).size()
+            return try size + disk.size(of: segment.indexPath)
         }
         var total = sizes.reduce(0, +)
         // At least one file is kept, even if `segments` is empty after a failed restart.

@@ -82,7 +82,7 @@ struct HistoryIndexFile: Sendable {
     /// - Returns: Nil if the index is missing, damaged or out of date.
     init?(about segment: HistorySegment, on disk: any Disk) throws(StorageError) {
         guard try disk.exists(segment.indexPath) else { return nil }
-        let size = try disk.open(segment.path, .read).size()
+        let size = try disk.size(of: segment.path)
         file = try disk.open(segment.indexPath, .read)
         let header = try file.read(HistoryIndexFile.headerSize, at: 0)
         guard header.count == HistoryIndexFile.headerSize else { return nil }

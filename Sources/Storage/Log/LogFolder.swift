@@ -24,8 +24,7 @@ extension Disk {
         // names a missing file.
         try syncDirectory(directory)
         if try expectedLog(in: directory) == newest { return }
-        let marker = ChecksummedText(["newest": FileNames.log(newest)])
-        try write(marker.bytes, as: FileNames.begun, in: directory)
+        try write(values: ["newest": FileNames.log(newest)], as: FileNames.begun, in: directory)
     }
 
     /// Removes the marker. Durable on return. Called before the log files are removed on purpose,

@@ -38,7 +38,7 @@ struct TreeReader {
         self.name = name
         // The size only helps to allocate memory early, so an error is ignored here. If the file
         // cannot be read, `SnapshotStore.read` throws the error.
-        let sizeBytes = try? store.disk.open(store.path(of: name), .read).size()
+        let sizeBytes = try? store.disk.size(of: store.path(of: name))
         loader = SnapshotLoader(options: options, sizeBytes: sizeBytes)
     }
 

@@ -172,7 +172,7 @@ package struct Check: Codable, Equatable, Sendable {
             return loaded
         } catch .damagedSnapshot(_, let problem) {
             // The content is damaged, so the zxid is known only if the file's name contains it.
-            let isNamed = SnapshotName(fileName: name.fileName) != nil
+            let isNamed = FileNames.isSnapshot(name.fileName)
             problems.append(
                 Problem(file: path, zxid: isNamed ? "\(name.zxid)" : nil, what: problem))
         } catch .compressedSnapshot {

@@ -113,7 +113,7 @@ package struct Inspection: Codable, Equatable, Sendable {
             let path = directory.path(ofLog: log.name)
             let sidecar = try disk.sidecar(of: log.name, in: directory.logPath)
             return Log(
-                file: path, bytes: try disk.open(path, .read).size(), records: log.records,
+                file: path, bytes: try disk.size(of: path), records: log.records,
                 first: log.first?.description, last: log.last?.description,
                 synced: sidecar.map { sidecar in
                     Synced(
@@ -128,7 +128,7 @@ package struct Inspection: Codable, Equatable, Sendable {
         _ name: SnapshotName, _ path: String, _ store: SnapshotStore
     ) throws(StorageError) -> Snapshot {
         var snapshot = Snapshot(
-            file: path, zxid: name.zxid.description, bytes: try store.disk.open(path, .read).size(),
+            file: path, zxid: name.zxid.description, bytes: try store.disk.size(of: path),
             time: try store.disk.modificationTime(of: path).milliseconds)
         do throws(StorageError) {
             let summary = try store.verify(name)

@@ -180,10 +180,8 @@ package struct Restoration: Sendable {
         }
         // The random id distinguishes this marker from the markers of all other restored
         // directories.
-        let marker = ChecksummedText([
-            "epoch": "\(epoch)", "id": hexadecimal(.random(in: .min ... .max)),
-        ])
-        try disk.write(marker.bytes, as: FileNames.restored, in: folder)
+        let id = hexadecimal(.random(in: .min ... .max))
+        try disk.write(values: ["epoch": "\(epoch)", "id": id], as: FileNames.restored, in: folder)
         if case .directory(let directory) = source.kind, let id = directory.myID {
             try disk.write(Array("\(id)\n".utf8), as: FileNames.myID, in: output)
         }
