@@ -70,7 +70,7 @@ final class NodeStorage {
     /// Writes and syncs the batch on this thread, if the log thread sleeps and the last sync was
     /// quick. Otherwise passes the batch to the log thread.
     func writeAppends() {
-        if !unsent.isEmpty, log.writeAtOnce(unsent, generation: Generation(unsentGeneration)) {
+        if !unsent.isEmpty, log.writeAtOnce(unsent, generation: unsentGeneration) {
             unsent.removeAll(keepingCapacity: true)
         } else {
             flushAppends()
@@ -80,7 +80,7 @@ final class NodeStorage {
     /// Passes the batch to the log thread, which writes all its records with one sync.
     func flushAppends() {
         guard !unsent.isEmpty else { return }
-        log.append(unsent, generation: Generation(unsentGeneration))
+        log.append(unsent, generation: unsentGeneration)
         unsent.removeAll(keepingCapacity: true)
     }
 

@@ -85,7 +85,7 @@ final class NodeLoop {
             shared.post { loop, replica in
                 switch completion {
                 case .persisted(let generation, let zxid):
-                    replica.logged(through: zxid, generation: Int(generation), now: loop.now)
+                    replica.logged(through: zxid, generation: generation, now: loop.now)
                 case .failed(let error):
                     loop.storageFailed(error, "the log cannot be written")
                 }

@@ -3,7 +3,7 @@ import Synchronization
 
 /// A number that changes when the node's role ends, or the log is cut or replaced. Writes that were
 /// queued in an earlier generation are never acknowledged.
-package typealias Generation = UInt64
+package typealias Generation = Int
 
 package enum LogCompletion: Equatable, Sendable {
     /// All transactions up to `through` that were queued in this generation are on the disk.
@@ -46,6 +46,7 @@ package final class LogWriter: Sendable {
     }
 
     private struct Writing {
+        var counters = LogCounters()
         /// The start of the write or sync in progress.
         var beganAt: ContinuousClock.Instant?
         var lastSlowAt: ContinuousClock.Instant?
@@ -55,8 +56,8 @@ package final class LogWriter: Sendable {
     /// Locked during a write: by the log thread, or by the caller of `writeAtOnce` while the log
     /// thread sleeps.
     private let log: Mutex<TransactionLog>
-    private let lastSyncNanoseconds = Atomic(Int64.max)
-    private let measured = Mutex(LogCounters())
+    /// Whether the last sync took at most `quickSync`.
+    private let wasSyncQuick = Atomic(false)
     private let committed = Atomic(Int64.min)
     private let parker = Parker()
     private let thread = Mutex<PosixThread?>(nil)
@@ -74,7 +75,7 @@ package final class LogWriter: Sendable {
     /// If the log is never idle, the sidecar is synced after this many batches.
     private static let batchesBetweenFlushes = 16
     /// `writeAtOnce` writes only if the last sync took at most this time.
-    private static let quickNanoseconds: Int64 = 1_000_000
+    private static let quickSync = Duration.milliseconds(1)
 
     /// - Parameters:
     ///   - log: The log. Nothing else may write to it from now on.
@@ -122,9 +123,7 @@ package final class LogWriter: Sendable {
     ///   `onCompletion` was called. False if nothing was written. In this case, the caller must
     ///   queue the records with `append`.
     package func writeAtOnce(_ records: [Proposal], generation: Generation) -> Bool {
-        let isQuick =
-            lastSyncNanoseconds.load(ordering: .relaxed) <= LogWriter.quickNanoseconds
-        guard isQuick, isIdle else { return false }
+        guard wasSyncQuick.load(ordering: .relaxed), isIdle else { return false }
         let written = log.withLockIfAvailable { log in
             let wasFlushed = log.watermarkIsFlushed
             return (write(records, to: &log), wasFlushed)
@@ -197,7 +196,7 @@ package final class LogWriter: Sendable {
         return times.lastSlowAt.map { now - $0 < LogWriter.slownessMemory } ?? false
     }
 
-    package var counters: LogCounters { measured.withLock { $0 } }
+    package var counters: LogCounters { writing.withLock { $0.counters } }
 
     /// - Returns: False if the log has failed or is stopping.
     @discardableResult
@@ -267,12 +266,10 @@ package final class LogWriter: Sendable {
         return result
     }
 
-    /// The last transaction on the disk, and the duration of its sync.
-    private typealias Written = (through: Zxid, syncTime: Duration)
-
+    /// - Returns: The last transaction on the disk.
     private func write(
         _ records: [Proposal], to log: inout TransactionLog
-    ) -> Result<Written, StorageError> {
+    ) -> Result<Zxid, StorageError> {
         beginWriting()
         defer { endWriting() }
         noteCommitted(&log)
@@ -280,23 +277,21 @@ package final class LogWriter: Sendable {
             try log.append(records)
             let start = ContinuousClock.now
             try log.sync()
-            return (log.lastSynced, ContinuousClock.now - start)
+            wasSyncQuick.store(.now - start <= LogWriter.quickSync, ordering: .relaxed)
+            return log.lastSynced
         }
     }
 
     private func report(
-        _ result: Result<Written, StorageError>, _ records: [Proposal], generation: Generation
+        _ result: Result<Zxid, StorageError>, _ records: [Proposal], generation: Generation
     ) {
         switch result {
-        case .success(let written):
-            let (seconds, attoseconds) = written.syncTime.components
-            lastSyncNanoseconds.store(
-                seconds * 1_000_000_000 + attoseconds / 1_000_000_000, ordering: .relaxed)
-            measured.withLock { counters in
-                counters.syncs += 1
-                counters.bytes += records.reduce(0) { $0 + $1.payload.count }
+        case .success(let zxid):
+            writing.withLock { writing in
+                writing.counters.syncs += 1
+                writing.counters.bytes += records.reduce(0) { $0 + $1.payload.count }
             }
-            onCompletion(.persisted(generation: generation, through: written.through))
+            onCompletion(.persisted(generation: generation, through: zxid))
         case .failure(let error):
             fail(error)
         }
@@ -309,7 +304,7 @@ package final class LogWriter: Sendable {
             noteCommitted(&log)
             return Result { () throws(StorageError) in try log.flushWatermark() }
         }
-        measured.withLock { $0.watermarkFlushes += 1 }
+        writing.withLock { $0.counters.watermarkFlushes += 1 }
         if case .failure(let error) = result { fail(error) }
     }
 
@@ -319,13 +314,11 @@ package final class LogWriter: Sendable {
 
     private func endWriting() {
         let now = ContinuousClock.now
-        let isSlow = writing.withLock { writing in
-            defer { writing.beganAt = nil }
-            guard let beganAt = writing.beganAt, now - beganAt > slowSync else { return false }
+        writing.withLock { writing in
+            guard let beganAt = writing.beganAt.take(), now - beganAt > slowSync else { return }
             writing.lastSlowAt = now
-            return true
+            writing.counters.slowSyncs += 1
         }
-        if isSlow { measured.withLock { $0.slowSyncs += 1 } }
     }
 
     private func noteCommitted(_ log: inout TransactionLog) {
