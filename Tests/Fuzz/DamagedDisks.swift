@@ -68,7 +68,7 @@ struct DamagedDisks {
                 try HistoryFiles(
                     in: "data/" + ChangeHistory.folderName, of: identity, through: committed,
                     on: disk),
-                from: start, on: disk, retention: RetentionPolicy(), windowBytes: 1_000,
+                from: start, retention: RetentionPolicy(), windowBytes: 1_000,
                 logger: logger)
         }
         guard let history = opened.history else { return }

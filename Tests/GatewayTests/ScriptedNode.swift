@@ -36,8 +36,7 @@ final class ScriptedNode: NodeInterface {
                 try HistoryFiles(
                     in: "/history", of: StorageIdentity(history: 1, node: 7, disk: 1),
                     through: tree.lastApplied, on: disk),
-                from: tree.lastApplied, on: disk,
-                retention: RetentionPolicy(),
+                from: tree.lastApplied, retention: RetentionPolicy(),
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             recovery = RecoveryDesk(
                 try DataDirectory(.init(dataDirectory: "/data"), on: disk),

@@ -34,7 +34,7 @@ final class Recorder {
             try HistoryFiles(
                 in: "/data/history", of: StorageIdentity(history: owner, node: 1, disk: 1),
                 through: committed, on: disk, segmentBytes: segmentBytes),
-            from: snapshot, on: disk, retention: retention, windowBytes: windowBytes,
+            from: snapshot, retention: retention, windowBytes: windowBytes,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
 

@@ -76,7 +76,7 @@ final class NodeLoop {
                     in: directory.dataDirectory + "/" + ChangeHistory.folderName, of: identity,
                     through: committed, on: disk,
                     segmentBytes: min(16 << 20, retention.historyBytes / 8)),
-                from: start, on: disk, retention: retention, logger: logger)
+                from: start, retention: retention, logger: logger)
         }
         guard let history = opened.history, let openedLog = opened.log.take() else {
             preconditionFailure("a history was asked for, and the log has no other owner")

@@ -61,7 +61,7 @@ extension ChangeHistory {
                 through: isAll
                     ? min(next?.base ?? content.last, visible) : found.last?.zxid ?? visible)
         } catch {
-            return lose(segment, next: next, error)
+            return .gone(floor: lose(segment, next: next, error))
         }
     }
 
@@ -91,10 +91,10 @@ extension ChangeHistory {
 
     /// Handles an error when a file was read. If the file is missing or damaged, only the history
     /// after this file stays available. Other errors, such as too many open files, change nothing.
+    ///
+    /// - Returns: The floor of the history after the error.
     @discardableResult
-    func lose(
-        _ segment: HistorySegment, next: HistorySegment?, _ error: StorageError
-    ) -> Excerpt {
+    func lose(_ segment: HistorySegment, next: HistorySegment?, _ error: StorageError) -> Zxid {
         let (isLoss, floor) = state.withLock { state in
             // If the file was purged before it could be read, nothing is lost.
             let end = next?.base ?? state.base
@@ -111,7 +111,7 @@ extension ChangeHistory {
             logger.error("part of the history is lost: \(error)")
             writer.async { self.write() }
         }
-        return .gone(floor: floor)
+        return floor
     }
 }
 

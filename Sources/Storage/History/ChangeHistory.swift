@@ -76,15 +76,14 @@ package final class ChangeHistory: Sendable {
     ///   - snapshot: The zxid of the snapshot from which the log is replayed. The caller calls
     ///     `applied` for each transaction after the snapshot. If the files end before the snapshot,
     ///     the history has a hole.
-    ///   - disk: The disk of the files.
     ///   - retention: How much history to keep on the disk.
     ///   - windowBytes: How much history to keep in memory.
     ///   - logger: Logs errors of the disk.
     package init(
-        _ files: HistoryFiles, from snapshot: Zxid, on disk: any Disk,
-        retention: RetentionPolicy, windowBytes: Int = 32 << 20, logger: Logger
+        _ files: HistoryFiles, from snapshot: Zxid, retention: RetentionPolicy,
+        windowBytes: Int = 32 << 20, logger: Logger
     ) {
-        self.disk = disk
+        disk = files.disk
         self.retention = retention
         self.logger = logger
         windowLimit = windowBytes
@@ -112,12 +111,12 @@ package final class ChangeHistory: Sendable {
 
     /// Adds a committed transaction that was applied to the served tree.
     package func applied(_ result: TxnResult) {
-        let delay = state.withLock { state -> DispatchTimeInterval? in
+        let mustWrite = state.withLock { state in
             state.visible = max(state.visible, result.zxid)
             // After a start, the replayed transactions may already be in the files.
-            guard result.zxid > state.last else { return nil }
+            guard result.zxid > state.last else { return false }
             state.last = result.zxid
-            guard !result.changes.isEmpty else { return nil }
+            guard !result.changes.isEmpty else { return false }
             let transaction = HistoricTransaction(result)
             let size = transaction.size
             state.window.append(transaction)
@@ -125,13 +124,11 @@ package final class ChangeHistory: Sendable {
             state.windowSize += size
             state.unwritten += size
             trim(&state)
-            if state.isWriterBusy { return nil }
-            state.isWriterBusy = true
-            return ChangeHistory.writeDelay
+            return !exchange(&state.isWriterBusy, with: true)
         }
         // Transactions that arrive during the delay are written together. No request waits for this
         // write.
-        if let delay { writer.asyncAfter(deadline: .now() + delay) { self.write() } }
+        if mustWrite { writer.asyncAfter(deadline: .now() + Self.writeDelay) { self.write() } }
     }
 
     private static let writeDelay = DispatchTimeInterval.milliseconds(100)

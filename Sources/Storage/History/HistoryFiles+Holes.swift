@@ -60,8 +60,8 @@ extension HistoryFiles {
     ) throws(StorageError) -> HistoryPlace? {
         guard let (file, added) = try add(bytes, after: place) else { return nil }
         var walk = added
-        while let step = try walk.next() {
-            if case .part(let part) = step, part.zxid > limit { return nil }
+        while let part = try walk.nextPart() {
+            if part.zxid > limit { return nil }
         }
         let end = walk.place
         guard walk.isSound, end != place, end.zxid <= limit else { return nil }
@@ -103,12 +103,10 @@ extension HistoryFiles {
         try removeAllFiles(but: segments + (older?.segments ?? []))
         let base = pieces.first?.base ?? segments.first?.base
         if let base, older?.isConfirmed == false { try note(Gap(base: base, isDoubtful: true)) }
-        var adopted: [HistorySegment] = []
+        let adopted = pieces.map { HistorySegment(base: $0.base, in: folder) }
         // Renames the newest file first. So a crash between two renames leaves one smaller hole.
-        for segment in pieces.reversed() {
-            let own = HistorySegment(base: segment.base, in: folder)
-            try disk.rename(segment.path, to: own.path)
-            adopted.insert(own, at: 0)
+        for (piece, own) in zip(pieces, adopted).reversed() {
+            try disk.rename(piece.path, to: own.path)
         }
         try disk.syncDirectory(folder)
         segments = adopted + segments

@@ -142,10 +142,8 @@ package final class HistoryFiles {
             let file = try disk.open(segment.path, .read)
             guard var walk = try segment.walk(over: file) else { return nil }
             var stamp: TransactionStamp?
-            while let step = try walk.next() {
-                if case .part(let part) = step, walk.remaining == 0 {
-                    stamp = TransactionStamp(part)
-                }
+            while let part = try walk.nextPart() {
+                if walk.remaining == 0 { stamp = TransactionStamp(part) }
             }
             end = end ?? walk.last
             if let stamp, let end {
@@ -161,7 +159,7 @@ package final class HistoryFiles {
     private func claim(for owner: StorageIdentity) throws(StorageError) {
         let known = try disk.content(of: folder + "/owner").flatMap { StorageIdentity($0) }
         if known?.history == owner.history { return }
-        for path in try paths(but: []) { try disk.remove(path) }
+        try removeAllFiles(but: [])
         try disk.removeIfPresent(folder + "/gap")
         try disk.syncDirectory(folder)
         try disk.write(owner.bytes, as: "owner", in: folder)
@@ -271,7 +269,7 @@ package final class HistoryFiles {
     }
 
     /// All files and indices in the folder, except those of `kept`.
-    private func paths(but kept: [HistorySegment]) throws(StorageError) -> [String] {
+    func paths(but kept: [HistorySegment]) throws(StorageError) -> [String] {
         let kept = Set(kept.flatMap { [$0.path, $0.indexPath] })
         return try disk.names(in: folder).filter { name in
             HistorySegment(fileName: name, in: folder) != nil || HistorySegment.isIndex(name)
@@ -350,7 +348,7 @@ package final class HistoryFiles {
         try? segment.write(growing.content.withLock { $0 }, size: size, on: disk)
     }
 
-    // MARK: Old files
+    // MARK: Damaged files
 
     /// Removes a file that cannot be read. This leaves a hole between the earlier files and the
     /// later files.
@@ -366,51 +364,5 @@ package final class HistoryFiles {
         }
         // If there is no file after the removed file, the next `restart` records the hole.
         if let first = segments.first { try note(Gap(base: first.base)) }
-    }
-
-    /// Takes the oldest files out of the history, as long as the oldest file is too old or the
-    /// whole history is too large. Always keeps the file that grows and the file before it.
-    ///
-    /// - Parameters:
-    ///   - policy: How much to keep.
-    ///   - now: Time since 1970.
-    ///   - base: The history after this zxid is in memory. It stays on the disk too, because other
-    ///     members may request it.
-    /// - Returns: Paths of the files that no longer belong to the history. The caller removes these
-    ///   files from the disk when no reader can find them any more.
-    /// - Throws: `.disk`.
-    func expire(
-        _ policy: RetentionPolicy, now: Duration, before base: Zxid
-    ) throws(StorageError) -> [String] {
-        var files = (older?.segments ?? []) + segments
-        var sizes = try files.map { segment throws(StorageError) in
-            let size = try disk.size(of: segment.path)
-            guard try disk.exists(segment.indexPath) else { return size }
-            return try size + disk.size(of: segment.indexPath)
-        }
-        var total = sizes.reduce(0, +)
-        // At least one file is kept, even if `segments` is empty after a failed restart.
-        while files.count > max(1, min(2, segments.count)), files[1].base <= base {
-            let age = now - (try disk.modificationTime(of: files[0].path))
-            guard age > policy.historyTime || total > policy.historyBytes else { break }
-            total -= sizes.removeFirst()
-            files.removeFirst()
-        }
-        let kept = Set(files.map(\.path))
-        segments.removeAll { !kept.contains($0.path) }
-        older?.segments.removeAll { !kept.contains($0.path) }
-        if older?.segments.isEmpty == true { older = nil }
-        // History before the oldest kept file was removed on purpose, so it does not count as
-        // missing.
-        if let gap, files.first?.base ?? gap.base > gap.base { try note(nil) }
-        // The folder may also have unused files: if the history has two holes, the files before the
-        // first hole are not used. The result includes them.
-        return try paths(but: files)
-    }
-
-    func remove(_ paths: [String]) throws(StorageError) {
-        if paths.isEmpty { return }
-        for path in paths { try disk.remove(path) }
-        try disk.syncDirectory(folder)
     }
 }

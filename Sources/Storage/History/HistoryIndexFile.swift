@@ -23,6 +23,16 @@ struct HistoryIndexFile: Sendable {
     private static let headerSize = 64
     private static let blockBytes = 16 << 10
 
+    /// The beginning of the header. It tells which file of the history the index describes.
+    private static func beginning(about segment: HistorySegment, size: Int) -> JuteWriter {
+        var header = JuteWriter(reserving: headerSize)
+        header.write(raw: magic)
+        header.write(int: Int32(format))
+        header.write(zxid: segment.base)
+        header.write(long: Int64(size))
+        return header
+    }
+
     // MARK: Writing
 
     /// The content of the index file. `size` is the size of `segment`, the file of the history.
@@ -59,11 +69,7 @@ struct HistoryIndexFile: Sendable {
             table.write(long: Int64(block.length))
             table.write(int: Int32(bitPattern: block.checksum))
         }
-        var header = JuteWriter(reserving: headerSize)
-        header.write(raw: magic)
-        header.write(int: Int32(format))
-        header.write(zxid: segment.base)
-        header.write(long: Int64(size))
+        var header = beginning(about: segment, size: size)
         header.write(bool: index.latestTime != nil)
         header.write(raw: [0, 0, 0])
         header.write(long: index.latestTime ?? 0)
@@ -85,13 +91,11 @@ struct HistoryIndexFile: Sendable {
         let size = try disk.size(of: segment.path)
         file = try disk.open(segment.indexPath, .read)
         let header = try file.read(HistoryIndexFile.headerSize, at: 0)
-        guard header.count == HistoryIndexFile.headerSize else { return nil }
+        let beginning = Self.beginning(about: segment, size: size).bytes
+        guard header.count == Self.headerSize, header.starts(with: beginning) else { return nil }
         do throws(JuteError) {
             var reader = JuteReader(header)
-            guard try reader.readInt() == Int32(bitPattern: 0x4156_4858),
-                try reader.readInt() == Int32(HistoryIndexFile.format),
-                try reader.readZxid() == segment.base, try reader.readLong() == Int64(size)
-            else { return nil }
+            try reader.skip(beginning.count)
             let hasTime = try reader.readBool()
             try reader.skip(3)
             let time = try reader.readLong()

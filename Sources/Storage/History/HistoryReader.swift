@@ -358,7 +358,6 @@ package struct HistoryReader {
     }
 
     private func lost(_ file: File, _ error: StorageError) -> HistoryGone {
-        history.lose(file.segment, next: file.next, error)
-        return HistoryGone(floor: history.floor)
+        HistoryGone(floor: history.lose(file.segment, next: file.next, error))
     }
 }

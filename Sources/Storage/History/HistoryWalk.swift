@@ -53,6 +53,14 @@ struct HistoryWalk {
         return nil
     }
 
+    /// The next part of a transaction. Skips marks.
+    mutating func nextPart() throws(StorageError) -> HistoricTransaction? {
+        while let step = try next() {
+            if case .part(let part) = step { return part }
+        }
+        return nil
+    }
+
     private mutating func take(
         _ payload: inout JuteReader, at offset: Int
     ) throws(JuteError) -> Step? {
@@ -134,8 +142,7 @@ extension HistorySegment {
             throw .damagedFile(path: path, problem: "no header of the history")
         }
         var content = Content(last: base)
-        while let step = try walk.next() {
-            guard case .part(var part) = step else { continue }
+        while var part = try walk.nextPart() {
             part.changes.forgetReplacedData()
             if content.transactions.last?.zxid == part.zxid {
                 content.transactions[content.transactions.count - 1].changes += part.changes
