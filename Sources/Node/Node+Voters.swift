@@ -44,7 +44,7 @@ extension OpenedNode {
         if before.count > 1, before.symmetricDifference(voters).count > 1 {
             logger.warning(
                 """
-                the voters were \(list(before)), and are now \(list(voters)). If other members \
+                the voters were \(before.listed), and are now \(voters.listed). If other members \
                 still run with the old list, writes can be lost (docs/recovery.md, "Changing the \
                 members")
                 """)
@@ -71,8 +71,9 @@ extension OpenedNode {
         ]
         return tree.nodeCount == own.count(where: { tree.find($0) != nil })
     }
+}
 
-    private static func list(_ voters: Set<PeerID>) -> String {
-        voters.sorted().map(String.init).joined(separator: ", ")
-    }
+extension Set<PeerID> {
+    /// The ids in ascending order, for messages.
+    var listed: String { sorted().map(String.init).joined(separator: ", ") }
 }

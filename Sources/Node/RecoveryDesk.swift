@@ -78,16 +78,11 @@ package final class RecoveryDesk: Sendable {
         do throws(StorageError) {
             _ = try directory.auditLogs { record throws(StorageError) in
                 guard record.zxid > first, record.zxid <= end else { return }
-                do throws(JuteError) {
-                    let record = try TxnRecord(payload: record.payload)
-                    found.append(
-                        RecoveryReport.Transaction(
-                            zxid: record.header.zxid, time: record.header.time,
-                            paths: Array(record.txn.paths.prefix(Self.mostPaths))))
-                } catch {
-                    // An unreadable transaction would be lost too, so it is counted.
-                    found.append(.init(zxid: record.zxid, time: 0, paths: []))
-                }
+                // An unreadable transaction would be lost too, so it is counted.
+                let decoded = try? TxnRecord(payload: record.payload)
+                let paths = Array(decoded?.txn.paths.prefix(Self.mostPaths) ?? [])
+                found.append(
+                    .init(zxid: record.zxid, time: decoded?.header.time ?? 0, paths: paths))
                 if found.count > 2 * Self.mostTransactions {
                     found.removeFirst(Self.mostTransactions)
                 }
@@ -125,8 +120,7 @@ package final class RecoveryDesk: Sendable {
 
     /// Restarts the member: calls the action that was set with `onRestart`.
     package func restartNow() {
-        let perform = restart.withLock { $0.perform }
-        perform()
+        restart.withLock { $0 }.perform()
     }
 
     /// Sets the action that stops and starts the member.

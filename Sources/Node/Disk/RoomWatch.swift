@@ -8,8 +8,8 @@ import Synchronization
 final class RoomWatch: Sendable {
     private struct State {
         var isLow = false
-        /// When to remove old files again, if there is still too little room.
-        var nextPurge = ContinuousClock.now
+        /// Limits how often old files are removed while there is too little room.
+        var purges = Throttle()
         var hasFailed = false
         /// Set while the node has left the ensemble because of a full disk: the size of a leader's
         /// state that did not fit (otherwise 0), and the earliest time when the node can come back.
@@ -76,7 +76,7 @@ final class RoomWatch: Sendable {
         do throws(StorageError) {
             let isLow = try room.update()
             tell(isLow)
-            if isLow, isPurgeDue() { makeRoom() }
+            if isLow, state.withLock({ $0.purges.isDue(after: Self.betweenPurges) }) { makeRoom() }
             guard !isLow, let absence = state.withLock({ $0.absence }), .now >= absence.until else {
                 return
             }
@@ -90,14 +90,6 @@ final class RoomWatch: Sendable {
         } catch {
             let hadFailed = state.withLock { exchange(&$0.hasFailed, with: true) }
             if !hadFailed { logger.error("cannot determine the free space of the disk: \(error)") }
-        }
-    }
-
-    private func isPurgeDue() -> Bool {
-        state.withLock { state in
-            guard .now >= state.nextPurge else { return false }
-            state.nextPurge = .now + RoomWatch.betweenPurges
-            return true
         }
     }
 

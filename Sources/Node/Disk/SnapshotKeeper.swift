@@ -12,7 +12,7 @@ final class SnapshotKeeper: Sendable {
     private struct State {
         var isWriting = false
         var lastSaved: Zxid?
-        var lastPurge: ContinuousClock.Instant?
+        var purges = Throttle()
     }
 
     let queue = DispatchQueue(label: "aviary.snapshot", qos: .utility)
@@ -94,7 +94,9 @@ final class SnapshotKeeper: Sendable {
     ///   log keeps them.
     func purge(awaited: Zxid?) {
         let isShort = directory.room?.isLow ?? false
-        if let interval = retention.interval, isShort || isPurgeDue(interval) {
+        if let interval = retention.interval,
+            isShort || state.withLock({ $0.purges.isDue(after: interval) })
+        {
             purge(isShort ? retention.withoutPast(keeping: 2) : retention, awaited: awaited)
         }
         history.purge(now: WallClock.now)
@@ -106,16 +108,6 @@ final class SnapshotKeeper: Sendable {
             if !removed.isEmpty { logger.info("purged \(removed.joined(separator: ", "))") }
         } catch {
             logger.error("old logs and snapshots cannot be removed: \(error)")
-        }
-    }
-
-    /// Whether it is time for the next purge. If so, the interval begins again.
-    private func isPurgeDue(_ interval: Duration) -> Bool {
-        state.withLock { state in
-            let now = ContinuousClock.now
-            if let last = state.lastPurge, now - last < interval { return false }
-            state.lastPurge = now
-            return true
         }
     }
 }

@@ -22,9 +22,7 @@ extension NodeLoop {
                     CreateOperation(
                         path: ownPath, data: settings.announcement,
                         mode: .ephemeral(sequential: false)))))
-        replica.submit(
-            .transaction(steps), Caller(identities: []), deadline: now + 10_000, now: now
-        ) { [bound] outcome in
+        submitOwn(.transaction(steps)) { [bound] outcome in
             bound.value.announced(session, replacing: previous, outcome)
         }
     }
@@ -43,17 +41,16 @@ extension NodeLoop {
         }
         // Under a ZooKeeper leader, the root had to be open until the znodes below it existed.
         if let replica, !replica.status.isLedByAviary, replica.isRootOpen {
-            replica.submit(
-                .setACL(Replica.systemRoot, Replica.rootACL, .none), Caller(identities: []),
-                deadline: now + 10_000, now: now
-            ) { _ in }
+            submitOwn(.setACL(Replica.systemRoot, Replica.rootACL, .none))
         }
         // The old znode belonged to the session that the node had before its last start. This
         // session is not needed any more.
-        if let previous, previous != .none, let replica {
-            replica.submit(
-                .closeSession(previous), Caller(identities: []), deadline: now + 10_000, now: now
-            ) { _ in }
-        }
+        if let previous, previous != .none { submitOwn(.closeSession(previous)) }
+    }
+
+    /// Submits a write of the node itself.
+    private func submitOwn(_ write: Write, complete: @escaping WriteCompletion = { _ in }) {
+        replica?.submit(
+            write, Caller(identities: []), deadline: now + 10_000, now: now, complete: complete)
     }
 }

@@ -196,7 +196,7 @@ extension NodeLoop: ReplicaEnvironment {
                 """
             )
         case .awaitsEmptyVoters(let voters):
-            let names = voters.sorted().map(String.init).joined(separator: ", ")
+            let names = voters.listed
             logger.warning(
                 """
                 this node's data directory is empty, so it waits for a leader's state. In a new \

@@ -275,7 +275,6 @@ final class NodeLoop {
 
     private func timerFired() {
         timer = nil
-        timerAt = .max
         batch { replica, now in replica.tick(now: now) }
     }
 

@@ -22,9 +22,7 @@ extension Members {
         case .undecided(let zxid) where isNew:
             node.recovery.warn("states differ at \(zxid), and no quorum agrees on one")
         case .outvotes(let peers) where isNew:
-            node.recovery.warn(
-                "the state of \(peers.sorted().map { "\($0)" }.joined(separator: ", ")) differs from a quorum's"
-            )
+            node.recovery.warn("the state of \(peers.listed) differs from a quorum's")
         case .outvoted(let zxid, _):
             takeLeadersState("a quorum has a different state at \(zxid)")
         default: break
@@ -76,7 +74,7 @@ extension Members {
 package final class DigestWatch: Sendable {
     private struct State {
         var verdict = DigestVerdict.same
-        var repairedAt: ContinuousClock.Instant?
+        var repairs = Throttle()
         var scrubs = 0
         var hasFoundRot = false
     }
@@ -107,8 +105,7 @@ package final class DigestWatch: Sendable {
 
     func mayRepair() -> Bool {
         state.withLock { state in
-            if let last = state.repairedAt, .now - last < DigestWatch.pause { return false }
-            state.repairedAt = .now
+            guard state.repairs.isDue(after: DigestWatch.pause) else { return false }
             state.hasFoundRot = false
             return true
         }

@@ -27,11 +27,9 @@ extension Members {
     private func evidence(
         of peer: PeerID, _ status: NodeStatus, _ reports: [PeerID: DatedReport], hasAddress: Bool
     ) -> PeerEvidence {
-        var evidence = PeerEvidence()
-        let report = poller.reports[peer]
-        evidence.hasAddress = hasAddress
-        evidence.isRefused = report?.isRefused ?? false
-        evidence.isConnected = status.connected.contains(peer)
+        var evidence = PeerEvidence(
+            isRefused: poller.reports[peer]?.isRefused ?? false, hasAddress: hasAddress,
+            isConnected: status.connected.contains(peer))
         // Usually, followers send each other no messages. If HTTP does not work either, an open
         // connection is the only sign that the member runs.
         if reports[peer] == nil, evidence.isConnected { evidence.heardAt = .now }

@@ -76,11 +76,10 @@ extension Members {
         after place: HistoryPlace, through: Zxid, from address: String
     ) async -> [UInt8]? {
         let rest = place.remaining == 0 ? "" : "&remaining=\(place.remaining)"
-        var request = PeerRequest(
-            "/v1/peer/history?after=\(place.zxid)&through=\(through)\(rest)")
         guard let proof = proof(of: Members.message(place, through), for: .history) else {
             return nil
         }
+        var request = PeerRequest("/v1/peer/history?after=\(place.zxid)&through=\(through)\(rest)")
         request.proof = proof
         request.timeout = .seconds(30)
         request.largestBody = Members.longestPiece
