@@ -71,8 +71,8 @@ package final class ElectionTransport {
     private let eventLoop: any EventLoop
     private let logger: Logger
     private(set) var links: [PeerID: Link] = [:]
-    /// Accepted connections on which no hello has arrived yet.
-    private var unidentified: [ObjectIdentifier: ElectionConnection] = [:]
+    /// Accepted connections on which no hello has arrived yet, by their numbers.
+    private var unidentified: [Int: ElectionConnection] = [:]
     private var listener: ListeningSocket?
     private var isStopped = false
     private var nextAnonymousID: PeerID = -1
@@ -246,13 +246,13 @@ extension ElectionTransport {
             // Closes the oldest connection, because the newer ones might belong to members.
             open.min { $0.number < $1.number }?.fail(.tooMany)
         }
-        unidentified[ObjectIdentifier(connection)] = connection
+        unidentified[connection.number] = connection
     }
 
     /// Decides whether a connection is kept. Of two servers, the one with the larger id must have
     /// opened the connection.
     func received(_ hello: ElectionHello, on connection: ElectionConnection) {
-        unidentified[ObjectIdentifier(connection)] = nil
+        unidentified[connection.number] = nil
         let sender = hello.sender
         if sender == ElectionHello.anonymousObserver {
             establish(connection, with: nextAnonymousID)
@@ -281,14 +281,10 @@ extension ElectionTransport {
     /// If there are too many connections from servers that are not in the configuration, closes the
     /// oldest of these connections.
     private func makeRoomForUnlisted() {
-        let unlisted = links.filter {
-            configuration.peers[$0.key] == nil && $0.value.connection != nil
-        }
+        let unlisted = links.filter { configuration.peers[$0.key] == nil }
+            .compactMapValues(\.connection)
         guard unlisted.count >= ElectionTransport.mostUnlisted else { return }
-        let oldest = unlisted.min {
-            $0.value.connection?.number ?? 0 < $1.value.connection?.number ?? 0
-        }
-        if let oldest { drop(oldest.key) }
+        if let oldest = unlisted.min(by: { $0.value.number < $1.value.number }) { drop(oldest.key) }
     }
 
     private func establish(_ connection: ElectionConnection, with peer: PeerID) {
@@ -307,7 +303,7 @@ extension ElectionTransport {
 
     /// Called when a connection has ended, and this server has not closed it.
     func ended(_ connection: ElectionConnection, _ end: ElectionConnection.End) {
-        if unidentified.removeValue(forKey: ObjectIdentifier(connection)) != nil {
+        if unidentified.removeValue(forKey: connection.number) != nil {
             // It is normal that a port scanner closes the connection without a hello. A peer with a
             // smaller id does this too, if this server connects to it before it has sent its hello.
             let level: Logger.Level = end == .closedByPeer ? .debug : .warning

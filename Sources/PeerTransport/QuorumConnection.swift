@@ -230,14 +230,7 @@ extension QuorumConnection {
         // The owner no longer exists, but has not closed the connection.
         guard owner != nil else { return shut() }
         unwrapInboundIn(data).withUnsafeReadableBytes { decoder.feed($0) }
-        if isWriting {
-            channel.eventLoop.assumeIsolated().execute { [self] in
-                process()
-                owner?.connectionFinishedReading(self)
-            }
-        } else {
-            process()
-        }
+        if isWriting { processLater() } else { process() }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
@@ -256,6 +249,11 @@ extension QuorumConnection {
         guard isOpen, isPaused else { return }
         isPaused = false
         setAutoRead(true)
+        processLater()
+    }
+
+    /// Delivers the received elements in a later turn of the loop.
+    private func processLater() {
         channel.eventLoop.assumeIsolated().execute { [self] in
             process()
             owner?.connectionFinishedReading(self)

@@ -26,8 +26,8 @@ package final class QuorumListener {
     private let eventLoop: any EventLoop
     private let logger: Logger
     private let outboundLimit: Int
-    private var listener: ListeningSocket?
-    private var connections: [ConnectionID: QuorumConnection] = [:]
+    private(set) var listener: ListeningSocket?
+    private(set) var connections: [ConnectionID: QuorumConnection] = [:]
     private var lastID: ConnectionID = 0
     /// Connections with packets that the next `flush` sends.
     private var unflushed: [QuorumConnection] = []
@@ -63,11 +63,6 @@ package final class QuorumListener {
         // If the server was the leader before, the port might still be in use for a moment.
         listener.open(on: address, attempts: 5, retryDelay: .milliseconds(100), whenBound)
     }
-
-    package var listeningAddress: PeerAddress? { listener?.address }
-
-    /// The open connections, oldest first.
-    package var connectionIDs: [ConnectionID] { connections.keys.sorted() }
 
     /// Closes the port and every connection. The listener can be started again, because a server
     /// may lead more than once.

@@ -2,7 +2,8 @@ import Foundation
 import Jute
 import Logging
 import NIOCore
-import PeerTransport
+
+@testable import PeerTransport
 
 private var silent: Logger {
     var logger = Logger(label: "quorum")
@@ -94,8 +95,8 @@ actor TestLeader {
         call { $0.suspend() }
     }
 
-    var address: PeerAddress? { listener.listeningAddress }
-    var connectionIDs: [ConnectionID] { listener.connectionIDs }
+    var address: PeerAddress? { listener.listener?.address }
+    var connectionIDs: [ConnectionID] { listener.connections.keys.sorted() }
 
     private func call(_ body: (QuorumListener) -> Void) {
         isCalling = true
