@@ -76,7 +76,7 @@ final class NodeLoop {
                     in: directory.dataDirectory + "/" + ChangeHistory.folderName, of: identity,
                     through: committed, on: disk,
                     segmentBytes: min(16 << 20, retention.historyBytes / 8)),
-                from: start, on: disk, retention: retention, logger: logger)
+                from: start, retention: retention, logger: logger)
         }
         guard let history = opened.history, let openedLog = opened.log.take() else {
             preconditionFailure("a history was asked for, and the log has no other owner")
@@ -85,7 +85,7 @@ final class NodeLoop {
             shared.post { loop, replica in
                 switch completion {
                 case .persisted(let generation, let zxid):
-                    replica.logged(through: zxid, generation: Int(generation), now: loop.now)
+                    replica.logged(through: zxid, generation: generation, now: loop.now)
                 case .failed(let error):
                     loop.storageFailed(error, "the log cannot be written")
                 }
@@ -275,7 +275,6 @@ final class NodeLoop {
 
     private func timerFired() {
         timer = nil
-        timerAt = .max
         batch { replica, now in replica.tick(now: now) }
     }
 
