@@ -36,7 +36,7 @@ let package = Package(
         // ZooKeeper's records and encodings; checksums.
         .target(name: "Jute", dependencies: ["CDeflate", "CNettle"], swiftSettings: optimized),
         // JSON and Base64, strict and fast.
-        .target(name: "JSON", dependencies: ["Jute"], swiftSettings: strict),
+        .target(name: "JSON", dependencies: ["CNettle", "Jute"], swiftSettings: strict),
         // Consensus: elections, synchronization, broadcast.
         .target(name: "Zab", dependencies: ["Jute", deque], swiftSettings: strict),
         // The state machine: znodes, sessions, digests; validation of requests.
@@ -59,7 +59,7 @@ let package = Package(
         // Checksums, from Debian's libdeflate-dev.
         .systemLibrary(
             name: "CDeflate", pkgConfig: "libdeflate", providers: [.apt(["libdeflate-dev"])]),
-        // Hash functions, from Debian's nettle-dev.
+        // Hash functions and Base64, from Debian's nettle-dev.
         .systemLibrary(
             name: "CNettle", pkgConfig: "nettle", providers: [.apt(["nettle-dev"])]),
         // The allocator, from Debian's libjemalloc-dev.
@@ -198,7 +198,9 @@ let package = Package(
             dependencies: ["Jute", "PeerTransport", nioCore, nioPosix, logging],
             swiftSettings: strict),
         .testTarget(name: "HTTPServerTests", dependencies: ["HTTPServer"], swiftSettings: strict),
-        .testTarget(name: "ConfigurationTests", dependencies: ["aviary"], swiftSettings: strict),
+        .testTarget(
+            name: "ConfigurationTests", dependencies: ["aviary", "Gateway", "Node", "Storage"],
+            swiftSettings: strict),
         .testTarget(name: "LocalEnsembleTests", dependencies: ["aviary"], swiftSettings: strict),
     ],
     swiftLanguageModes: [.v6]

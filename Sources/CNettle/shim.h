@@ -1,7 +1,8 @@
-// Nettle's hash functions. libmicrohttpd needs the library too, by way of GnuTLS.
+// Nettle's hash functions and Base64. libmicrohttpd needs the library too, by way of GnuTLS.
 #ifndef AVIARY_CNETTLE_SHIM_H
 #define AVIARY_CNETTLE_SHIM_H
 
+#include <nettle/base64.h>
 #include <nettle/hmac.h>
 #include <nettle/memops.h>
 #include <nettle/sha1.h>

@@ -88,15 +88,15 @@ package final class Gateway: HTTPHandler {
 
     package func bodyPolicy(for head: HTTPRequestHead) -> BodyPolicy {
         if head.contentLength == 0 { return .accept(limit: 0) }
-        let uploads = head.method == .put && head.rawPath.starts(with: "/v1/tree".utf8)
+        let traits = Resource.traits(of: head)
         let isShort =
             !head.headers.contains("Expect") && head.contentLength ?? .max <= Self.shortWorkBytes
-        if uploads || !isShort {
+        if traits.contains(.uploads) || !isShort {
             // Check the head now, so that a bad request is refused before the client sends its
             // body.
             do throws(Problem) {
                 try gate.check(head)
-                let traits = try MatchedRequest(head).traits
+                _ = try MatchedRequest(head)
                 let credentials = try identify(head)
                 if traits.contains(.administrative) { try admin.check(credentials) }
                 if traits.contains(.uploads) { return try uploadPolicy() }
@@ -104,7 +104,8 @@ package final class Gateway: HTTPHandler {
                 return .refuse(response(to: error, requestIDs.id(for: head.headers)))
             }
         }
-        return .accept(limit: ZnodeBody.limit(for: head))
+        let isJSON = traits.contains(.json) || ZnodeBody.isEnvelope(head.headers["Content-Type"])
+        return .accept(limit: isJSON ? ZnodeBody.largestJSON : ZnodeBody.largestZnode)
     }
 
     package func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {
@@ -219,6 +220,9 @@ package final class Gateway: HTTPHandler {
     private func run(
         _ operation: Resource.Operation, _ call: Call
     ) throws(Problem) -> HTTPResponse? {
+        if !operation.traits.isDisjoint(with: [.json, .uploads]) {
+            try ZnodeBody.checkEncoding(call.headers)
+        }
         if operation.traits.contains(.unconditional) { try call.refuseConditions() }
         return try operation.run(self)(call)
     }

@@ -36,6 +36,12 @@ package struct Resource: Sendable {
         }
         return nil
     }
+
+    /// The traits of the operation that a request asks for; none if there is no such operation.
+    static func traits(of head: HTTPRequestHead) -> Traits {
+        guard let (place, _) = find(head.rawPath) else { return [] }
+        return all[place].operations.first { $0.method == head.method }?.traits ?? []
+    }
 }
 
 extension Resource {
@@ -73,7 +79,8 @@ extension Resource {
         /// A request can wait until something changes. The client asks for this with the parameter
         /// `wait` or the header `Prefer`.
         static let waits = Traits(rawValue: 2)
-        /// The body is JSON. A long body is not parsed on the HTTP thread.
+        /// The body is JSON, and may be longer than a znode. A long body is not parsed on the HTTP
+        /// thread.
         static let json = Traits(rawValue: 4)
         /// The body is written to a file while it arrives.
         static let uploads = Traits(rawValue: 8)

@@ -1,6 +1,6 @@
 extension Resource {
     /// All resources of a node. This table determines the routing, the header `Allow`, the metrics,
-    /// the allowed parameters, and what only administrators may use. `openapi/aviary.yaml`
+    /// the allowed parameters, the limits of bodies, and what only administrators may use. `openapi/aviary.yaml`
     /// describes the same resources for clients, and a test compares the two.
     ///
     /// The resources with the most requests come first, because the list is searched in this order.
@@ -40,7 +40,7 @@ extension Resource {
         Resource(
             "/v1/sessions/{id}", metric: "session",
             .get(Gateway.readSession),
-            .delete(Gateway.closeSession)),
+            .delete(Gateway.closeSession, [], .unconditional)),
         Resource(
             "/v1/sessions/{id}/keepalive", metric: "keepalive",
             .post(Gateway.keepSessionAlive, [], .unconditional)),

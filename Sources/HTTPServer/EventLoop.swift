@@ -37,7 +37,7 @@ final class EventLoop: @unchecked Sendable {
     private var active = ConnectionList()
     private var settled = ConnectionList()
     private var sweep = Sweep()
-    let peerWatch = HangupPoller()
+    let hangups = HangupPoller()
     /// A socket that is not connected. When a connection leaves libmicrohttpd (see
     /// `Connection+Outside.swift`), the library's descriptor is changed to refer to this socket. So
     /// when the library closes its descriptor, the client stays connected.
@@ -78,7 +78,7 @@ final class EventLoop: @unchecked Sendable {
         self.handler = handler
         self.counters = counters
         gate = FramingGate(limits: configuration, keepsLayout: Daemon.keepsLayout)
-        guard wakeDescriptor >= 0, deadSocket >= 0, peerWatch.descriptor >= 0 else {
+        guard wakeDescriptor >= 0, deadSocket >= 0, hangups.descriptor >= 0 else {
             throw .cannotStart(reason: systemError())
         }
     }
@@ -199,7 +199,7 @@ final class EventLoop: @unchecked Sendable {
         counters.connections.subtract(1, ordering: .relaxed)
         connection.requestEnded()
         remove(connection)
-        peerWatch.forget(connection)
+        hangups.forget(connection)
     }
 
     /// Called before libmicrohttpd itself refuses a request. The library does not name the
@@ -306,7 +306,7 @@ extension EventLoop {
         var descriptors = (
             pollfd(fd: sockets, events: Int16(POLLIN), revents: 0),
             pollfd(fd: wakeDescriptor, events: Int16(POLLIN), revents: 0),
-            pollfd(fd: peerWatch.descriptor, events: Int16(POLLIN), revents: 0)
+            pollfd(fd: hangups.descriptor, events: Int16(POLLIN), revents: 0)
         )
         withUnsafeMutablePointer(to: &descriptors) { all in
             _ = all.withMemoryRebound(to: pollfd.self, capacity: 3) {
@@ -317,13 +317,13 @@ extension EventLoop {
             var count: UInt64 = 0
             read(wakeDescriptor, &count, MemoryLayout<UInt64>.size)
         }
-        if descriptors.2.revents != 0 { peerWatch.notice() }
+        if descriptors.2.revents != 0 { hangups.notice() }
         return descriptors.0.revents == 0
     }
 
     private func inspect(_ daemon: Daemon) {
         // While libmicrohttpd has something to do, `wait` does not call `notice`. So call it here.
-        peerWatch.notice()
+        hangups.notice()
         let range = sweep.take(of: active.connections.count, now: now)
         for connection in Array(active.connections[range]) { connection.inspect() }
         giveBack(to: daemon)

@@ -30,9 +30,9 @@ package final class HTTPServer: Sendable {
     ///
     /// - Throws: The reason, as a text for the user. The loop is not running then.
     package func start() throws(HTTPServerError) {
-        let (socket, port) = try listen(on: configuration.address, port: configuration.port)
         let loop = try EventLoop(
             configuration: configuration, handler: handler, counters: counters)
+        let (socket, port) = try listen(on: configuration.address, port: configuration.port)
         try loop.start(socket: socket)
         running.withLock { $0 = (port, loop) }
     }

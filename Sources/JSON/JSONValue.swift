@@ -19,6 +19,17 @@ package enum JSONValue: Equatable, Sendable {
     package var text: String? {
         if case .string(let utf8) = self { String(ascii: utf8) } else { nil }
     }
+
+    /// The number of an integer; nil for anything else.
+    package var integer: Int64? { if case .integer(let number) = self { number } else { nil } }
+
+    /// The elements of an array; nil for anything else.
+    package var array: [JSONValue]? { if case .array(let values) = self { values } else { nil } }
+
+    /// A member of an object; nil if it is missing, or if this value is not an object.
+    package subscript(_ name: StaticString) -> JSONValue? {
+        if case .object(let object) = self { object[name] } else { nil }
+    }
 }
 
 /// The members of a JSON object in their order, without duplicate names.

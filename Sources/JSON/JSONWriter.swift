@@ -119,7 +119,7 @@ package struct JSONWriter: Sendable {
     package mutating func base64(_ data: [UInt8]) {
         separate()
         bytes.append(UInt8(ascii: "\""))
-        Base64.encode(data, into: &bytes)
+        bytes.append(contentsOf: Base64.digits(data))
         bytes.append(UInt8(ascii: "\""))
     }
 

@@ -75,6 +75,14 @@ package struct ACL: Hashable, Sendable {
     }
 }
 
+extension [ACL] {
+    /// The size of the entries in ZooKeeper's format. Each entry has three numbers of four bytes:
+    /// the permissions, the length of the scheme and the length of the id.
+    package var sizeBytes: Int {
+        reduce(0) { $0 + 12 + $1.identity.scheme.utf8.count + $1.identity.id.utf8.count }
+    }
+}
+
 extension JuteReader {
     package mutating func readACL() throws(JuteError) -> [ACL] {
         // The shortest entry has the permissions and two empty strings, with 4 bytes each.

@@ -122,6 +122,13 @@ extension OpenedNode {
             try directory.noteLoss(.unknown)
             state.loss = .unknown
         }
+        let hasNoState = state.snapshot == nil && state.lastLogged == .zero
+        if hasNoState, directory.identity != nil, state.loss == nil {
+            // The first start writes a snapshot before the identity. So a snapshot has vanished,
+            // and no log shows how much it contained.
+            try directory.noteLoss(.unknown)
+            state.loss = .unknown
+        }
         let mayVoteEmpty =
             isAlone || (directory.hasInitializeMarker && state.lastLogged == .zero)
         let isUnprovenEmpty =
@@ -131,7 +138,7 @@ extension OpenedNode {
         } else if directory.isUnproven, state.loss == nil {
             try directory.clearLoss()
         }
-        if state.snapshot == nil, state.lastLogged == .zero {
+        if hasNoState {
             // Write a snapshot of the empty tree. ZooKeeper does not open a log without an earlier
             // snapshot.
             try directory.snapshots.write(tree)

@@ -45,8 +45,7 @@ extension OpenedNode {
             logger.warning(
                 """
                 the voters were \(before.listed), and are now \(voters.listed). If other members \
-                still run with the old list, writes can be lost (docs/recovery.md, "Changing the \
-                members")
+                still run with the old list, writes can be lost (docs/members.md)
                 """)
         }
         return directory

@@ -267,8 +267,8 @@ package final class Node: NodeInterface {
 
     package func end(of session: SessionID) -> SessionEnd? { shared.endedSessions[session] }
 
-    package func note(full: Set<PeerID>, roomy: Set<PeerID>) {
-        shared.post { loop, _ in loop.spaceGuard.note(full: full, roomy: roomy) }
+    package func note(full: Set<PeerID>) {
+        shared.post { loop, _ in loop.spaceGuard.note(full: full) }
     }
 
     /// Called when a client has used its session on this node.

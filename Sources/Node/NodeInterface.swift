@@ -34,8 +34,8 @@ package protocol NodeInterface: AnyObject, Sendable {
     /// Writes a snapshot of the current state while writes continue.
     func takeSnapshot(complete: @escaping SnapshotCompletion)
     func touch(_ session: SessionID)
-    /// Stores which other members have disks that are almost full, and which ones have enough room.
-    func note(full: Set<PeerID>, roomy: Set<PeerID>)
+    /// Stores which other members have disks that are almost full.
+    func note(full: Set<PeerID>)
     /// How a session ended; nil if this node does not know.
     func end(of session: SessionID) -> SessionEnd?
     func keepAlive(

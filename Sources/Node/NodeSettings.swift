@@ -37,6 +37,7 @@ package struct NodeSettings: Sendable {
         self.id = id
         self.ensemble = ensemble
         self.directory = directory
+        self.directory.isReplicated = ensemble.voters != [id]
     }
 
     /// Limits old data to a part of the disk, so that they cannot fill a small disk.

@@ -34,13 +34,9 @@ package final class RecoveryDesk: Sendable {
     private let logger: Logger
     private let queue = DispatchQueue(label: "aviary.recovery", qos: .utility)
     private let current = Mutex<RecoveryReport?>(nil)
-    private let restart = Mutex<Restart>(Restart())
+    private let isRebuildOrdered = Mutex(false)
+    private let restart = Mutex<@Sendable () -> Void>({})
     private let announced = Mutex<String?>(nil)
-
-    private struct Restart {
-        var isOrdered = false
-        var perform: @Sendable () -> Void = {}
-    }
 
     package init(
         _ directory: DataDirectory, dataDirectory: String, on disk: any Disk, logger: Logger
@@ -107,12 +103,12 @@ package final class RecoveryDesk: Sendable {
     package func orderRebuild(
         keepingPromises keepsPromises: Bool, because reason: String
     ) throws(StorageError) -> Bool {
-        if restart.withLock({ exchange(&$0.isOrdered, with: true) }) { return false }
+        if isRebuildOrdered.withLock({ exchange(&$0, with: true) }) { return false }
         do throws(StorageError) {
             try audit("take the quorum's state: \(reason)")
             try directory.orderRebuild(keepingPromises: keepsPromises)
         } catch {
-            restart.withLock { $0.isOrdered = false }
+            isRebuildOrdered.withLock { $0 = false }
             throw error
         }
         return true
@@ -120,12 +116,12 @@ package final class RecoveryDesk: Sendable {
 
     /// Restarts the member: calls the action that was set with `onRestart`.
     package func restartNow() {
-        restart.withLock { $0 }.perform()
+        restart.withLock { $0 }()
     }
 
     /// Sets the action that stops and starts the member.
     package func onRestart(_ perform: @escaping @Sendable () -> Void) {
-        restart.withLock { $0.perform = perform }
+        restart.withLock { $0 = perform }
     }
 
     // MARK: Files and log

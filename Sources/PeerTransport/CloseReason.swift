@@ -8,8 +8,6 @@ package enum CloseReason: Error, Equatable, Sendable, CustomStringConvertible {
     case malformed(JuteError)
     /// The other side does not read: this many bytes wait to be sent to it.
     case outboundOverflow(bytes: Int)
-    /// The source of a snapshot's chunks failed.
-    case snapshotFailed(String)
     /// The leader could not be reached.
     case connectFailed(String)
     /// An error of the socket.
@@ -20,7 +18,6 @@ package enum CloseReason: Error, Equatable, Sendable, CustomStringConvertible {
         case .endOfStream: "closed by the other side"
         case .malformed(let error): "malformed bytes: \(error)"
         case .outboundOverflow(let bytes): "\(bytes) bytes wait for a peer that does not read"
-        case .snapshotFailed(let problem): "the snapshot to send failed: \(problem)"
         case .connectFailed(let problem): "cannot connect: \(problem)"
         case .failed(let problem): problem
         }

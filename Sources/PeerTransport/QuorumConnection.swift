@@ -48,7 +48,7 @@ final class QuorumConnection: ChannelInboundHandler {
     /// The packets that the next `flush` sends.
     private var batch: ByteBuffer
     /// The source of the snapshot that is being sent; `batch` is sent after it.
-    private var snapshot: (() throws -> [UInt8]?)?
+    private var snapshot: (() -> [UInt8]?)?
     private var isPumpScheduled = false
     /// Called when fewer bytes than the low mark wait to be sent.
     private var onReady: (() -> Void)?
@@ -140,7 +140,7 @@ extension QuorumConnection {
     /// Sends the batch and then a snapshot: its header, all chunks, and the signature.
     ///
     /// - Precondition: No other snapshot is being sent.
-    func send(snapshot header: QuorumPacket, chunks: @escaping () throws -> [UInt8]?) {
+    func send(snapshot header: QuorumPacket, chunks: @escaping () -> [UInt8]?) {
         guard isOpen else { return }
         precondition(snapshot == nil, "one snapshot at a time")
         send(header)
@@ -185,14 +185,10 @@ extension QuorumConnection {
     private func pump() {
         guard isOpen, let next = snapshot else { return }
         var turn = 0
-        do {
-            while turn < QuorumConnection.snapshotTurn, channel.isWritable {
-                guard let chunk = try next() else { return finishSnapshot() }
-                turn += max(1, chunk.count)
-                writing { channel.write(ByteBuffer(bytes: chunk), promise: nil) }
-            }
-        } catch {
-            return fail(.snapshotFailed("\(error)"))
+        while turn < QuorumConnection.snapshotTurn, channel.isWritable {
+            guard let chunk = next() else { return finishSnapshot() }
+            turn += max(1, chunk.count)
+            writing { channel.write(ByteBuffer(bytes: chunk), promise: nil) }
         }
         writing { channel.flush() }
         if isOpen, channel.isWritable { schedulePump() }

@@ -92,11 +92,11 @@ package final class QuorumListener {
     ///   - header: The SNAP packet.
     ///   - chunks: Returns the next piece of the snapshot, and nil at its end. Called in later
     ///     turns of the loop, when the learner can receive more. Released as soon as the snapshot
-    ///     is sent or the connection ends. If it throws, the connection is closed.
+    ///     is sent or the connection ends.
     ///   - id: The connection.
     /// - Precondition: No other snapshot is being sent to this learner.
     package func send(
-        snapshot header: QuorumPacket, chunks: @escaping () throws -> [UInt8]?,
+        snapshot header: QuorumPacket, chunks: @escaping () -> [UInt8]?,
         to id: ConnectionID
     ) {
         eventLoop.preconditionInEventLoop()

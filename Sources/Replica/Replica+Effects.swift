@@ -55,7 +55,7 @@ extension Replica {
             deliver(proposal, now)
         case .changed(let status):
             changed(status, now)
-        case .departed:
+        case .roleEnded:
             environment.perform(effect)
             // The name of the ensemble may be in a transaction that this node has logged but not
             // applied.
@@ -106,9 +106,13 @@ extension Replica {
 
     /// Tells the protocol the name of the ensemble, from the served tree.
     func learnLineage() {
-        if let lineage = served.lineage {
-            peer.know(lineage.ensemble, replacing: lineage.replaced)
-        }
+        if let lineage = served.lineage { learn(lineage, isCommitted: true) }
+    }
+
+    private func learn(_ lineage: Lineage, isCommitted: Bool) {
+        peer.know(
+            lineage.ensemble, replacing: lineage.replaced,
+            restoredAt: lineage.discarded.last?.base, isCommitted: isCommitted)
     }
 
     /// If the served tree has no name yet, looks for it in the transactions that are logged but not
@@ -128,9 +132,7 @@ extension Replica {
         guard let lineage = Lineage(in: tree), let stat = tree.stat(of: SystemPath.lineage) else {
             return
         }
-        peer.know(
-            lineage.ensemble, replacing: lineage.replaced,
-            isCommitted: stat.mzxid <= peer.state.history.knownCommitted)
+        learn(lineage, isCommitted: stat.mzxid <= peer.state.history.knownCommitted)
     }
 
     func appliedReads() {

@@ -1,4 +1,4 @@
-package import Jute
+import Jute
 import Synchronization
 package import ZnodeTree
 

@@ -15,7 +15,7 @@ package enum Happening: Int, CaseIterable, Sendable {
     // Disks.
     case diskFailed, diskFull, diskHung, diskRotted, diskEmptied, logLost, epochsLost
     case lossNoted, diskSetBack
-    case stateDistrusted, strangeDisk
+    case stateDistrusted, strangeDisk, digestsWrong, outvotedStateRepaired
 
     // Synchronization, and recovery from losses.
     case leaderEstablished, broughtInLineByDiff, broughtInLineByTrunc, broughtInLineBySnap

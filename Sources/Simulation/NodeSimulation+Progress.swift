@@ -97,9 +97,23 @@ extension NodeSimulation {
     func letAllComeBack() throws(BrokenPromise) {
         note("all come back")
         try demandProgress(of: Set(ids))
+        try demandRepair()
         if random.oneIn(4) { try demandSessionOutlivesPause() }
         for node in nodes where node.id != stranger { try checkEnd(of: node) }
         if let stranger { try demandHold(of: self[stranger]) }
+    }
+
+    /// Requires that a node with wrong digests gets a leader's state.
+    private func demandRepair() throws(BrokenPromise) {
+        guard let wrong = members.first(where: \.hasWrongDigests) else { return }
+        let others = Set(members.map(\.id)).subtracting([wrong.id])
+        guard ensemble.quorum.isQuorum(others) else { return }
+        let limit = now + healingLimit
+        while wrong.hasWrongDigests {
+            guard now < limit else { throw BrokenPromise("\(wrong.id) keeps its wrong state") }
+            try run(for: 500)
+        }
+        try demandProgress(of: Set(ids))
     }
 
     /// Requires that the node with the disk of another ensemble is held. It learns from the votes

@@ -18,6 +18,9 @@ package final class NodeSimulation {
     private(set) var nodes: [SimulatedNode] = []
     var network = Network()
     private(set) var isChaotic = true
+    /// Whether the last part of the run has begun, in which all nodes must recover.
+    private(set) var haveAllComeBack = false
+    private let hasWrongDigests: Bool
 
     var chronicle = Chronicle()
     var clients: [Client] = []
@@ -53,6 +56,7 @@ package final class NodeSimulation {
         let observers: PeerID = random.oneIn(3) ? 1 : 0
         ensemble = Ensemble(quorum: .majority(voters: Set(1...voters)))
         self.random = random
+        hasWrongDigests = voters > 1 && seed % 4 == 3
         self.keepsTrace = keepsTrace
         self.strangeDisk = voters > 1 ? strangeDisk : nil
         nodes = (1...voters + observers).map { SimulatedNode(id: $0, world: self) }
@@ -92,6 +96,7 @@ package final class NodeSimulation {
         after(100) { [self] in readLocally() }
         after(faults.disturbanceInterval) { [self] in disturbAgainAndAgain() }
         if strangeDisk != nil { after(5_000) { [self] in exchangeDisk() } }
+        if hasWrongDigests { planWrongDigests() }
         try run(for: faults.chaosDuration)
         if random.oneIn(4) { try loseWhileLooking() }
         isChaotic = false
@@ -99,6 +104,7 @@ package final class NodeSimulation {
             try letGoOn(quorum)
             count(.bareQuorumWentOn)
         }
+        haveAllComeBack = true
         try letAllComeBack()
         count(.allCameBack)
     }

@@ -17,8 +17,8 @@ extension SimulatedNode: ReplicaEnvironment {
         case .close(let learner, let reason):
             world.note("\(id) closes connection \(learner): \(reason)")
             if acts() { world.hangUp(learner, from: id) }
-        case .departed(let departure):
-            world.note("\(id) leaves its role: \(departure.reason)")
+        case .roleEnded(let ending):
+            world.note("\(id) leaves its role: \(ending.reason)")
         case .metStranger(let server, _):
             world.metStranger(id, server)
         case .awaitsEmptyVoters:
@@ -134,7 +134,11 @@ extension SimulatedNode: ReplicaEnvironment {
     private func trustHistory() {
         guard storing({ () throws(StorageError) in try directory?.clearLoss() }) else { return }
         world.count(integrity == .empty ? .emptyDiskTrusted : .lossMadeGood)
-        if let state = replica?.peer.state { trust(state) }
+        guard let state = replica?.peer.state else { return }
+        if startedAfterCommits, state.history.lastLogged == .zero {
+            world.fail("\(id) votes with an empty disk, although the ensemble has transactions")
+        }
+        trust(state)
     }
 
     func truncateLog(after zxid: Zxid) -> TruncationOutcome {

@@ -161,6 +161,8 @@ extension SimulatedNode {
             }
             try directory.install(writer, digest: digest, &log)
             self.log = consume log
+            let copies = try directory.detachments().count { $0.cause == .receivedState }
+            if copies > 1 { world.fail("\(id) keeps \(copies) copies of replaced states") }
         }
         guard isDone else { return finishStep() }
         hasUnservedState = true

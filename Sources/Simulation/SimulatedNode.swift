@@ -72,6 +72,14 @@ final class SimulatedNode {
     private(set) var cuts = 0
     /// The last transaction of the served state.
     private(set) var served = Zxid.zero
+    /// Whether any node had applied a transaction when this process started.
+    private(set) var startedAfterCommits = false
+
+    /// Decides whether the process gives up its state.
+    var repair: Repair?
+    /// Whether the node publishes wrong digests. This ends when its state is replaced.
+    var hasWrongDigests = false
+    private var recentDigests: [(zxid: Zxid, digest: UInt64)] = []
 
     init(id: PeerID, world: NodeSimulation) {
         self.id = id
@@ -87,6 +95,11 @@ final class SimulatedNode {
     /// For how many milliseconds the process is still paused. Packets that it sends now are delayed
     /// by this time.
     var pause: Int64 { max(0, goesOnAt - world.now) }
+
+    /// The digests that the node publishes.
+    var digests: [Zxid: UInt64] {
+        Dictionary(uniqueKeysWithValues: recentDigests).mapValues { hasWrongDigests ? ~$0 : $0 }
+    }
 
     private var settings: NodeSettings {
         var options = Replica.Options()
@@ -113,6 +126,8 @@ final class SimulatedNode {
         guard replica == nil else { return }
         hasPower = true
         life += 1
+        startedAfterCommits = world.chronicle.last > .zero
+        repair = Repair(id: id, quorum: world.ensemble.quorum)
         let logger = Logger(label: "node \(id)") { _ in SwiftLogNoOpLogHandler() }
         if life == 1, !world.faults.beginsEmpty { allowEmptyDisk() }
         do throws(StorageError) {
@@ -222,7 +237,9 @@ final class SimulatedNode {
     /// Called when the node can rely on its history as it is now.
     func trust(_ state: PeerState) {
         integrity = .trusted
-        end = Bound(epoch: state.currentEpoch, zxid: state.history.durable)
+        // The epoch in memory may be saved only by the next effect.
+        let durable = state.history.durable
+        end = Bound(epoch: max(epochs?.current ?? 0, durable.epoch), zxid: durable)
     }
 
     // MARK: Steps
@@ -359,7 +376,9 @@ final class SimulatedNode {
     /// Called when a transaction was applied to the served tree.
     func serve(_ result: TxnResult) {
         guard !isDying, let replica else { return }
-        world.applied(result, replica.served.read { $0.digest }, after: served, at: self)
+        let digest = replica.served.read { $0.digest }
+        world.applied(result, digest, after: served, at: self)
+        recentDigests = recentDigests.suffix(7) + [(result.zxid, digest)]
         served = result.zxid
     }
 
@@ -369,6 +388,7 @@ final class SimulatedNode {
         guard !isDying, let replica else { return }
         let (zxid, digest) = replica.served.read { ($0.lastApplied, $0.digest) }
         world.replaced(zxid, digest, at: self)
+        (recentDigests, hasWrongDigests) = ([(zxid, digest)], false)
         served = zxid
     }
 }

@@ -106,7 +106,7 @@ package enum Effect: Equatable, Sendable {
     /// empty too. This effect only tells the operator.
     case awaitsEmptyVoters(Set<PeerID>)
     /// A role ended. This effect only tells the operator.
-    case departed(Departure)
+    case roleEnded(RoleEnded)
 }
 
 /// Role and phase of a server, for operators and for the layers above the protocol.

@@ -27,11 +27,17 @@ package struct EpochEnds: Equatable, Sendable {
 
     /// Adds the next transaction of the history.
     mutating func append(_ proposal: Proposal) {
-        let isFirst = proposal.zxid.counter == 1
-        append(
-            EpochEnd(
-                last: proposal.zxid,
-                beginning: isFirst ? CRC32C.checksum(of: proposal.payload) : 0))
+        let isKnown = proposal.zxid.counter == 1 && !Self.lacksDigest(proposal)
+        let beginning = isKnown ? CRC32C.checksum(of: proposal.payload) : 0
+        append(EpochEnd(last: proposal.zxid, beginning: beginning))
+    }
+
+    /// ZooKeeper 3.5 removes the digest from a transaction before it logs it. The bytes then differ
+    /// from those on other servers, so their checksum says nothing. Errors never have a digest.
+    private static func lacksDigest(_ proposal: Proposal) -> Bool {
+        // Bytes that cannot be read are compared as they are.
+        guard let record = try? TxnRecord(payload: proposal.payload) else { return false }
+        return record.digest == nil && record.header.type != .error
     }
 
     /// Adds a transaction whose content is not known.

@@ -1,4 +1,4 @@
-package import Jute
+import Jute
 
 extension Peer {
     /// Handles one input. The driver must then perform the effects of `takeEffects()`.
@@ -15,7 +15,7 @@ extension Peer {
         case .pause:
             state.pausesUntil = now + state.timing.leadershipPause
         case .resign(let reason):
-            withLeader { _, _ throws(Departure) in throw Departure(reason) }
+            withLeader { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
         case .distrust(let reason):
             distrust(reason)
         case .hold(let reason):
@@ -31,35 +31,35 @@ extension Peer {
         case .logged(let zxid, let generation):
             guard generation == state.generation else { return }
             state.history.markDurable(zxid)
-            withLearner { learner, state throws(Departure) in try learner.logged(&state) }
-            withLeader { leader, state throws(Departure) in try leader.logged(&state) }
+            withLearner { learner, state throws(RoleEnded) in try learner.logged(&state) }
+            withLeader { leader, state throws(RoleEnded) in try leader.logged(&state) }
         case .drained:
             drained()
         case .truncated(let outcome):
             truncated(outcome)
 
         case .connectedToLeader:
-            withLearner { learner, state throws(Departure) in try learner.connected(&state) }
+            withLearner { learner, state throws(RoleEnded) in try learner.connected(&state) }
         case .disconnectedFromLeader:
-            withLearner { learner, state throws(Departure) in try learner.disconnected(&state) }
+            withLearner { learner, state throws(RoleEnded) in try learner.disconnected(&state) }
         case .fromLeader(let packet):
-            withLearner { learner, state throws(Departure) in try learner.receive(packet, &state) }
+            withLearner { learner, state throws(RoleEnded) in try learner.receive(packet, &state) }
         case .snapshotProgressed:
             withLearner { learner, state in learner.heard(state) }
         case .snapshotReceived:
-            withLearner { learner, state throws(Departure) in try learner.snapshotReceived(&state) }
+            withLearner { learner, state throws(RoleEnded) in try learner.snapshotReceived(&state) }
         case .snapshotFailed(let reason):
-            withLearner { _, _ throws(Departure) in throw Departure(reason) }
+            withLearner { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
         case .snapshotInstalled:
-            withLearner { learner, state throws(Departure) in try learner.snapshotInstalled(&state)
+            withLearner { learner, state throws(RoleEnded) in try learner.snapshotInstalled(&state)
             }
 
         case .learnerConnected(let connection):
             withLeader { leader, state in leader.connected(connection, &state) }
         case .learnerClosed(let connection):
-            withLeader { leader, state throws(Departure) in try leader.closed(connection, &state) }
+            withLeader { leader, state throws(RoleEnded) in try leader.closed(connection, &state) }
         case .fromLearner(let packet, let connection):
-            withLeader { leader, state throws(Departure) in
+            withLeader { leader, state throws(RoleEnded) in
                 try leader.receive(packet, from: connection, &state)
             }
         case .learnerProgressed(let connection):
@@ -95,7 +95,7 @@ extension Peer {
         case .needsSnapshot:
             break
         }
-        withLearner { learner, state throws(Departure) in try learner.truncated(isCut, &state) }
+        withLearner { learner, state throws(RoleEnded) in try learner.truncated(isCut, &state) }
     }
 
     private mutating func receive(_ notification: Notification, from sender: PeerID) {

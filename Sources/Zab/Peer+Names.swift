@@ -9,13 +9,16 @@ extension Peer {
     ///   - ensemble: The ensemble's name.
     ///   - replaced: Names of earlier ensembles that an administrator has replaced by this
     ///     ensemble.
+    ///   - restoredAt: The zxid with which the last restore began this history.
     ///   - isCommitted: False if the name is only in an uncommitted transaction. Such a name is not
     ///     sent to other servers.
     package mutating func know(
-        _ ensemble: EnsembleID, replacing replaced: [EnsembleID] = [], isCommitted: Bool = true
+        _ ensemble: EnsembleID, replacing replaced: [EnsembleID] = [], restoredAt: Zxid? = nil,
+        isCommitted: Bool = true
     ) {
         state.ensembleID = ensemble
         state.replacedEnsembles = replaced
+        state.restoredAt = restoredAt
         state.isNameCommitted = isCommitted
     }
 
@@ -57,14 +60,14 @@ extension Peer {
         // a leader.
         guard isLooking else { return false }
         let others = Set(state.strangers.filter { $0.value == name }.keys)
-        // This server is held in two cases. In the first case, an administrator has replaced this
-        // server's ensemble by the sender's. In the second case, a quorum has the sender's name,
-        // and this server's ensemble has not replaced the sender's.
-        if notification.replaced.contains(own)
-            || (!state.replacedEnsembles.contains(name) && state.ensemble.quorum.isQuorum(others))
-        {
-            hold(.otherEnsemble(name))
-        }
+        // Votes of a replaced ensemble do not count, even from a quorum. But if that ensemble still
+        // has a leader, and no leader has used this server's restored data, the restore was a
+        // mistake. ZooKeeper servers would elect this server, because they ignore names.
+        let isOutnumbered =
+            state.replacedEnsembles.contains(name)
+            ? notification.state == .leading && state.isUntriedRestoration(state.end)
+            : state.ensemble.quorum.isQuorum(others)
+        if isOutnumbered || notification.replaced.contains(own) { hold(.otherEnsemble(name)) }
         return false
     }
 

@@ -46,7 +46,7 @@ extension Peer {
     package mutating func zxidOfNextProposal(now: Milliseconds) -> Zxid? {
         var zxid: Zxid?
         state.now = now
-        withLeader { leader, _ throws(Departure) in zxid = try leader.zxidOfNextProposal() }
+        withLeader { leader, _ throws(RoleEnded) in zxid = try leader.zxidOfNextProposal() }
         return zxid
     }
 

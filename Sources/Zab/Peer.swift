@@ -98,8 +98,8 @@ package struct Peer: Sendable {
             state.perform(.awaitsEmptyVoters(missing))
         }
         withElection { election, state in election.tick(state.now) }
-        withLearner { learner, state throws(Departure) in try learner.tick(&state) }
-        withLeader { leader, state throws(Departure) in try leader.tick(&state) }
+        withLearner { learner, state throws(RoleEnded) in try learner.tick(&state) }
+        withLeader { leader, state throws(RoleEnded) in try leader.tick(&state) }
     }
 
     package var status: Status {
@@ -134,16 +134,16 @@ package struct Peer: Sendable {
         let last = isEstablished ? state.history.lastCommitted : state.history.durable
         state.giveUpHistory(through: last)
         state.perform(.saveLoss(through: last))
-        withLearner { _, _ throws(Departure) in throw Departure(reason) }
-        withLeader { _, _ throws(Departure) in throw Departure(reason) }
+        withLearner { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
+        withLeader { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
         if isLooking { look() }
     }
 
     mutating func hold(_ hold: Hold) {
         state.hold = hold
-        let departure = Departure("an administrator has to decide")
-        withLearner { _, _ throws(Departure) in throw departure }
-        withLeader { _, _ throws(Departure) in throw departure }
+        let ending = RoleEnded("an administrator has to decide")
+        withLearner { _, _ throws(RoleEnded) in throw ending }
+        withLeader { _, _ throws(RoleEnded) in throw ending }
         if case .draining = role { return }
         role = .held(hold)
         report()
@@ -171,13 +171,13 @@ package struct Peer: Sendable {
 
     /// Runs a step of the learner if this server is a learner. An error ends the role.
     mutating func withLearner(
-        _ step: (inout Learner, inout PeerState) throws(Departure) -> Void
+        _ step: (inout Learner, inout PeerState) throws(RoleEnded) -> Void
     ) {
         guard case .following(var learner) = role else { return }
         // Now only `learner` refers to the collections of the role. So Swift does not copy them
         // when a step changes them.
         role = .draining
-        do throws(Departure) {
+        do throws(RoleEnded) {
             try step(&learner, &state)
             if case .broadcast(let epoch) = learner.phase { settledVote?.peerEpoch = epoch }
             role = .following(learner)
@@ -194,11 +194,11 @@ package struct Peer: Sendable {
 
     /// Runs a step of the leader if this server leads. An error ends the role.
     mutating func withLeader(
-        _ step: (inout Leader, inout PeerState) throws(Departure) -> Void
+        _ step: (inout Leader, inout PeerState) throws(RoleEnded) -> Void
     ) {
         guard case .leading(var leader) = role else { return }
         role = .draining
-        do throws(Departure) {
+        do throws(RoleEnded) {
             try step(&leader, &state)
             // From now on, this server's vote contains the new epoch, like the votes of its
             // followers. If the votes differed, a server that joins would never see that a quorum
@@ -226,11 +226,11 @@ package struct Peer: Sendable {
         state.perform(.changed(status))
     }
 
-    private mutating func drain(after departure: Departure) {
+    private mutating func drain(after ending: RoleEnded) {
         role = .draining
         settledVote = nil
         state.generation += 1
-        state.perform(.departed(departure))
+        state.perform(.roleEnded(ending))
         state.perform(.drainLog)
         report()
     }
@@ -289,7 +289,7 @@ package struct Peer: Sendable {
             role = .following(Learner(leader: vote.leader, state: &state))
         }
         report()
-        withLeader { leader, state throws(Departure) in try leader.advance(&state) }
+        withLeader { leader, state throws(RoleEnded) in try leader.advance(&state) }
     }
 
     // MARK: Questions
@@ -325,7 +325,7 @@ package struct Peer: Sendable {
         // If another server finds the name of its own ensemble in `replaced`, it is held. This must
         // not happen if only this server was restored from a copy, by mistake or for a test. So
         // this server sends `replaced` only after a leader has used the restored data.
-        let tellsReplaced = state.isNameCommitted && !state.end.isUntriedRestoration
+        let tellsReplaced = state.isNameCommitted && !state.isUntriedRestoration(state.end)
         let notification = Notification(
             state: stand, leader: vote.leader, zxid: vote.zxid, electionEpoch: logicalClock,
             peerEpoch: vote.peerEpoch, config: state.ensemble.configText,

@@ -16,16 +16,6 @@ package struct Bound: Comparable, Sendable {
         self.zxid = zxid
     }
 
-    /// Whether a history that ends here was restored from a copy (`aviary data restore`), and no
-    /// leader has used it yet.
-    ///
-    /// Restored data end with the zxid `epoch|0`, which no transaction has. The state of a
-    /// ZooKeeper leader can end like this too, but only a restore leads to an epoch above
-    /// `longestEpochJump`.
-    var isUntriedRestoration: Bool {
-        epoch > Leader.longestEpochJump && zxid == Zxid(epoch: epoch, counter: 0)
-    }
-
     package static func < (left: Bound, right: Bound) -> Bool {
         (left.epoch, left.zxid) < (right.epoch, right.zxid)
     }
@@ -73,6 +63,9 @@ package struct PeerState: Sendable {
     /// Names of the ensembles that this ensemble has replaced. A server that still has the data of
     /// a replaced ensemble is held as soon as it receives this list.
     var replacedEnsembles: [EnsembleID] = []
+    /// The zxid with which the last `aviary data restore` began this history; nil if the lineage
+    /// records no restore.
+    var restoredAt: Zxid?
     /// Whether `ensembleID` is committed. Only a committed name is sent to other servers.
     var isNameCommitted = true
     /// Whether this server has been synchronized with a leader since its start. If so, it belongs
@@ -111,6 +104,20 @@ package struct PeerState: Sendable {
     var bound: Bound? {
         guard isVoter, case .mayHaveLost(let bound) = integrity else { return nil }
         return bound
+    }
+
+    /// Whether a history with this end was restored from a copy (`aviary data restore`), and no
+    /// leader has used it yet.
+    ///
+    /// Restored data end with the zxid `epoch|0`, which no transaction has, and only a restore leads
+    /// to an epoch above `longestEpochJump`. But the state of a ZooKeeper leader ends like this too,
+    /// in each later epoch without a transaction.
+    func isUntriedRestoration(_ end: Bound) -> Bool {
+        guard end.epoch > Leader.longestEpochJump, end.zxid == Zxid(epoch: end.epoch, counter: 0)
+        else { return false }
+        // Restored data of ZooKeeper have no lineage. They are the first data with a high epoch.
+        let first = history.ends.list.first { $0.last.epoch > Leader.longestEpochJump }?.last
+        return end.zxid <= restoredAt ?? first ?? end.zxid
     }
 
     mutating func perform(_ effect: Effect) {
@@ -175,7 +182,7 @@ package struct PeerState: Sendable {
 }
 
 /// The error that ends a role. The text is only for people to read.
-package struct Departure: Error, Equatable, Sendable {
+package struct RoleEnded: Error, Equatable, Sendable {
     package var reason: String
 
     init(_ reason: String) {

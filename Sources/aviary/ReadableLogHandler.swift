@@ -21,12 +21,12 @@ struct ReadableLogHandler: LogHandler {
     }
 
     private static func timeOfDay() -> String {
-        var now = timespec()
-        clock_gettime(CLOCK_REALTIME, &now)
+        let now = Int(Node.wallClock)
+        var seconds = now / 1_000
         var parts = tm()
-        localtime_r(&now.tv_sec, &parts)
+        localtime_r(&seconds, &parts)
         return String(
             format: "%02d:%02d:%02d.%03ld", parts.tm_hour, parts.tm_min, parts.tm_sec,
-            now.tv_nsec / 1_000_000)
+            now % 1_000)
     }
 }

@@ -1,3 +1,6 @@
+import Gateway
+import Node
+import Storage
 import Testing
 
 @testable import aviary
@@ -5,7 +8,7 @@ import Testing
 @Suite struct `A configuration is put together` {
     @Test func `from nothing: one node on loopback with its data beside it`() throws {
         let (configuration, warnings) = try Configuration.load()
-        #expect(configuration == Configuration())
+        #expect("\(configuration)" == "\(Configuration())")
         #expect(configuration.myID == 1)
         #expect(configuration.me == nil)
         #expect(configuration.http.address.description == "127.0.0.1:7181")
@@ -22,20 +25,20 @@ import Testing
         #expect(configuration.timing.syncTimeout == .seconds(10))
         #expect(configuration.sessions.minimumTimeout == .seconds(4))
         #expect(configuration.sessions.maximumTimeout == .seconds(40))
-        #expect(configuration.snapshots.transactions == nil)
-        #expect(configuration.snapshots.logBytes == 4 << 30)
+        #expect(configuration.log.mostTransactions == nil)
+        #expect(configuration.log.mostBytes == 4 << 30)
         #expect(configuration.log.preallocationBytes == 64 << 20)
     }
 
     @Test func `with our own defaults`() throws {
         let configuration = try load().configuration
-        #expect(configuration.http.requestTimeout == .seconds(10))
-        #expect(configuration.http.maximumWait == .seconds(60))
-        #expect(configuration.history.retentionTime == .seconds(7 * 24 * 3600))
-        #expect(configuration.history.retentionBytes == 4 << 30)
-        #expect(configuration.snapshots.purgeInterval == .zero)
-        #expect(configuration.recovery.maximumLostTransactions == 100)
-        #expect(configuration.extendedTypesEnabled)
+        #expect(configuration.gateway.requestTimeout == .seconds(10))
+        #expect(configuration.gateway.maximumWait == .seconds(60))
+        #expect(configuration.retention.historyTime == .seconds(7 * 24 * 3600))
+        #expect(configuration.retention.historyBytes == 4 << 30)
+        #expect(configuration.retention.interval == .zero)
+        #expect(configuration.gateway.mostLostTransactions == 100)
+        #expect(configuration.gateway.extendedTypes)
     }
 
     @Test func `flags over environment over file`() throws {
@@ -67,7 +70,7 @@ import Testing
         #expect(configuration.http.isInsecure)
         #expect(configuration.http.address.host == "0.0.0.0")
         #expect(configuration.timing.tick == .milliseconds(9))
-        #expect(!configuration.extendedTypesEnabled)
+        #expect(!configuration.gateway.extendedTypes)
     }
 
     @Test func `flags and variables of two keys are never the same`() {
@@ -111,7 +114,7 @@ import Testing
                 continue  // a default in words, such as "2 ticks"
             }
             guard key.name != "dataDir" && key.name != "dataLogDir" else { continue }
-            #expect(configuration == Configuration(), "\(key.name)")
+            #expect("\(configuration)" == "\(Configuration())", "\(key.name)")
         }
     }
 
@@ -165,8 +168,8 @@ import Testing
         #expect(configuration.timing.connectToLeaderTimeout == .milliseconds(400))
         #expect(configuration.sessions.minimumTimeout == .milliseconds(200))
         #expect(configuration.sessions.maximumTimeout == .milliseconds(999))
-        #expect(configuration.snapshots.purgeInterval == .seconds(7200))
-        #expect(configuration.snapshots.logBytes == 3072)
+        #expect(configuration.retention.interval == .seconds(7200))
+        #expect(configuration.log.mostBytes == 3072)
         #expect(configuration.log.preallocationBytes == 1024)
     }
 
@@ -175,8 +178,8 @@ import Testing
             "autopurge.purgeInterval=0", "snapSizeLimitInKb=0", "electionPortBindRetry=0",
             "connectToLearnerMasterLimit=0"
         ).configuration
-        #expect(configuration.snapshots.purgeInterval == nil)
-        #expect(configuration.snapshots.logBytes == nil)
+        #expect(configuration.retention.interval == nil)
+        #expect(configuration.log.mostBytes == nil)
         #expect(configuration.ensemble.bindAttempts == nil)
         #expect(configuration.timing.connectToLeaderLimit == nil)
     }
@@ -186,7 +189,7 @@ import Testing
         ("2h", .seconds(7200)), ("7d", .seconds(604_800)), ("45", .seconds(45)),
     ])
     func `durations as on the HTTP port`(text: String, duration: Duration) throws {
-        #expect(try load("http.wait.max=\(text)").configuration.http.maximumWait == duration)
+        #expect(try load("http.wait.max=\(text)").configuration.gateway.maximumWait == duration)
     }
 
     @Test(arguments: [
@@ -194,15 +197,15 @@ import Testing
     ])
     func `sizes in binary units`(text: String, bytes: Int) throws {
         let configuration = try load("history.retention.bytes=\(text)").configuration
-        #expect(configuration.history.retentionBytes == bytes)
+        #expect(configuration.retention.historyBytes == bytes)
     }
 
     @Test func `lists with commas`() throws {
         let configuration = try load(
             "http.hosts=Aviary.test, b", "http.cors.origins=https://A.test,http://b:8080"
         ).configuration
-        #expect(configuration.http.hosts == ["aviary.test", "b"])
-        #expect(configuration.http.corsOrigins == ["https://a.test", "http://b:8080"])
+        #expect(configuration.gateway.hosts == ["aviary.test", "b"])
+        #expect(configuration.gateway.origins == ["https://a.test", "http://b:8080"])
         #expect(try load("4lw.commands.whitelist=mntr, ruok").warnings.count == 1)
     }
 

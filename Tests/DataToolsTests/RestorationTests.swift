@@ -287,7 +287,7 @@ import ZnodeTree
         let directory = try DataDirectory(configuration, on: disk)
         let kept = try #require(try directory.detachments().last)
         #expect(kept.cause == .replacedEnsemble)
-        #expect(kept.files.contains { $0.name == "log.100000001" })
+        #expect(kept.files.contains("log.100000001"))
 
         // The member has used the data, and then they are copied a second time.
         try directory.establish(StorageIdentity(history: 1, node: 1, disk: 1))

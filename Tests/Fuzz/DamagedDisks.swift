@@ -36,7 +36,24 @@ struct DamagedDisks {
         else { preconditionFailure("the folder is empty") }
         var bytes = Array(data)
         bytes.mutate(using: &random)
+        if path.hasPrefix(ChangeHistory.folderName), random.next().isMultiple(of: 2) {
+            DamagedDisks.repairChecksums(of: &bytes)
+        }
         return .damage(path: path, Data(bytes))
+    }
+
+    /// Gives the records of a history file right checksums, so that their content is parsed. Such
+    /// records can also come from another member.
+    private static func repairChecksums(of bytes: inout [UInt8]) {
+        var offset = HistorySegment.headerSize
+        while offset + 8 <= bytes.count {
+            let end = offset + 8 + Int(bytes[offset...].loadBigEndian(UInt32.self, at: 0))
+            guard end <= bytes.count else { return }
+            var checksum: [UInt8] = []
+            checksum.append(bigEndian: CRC32C.checksum(of: bytes[offset + 8..<end]))
+            bytes.replaceSubrange(offset + 4..<offset + 8, with: checksum)
+            offset = end
+        }
     }
 
     func take(_ input: Input) {

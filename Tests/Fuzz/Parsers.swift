@@ -1,5 +1,6 @@
 import Jute
 import NIOCore
+import Node
 import PeerTransport
 import Replica
 import Simulation
@@ -17,7 +18,8 @@ struct Parsers {
     private static let session = SessionID(rawValue: 1)
     private static let names = [
         "operation", "transaction", "from a leader", "from a learner", "notification", "hello",
-        "touches", "snapshot",
+        "touches", "learner", "forwarded", "ackepoch", "epoch ends", "report", "announcement",
+        "snapshot",
     ]
 
     private static let operations: [Operation] = [
@@ -39,7 +41,15 @@ struct Parsers {
         .multi([.check(path: "/a", version: 0), .delete(path: "/a/b", version: -1)]),
     ]
 
+    private static let report = """
+        {"id":2,"role":"leader","phase":"broadcast","zxid":"0000000100000001","synchronized":true,\
+        "version":"1","alarms":["held"],"digests":{"0000000100000001":"ff"},"time":1,\
+        "history":{"oldest":"0000000000000000"},"disk":{"totalBytes":9,"freeBytes":1},\
+        "peers":[{"id":1,"up":true,"lastContactMs":5,"hears":[{"id":2,"lastContactMs":5}]}]}
+        """
+
     init() {
+        precondition(PeerReport(Array(Parsers.report.utf8), of: 2) != nil)
         perform(.success(.createSession(timeoutMs: 10_000)))
     }
 
@@ -84,6 +94,15 @@ struct Parsers {
                 sender: 1, address: PeerAddress(host: "127.0.0.1", port: 2888))
         case "touches":
             return SessionTouch.data([SessionTouch(session: Parsers.session, timeoutMs: 5)])
+        case "learner": return LearnerInfo(id: 2).data
+        case "forwarded":
+            return ForwardedRequest(
+                session: Parsers.session, cxid: 1, code: operation.code, body: operation.body
+            ).data
+        case "ackepoch": return Handshakes.ackEpoch
+        case "epoch ends": return Handshakes.epochEnds
+        case "report": return Array(Parsers.report.utf8)
+        case "announcement": return Array(#"{"http":"[::1]:7181","version":"1"}"#.utf8)
         default:
             var serializer = SnapshotSerializer(view: tree)
             var bytes: [UInt8] = []
@@ -111,6 +130,14 @@ struct Parsers {
                 var buffer = ByteBuffer(bytes: bytes)
                 _ = try ElectionHello.read(from: &buffer)
             case "touches": _ = try SessionTouch.list(data: bytes)
+            case "learner": _ = try LearnerInfo(data: bytes)
+            case "forwarded":
+                let request = try ForwardedRequest(data: bytes)
+                perform(Operation.decode(code: request.code, body: request.body))
+            case "ackepoch": Handshakes.lead(receiving: bytes)
+            case "epoch ends": Handshakes.follow(receiving: bytes)
+            case "report": _ = PeerReport(bytes, of: 2)
+            case "announcement": _ = NodeAnnouncement(bytes)
             default:
                 var loader = SnapshotLoader(options: DataTree.Options())
                 if case .complete = try loader.consume(bytes) {

@@ -310,6 +310,24 @@ extension Recorder {
         #expect(await holed.read(after: .zero) == whole.expected(after: .zero))
     }
 
+    @Test(arguments: [false, true])
+    func `a second hole is closed together with the first`(restarts: Bool) async throws {
+        let whole = try Recorder(segmentBytes: 1_500)
+        let holed = try Recorder(segmentBytes: 1_500)
+        for _ in 0..<2 {
+            whole.write(20)
+            holed.write(20)
+            whole.write(40)
+            holed.skip(whole)
+            holed.history.restart(at: holed.last)
+            holed.history.sync(through: holed.last)
+            if restarts { try holed.restart(from: holed.last) }
+        }
+        try await holed.fill(from: whole)
+        #expect(holed.history.hole == nil)
+        #expect(await holed.read(after: .zero) == whole.expected(after: .zero))
+    }
+
     @Test func `the history of a wrong state is replaced completely`()
         async throws
     {

@@ -13,7 +13,8 @@ import Testing
     }
 
     @Test(arguments: [-1, 0, 10]) func `of one to nine members`(nodes: Int) {
-        #expect(throws: LocalEnsembleError.badCount(nodes)) { try LocalEnsemble(nodes: nodes) }
+        let error = #expect(throws: LocalEnsembleError.self) { try LocalEnsemble(nodes: nodes) }
+        #expect(error?.description == "a local ensemble has 1 to 9 nodes, not \(nodes)")
     }
 
     @Test(arguments: [1, 2, 3, 5])
@@ -57,9 +58,8 @@ import Testing
         let place = try Place()
         try place.ensemble(nodes: 2).prepare()
         let ensemble = try place.ensemble(nodes: nodes)
-        #expect(throws: LocalEnsembleError.otherSize(place.root, present: 2)) {
-            try ensemble.prepare()
-        }
+        let error = #expect(throws: LocalEnsembleError.self) { try ensemble.prepare() }
+        #expect(error?.description.contains("start it with --nodes 2") == true)
     }
 
     @Test func `and writes nothing when a port is in use`() throws {
@@ -69,7 +69,6 @@ import Testing
         let listener = try Listener(port: taken)
         withExtendedLifetime(listener) {
             let error = #expect(throws: LocalEnsembleError.self) { try ensemble.prepare() }
-            #expect(error == .portInUse(taken, purpose: "quorum", member: 2))
             #expect(
                 error?.description
                     == "port \(taken) (quorum, node 2) is in use: is an ensemble running already?")

@@ -83,6 +83,21 @@ import ZnodeTree
         try Self.kill(disk, .trusted, data: "out")
     }
 
+    @Test func `a node that has lost its only snapshot knows it, even without a log`() throws {
+        let disk = try Self.separated().disk
+        let source = try DataSource(Self.data + "/snapshot.100000003", on: disk)
+        try Restoration(to: nil, from: source).write(to: "out")
+        #expect(try Self.open(disk, data: "out", logs: nil).peer.state.integrity == .trusted)
+        disk.restart()
+        for name in try disk.names(in: "out/version-2") where name.hasPrefix("snapshot.") {
+            try disk.remove("out/version-2/" + name)
+        }
+        for _ in 0..<2 {
+            #expect(try Self.open(disk, data: "out", logs: nil).peer.state.integrity == Self.lost)
+            disk.restart()
+        }
+    }
+
     @Test func `logs can be moved to a separate folder`() throws {
         let truth = try BitRotTests.Truth()
         let error = #expect(throws: StorageError.self) { _ = try Self.open(truth.disk) }

@@ -50,6 +50,16 @@ import Zab
         #expect(!gate.refuses(leader: 1))
     }
 
+    @Test func `a full leader makes way for followers that do not report their room`() {
+        var gate = SpaceGuard(1, of: .majority(voters: [1, 2, 3]), room: nil, memoryBytes: 4)
+        #expect(!gate.prefersOtherLeader(among: [2, 3]))
+        _ = gate.note(treeBytes: 2)
+        #expect(gate.prefersOtherLeader(among: [2, 3]))
+        #expect(!gate.prefersOtherLeader(among: [2]))
+        gate.note(full: [3])
+        #expect(!gate.prefersOtherLeader(among: [2, 3]))
+    }
+
     @Test func `a tree that needs a quarter of the memory stops growth until it is smaller`() {
         var gate = SpaceGuard(1, of: .majority(voters: [1, 2, 3]), room: nil, memoryBytes: 6_400)
         for (bytes, isFull) in [

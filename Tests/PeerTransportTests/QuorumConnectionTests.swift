@@ -125,19 +125,6 @@ import Testing
         await leader.suspend()
     }
 
-    @Test func `a snapshot that cannot be made closes the connection`() async throws {
-        struct DiskFailed: Error {}
-        let (leader, learner, id) = try await connected()
-        await leader.send(
-            snapshot: QuorumPacket(.snap, zxid: .zero), { throw DiskFailed() }, to: id)
-        try await eventually("the leader is told") {
-            await leader.closed[id] == .snapshotFailed("DiskFailed()")
-        }
-        try await eventually("the learner is told") { await learner.closed == .endOfStream }
-        #expect(await learner.packetsBeforeSnapshotEnd == nil)
-        await leader.suspend()
-    }
-
     // MARK: Trouble
 
     @Test func `a learner that does not read is closed at the limit (ZOOKEEPER-4074)`() async throws

@@ -77,7 +77,7 @@ actor TestLeader {
 
     /// Sends a snapshot and packets behind it in one batch.
     func send(
-        snapshot header: QuorumPacket, _ chunks: @escaping @Sendable () throws -> [UInt8]?,
+        snapshot header: QuorumPacket, _ chunks: @escaping @Sendable () -> [UInt8]?,
         then packets: [QuorumPacket] = [], to id: ConnectionID
     ) {
         call {

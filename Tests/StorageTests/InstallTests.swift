@@ -62,7 +62,7 @@ import Testing
                 ])
         let kept = try #require(try directory.detachments().first)
         #expect(kept.number == 1 && kept.cause == .receivedState)
-        #expect(kept.files.count == 6 && kept.files.allSatisfy { $0.sizeBytes > 0 })
+        #expect(kept.files.count == 6 && kept.bytes > 0)
     }
 
     @Test func `only the newest replaced state and lost transactions are kept`() throws {
@@ -78,6 +78,22 @@ import Testing
             try directory.detachments().map(\.cause) == [.lostTransactions, .receivedState])
         member.disk.restart()
         #expect(try member.recover().zxids == zxids(9, 1...2))
+    }
+
+    @Test func `a replaced state makes room, but only after its repair is complete`() throws {
+        let (_, directory, state) = try InstallTests.member()
+        var log = directory.openLog(after: state)
+        try directory.noteLoss(.through(state.lastLogged))
+        for epoch in Epoch(2)...3 {
+            var writer = try directory.snapshots.begin(zxid(epoch, 0))
+            try writer.append(InstallTests.body)
+            try directory.install(writer, digest: nil, losesTransactions: epoch == 2, &log)
+        }
+        try directory.removeCopies()
+        #expect(try directory.detachments().map(\.cause) == [.lostTransactions, .receivedState])
+        try directory.clearLoss()
+        try directory.removeCopies()
+        #expect(try directory.detachments().map(\.cause) == [.lostTransactions])
     }
 
     @Test func `how the epochs ended outlives their logs`() throws {

@@ -52,8 +52,8 @@ import Testing
         #expect(try next.clusterName() == (keepsPromises ? "blue" : nil))
         let kept = try #require(try next.detachments().last)
         #expect(kept.cause == .adoptedQuorum)
-        #expect(kept.files.contains { $0.name == "log.100000001" })
-        #expect(kept.files.contains { $0.name == "aviary.identity" })
+        #expect(kept.files.contains("log.100000001"))
+        #expect(kept.files.contains("aviary.identity"))
     }
 
     @Test func `what is known to be committed outlives starts that write nothing`() throws {

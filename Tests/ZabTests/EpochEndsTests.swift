@@ -9,6 +9,21 @@ import Testing
         EpochEnds(zxids.map { EpochEnd(last: zxid($0.0, $0.1), beginning: beginning) })
     }
 
+    @Test func `an epoch is the same in a log from which ZooKeeper 3_5 has removed the digests`() {
+        func ends(time: Int64, _ digest: TxnDigest?) -> EpochEnds {
+            let header = TxnHeader(
+                session: .none, cxid: 1, zxid: zxid(1, 1), time: time, type: .createSession)
+            let record = TxnRecord(
+                header: header, txn: .createSession(timeoutMs: 1), digest: digest)
+            var ends = EpochEnds()
+            ends.append(Proposal(zxid: header.zxid, payload: record.payload))
+            return ends
+        }
+        let leaders = ends(time: 1, TxnDigest(treeDigest: 7))
+        #expect(ends(time: 1, nil).common(with: leaders) == zxid(1, 1))
+        #expect(ends(time: 2, TxnDigest(treeDigest: 7)).common(with: leaders) == nil)
+    }
+
     @Test func `the newest epoch that both have decides`() {
         let mine = ends((1, 9), (2, 4), (5, 7))
         #expect(mine.common(with: ends((1, 9), (2, 4), (5, 3))) == zxid(5, 3))

@@ -161,6 +161,7 @@ import Testing
         #expect(server.peer.state.integrity == .mayHaveLost(bound: nil))
         let effects = server.installSnapshot()
         let acknowledgement = QuorumPacket(.ack, zxid: zxid(5, 0))
+        #expect(effects.has(.saveCurrentEpoch(5), before: .trustHistory))
         #expect(effects.has(.trustHistory, before: .sendToLeader(acknowledgement)))
         #expect(server.peer.state.integrity == .trusted)
     }
@@ -168,7 +169,7 @@ import Testing
     @Test func `it accepts no DIFF`() {
         var server = PeerHarness(integrity: .mayHaveLost(bound: nil))
         server.discover(epoch: 5)
-        #expect(server.receive(.diff, zxid(4, 7)).departs)
+        #expect(server.receive(.diff, zxid(4, 7)).endsRole)
     }
 
     @Test func `no stranger can use up the epochs by claiming a high one`() {
@@ -301,6 +302,8 @@ extension Vote {
         let installed = server.installSnapshot()
         let acknowledgement = QuorumPacket(.ack, zxid: zxid(5, 0))
         #expect(installed.has(.trustHistory, before: .sendToLeader(acknowledgement)))
+        // With the new epoch and the old bound, it would support no candidate after a crash.
+        #expect(installed.has(.trustHistory, before: .saveCurrentEpoch(5)))
         #expect(server.peer.state.integrity == .trusted)
     }
 
@@ -311,7 +314,7 @@ extension Vote {
         server.pass(25)
         server.connect()
         server.receive(.leaderInfo, zxid(5, 0), data: [0, 1, 0, 0])
-        #expect(server.receive(.diff, zxid(1, 5)).departs)
+        #expect(server.receive(.diff, zxid(1, 5)).endsRole)
     }
 
     @Test func `after a restart between the two connections it is not counted twice`() {

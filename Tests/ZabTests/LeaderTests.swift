@@ -80,7 +80,7 @@ import Testing
             peer.step(.pause, now: now)
             peer.step(.resign(reason: "its disk is full"), now: now)
         }
-        #expect(leader.effects.departs)
+        #expect(leader.effects.endsRole)
         #expect(leader.peer.state.standing?.canLead == false)
         leader.pass(10_000)
         #expect(leader.peer.state.standing?.canLead == true)
@@ -130,7 +130,7 @@ import Testing
         var leader = PeerHarness(id: 3, accepted: 4, current: 4)
         _ = leader.lead(with: [1])
         _ = leader.introduce(2, accepted: 8)
-        #expect(leader.effects.departs)
+        #expect(leader.effects.endsRole)
         leader.drain()
         _ = leader.lead(with: [1])
         #expect(leader.peer.state.acceptedEpoch == 9)
@@ -141,16 +141,16 @@ import Testing
     @Test func `a leader to whom nobody comes gives up soon`() {
         var leader = PeerHarness(id: 3)
         leader.winElection()
-        #expect(!leader.pass(3_999).departs)
-        #expect(leader.pass(1).departs)
+        #expect(!leader.pass(3_999).endsRole)
+        #expect(leader.pass(1).endsRole)
     }
 
     @Test func `without a quorum within the initLimit it gives up`() {
         var leader = PeerHarness(id: 3)
         leader.winElection()
         _ = leader.introduce(1)
-        #expect(!leader.pass(19_999).departs)
-        #expect(leader.pass(1).departs)
+        #expect(!leader.pass(19_999).endsRole)
+        #expect(leader.pass(1).endsRole)
     }
 
     @Test func `saving an epoch on a slow disk does not use up the time of followers`() {
@@ -159,7 +159,7 @@ import Testing
         let first = leader.introduce(1)
         leader.step(.wasBusy(for: 12_000))
         #expect(leader.pass(31_999).to(first) == [])
-        #expect(leader.pass(1).departs)
+        #expect(leader.pass(1).endsRole)
     }
 
     @Test func `a learner with the leader's own id is refused`() {
@@ -304,7 +304,7 @@ import Testing
         var leader = PeerHarness(id: 3)
         let follower = leader.lead(with: [1])[0]
         leader.step(.learnerClosed(follower))
-        #expect(leader.effects.departs)
+        #expect(leader.effects.endsRole)
         #expect(leader.effects.contains(.stopListening))
         #expect(leader.effects.contains(.drainLog))
     }
@@ -359,7 +359,7 @@ import Testing
         let followers = leader.lead(with: [1, 2])
         leader.introduce(1, accepted: 1)
         leader.step(.learnerClosed(followers[1]))
-        #expect(leader.effects.departs)
+        #expect(leader.effects.endsRole)
     }
 
     @Test
@@ -532,6 +532,6 @@ import Testing
         leader.nextZxid = Zxid(epoch: 1, counter: .max - 1)
         #expect(throws: Never.self) { try leader.zxidOfNextProposal() }
         leader.nextZxid = leader.nextZxid.next
-        #expect(throws: Departure.self) { try leader.zxidOfNextProposal() }
+        #expect(throws: RoleEnded.self) { try leader.zxidOfNextProposal() }
     }
 }

@@ -39,17 +39,28 @@ import Testing
 
     @Test func `a leader of an older epoch than the promised one is left`() {
         var follower = PeerHarness(accepted: 6, current: 3)
-        #expect(follower.discover(epoch: 5).departs)
+        follower.joinQuorum(of: 3, epoch: 5)
+        follower.connect()
+        #expect(follower.receive(.leaderInfo, zxid(5, 0), data: LeaderInfo.data).endsRole)
+    }
+
+    @Test func `a ZooKeeper leader of an older epoch is not asked again at once`() {
+        var follower = PeerHarness(accepted: 6, current: 3)
+        #expect(follower.discover(epoch: 5).contains(.disconnectFromLeader))
+        #expect(follower.effects.toLeader.isEmpty)
+        #expect(!follower.pass(1_999).endsRole)
+        #expect(follower.pass(1).endsRole)
     }
 
     @Test func `an observer's promise binds nobody, so it follows the older epoch after all`() {
         var observer = PeerHarness(id: 4, accepted: 6, current: 3)
-        #expect(!observer.discover(epoch: 5).departs)
+        #expect(!observer.discover(epoch: 5).endsRole)
         observer.receive(.diff, .zero)
         #expect(observer.receive(.newLeader, zxid(5, 0)).contains(.saveCurrentEpoch(5)))
         #expect(observer.peer.state.acceptedEpoch == 6)
         var behind = PeerHarness(id: 4, accepted: 6, current: 6)
-        #expect(behind.discover(epoch: 5).departs)
+        #expect(behind.discover(epoch: 5).toLeader.isEmpty)
+        #expect(behind.pass(2_000).endsRole)
     }
 
     // MARK: Reaching the leader
@@ -61,15 +72,15 @@ import Testing
         follower.disconnect()
         #expect(follower.pass(25).contains(.connect(to: 3)))
         follower.pass(follower.peer.state.timing.leaderConnectPeriod)
-        #expect(follower.disconnect().departs)
+        #expect(follower.disconnect().endsRole)
     }
 
     @Test func `the time in which it saved an epoch is no silence of the leader`() {
         var follower = PeerHarness()
         follower.discover(epoch: 1)
         follower.step(.wasBusy(for: 12_000))
-        #expect(!follower.pass(31_999).departs)
-        #expect(follower.pass(1).departs)
+        #expect(!follower.pass(31_999).endsRole)
+        #expect(follower.pass(1).endsRole)
     }
 
     @Test
@@ -79,12 +90,12 @@ import Testing
         follower.discover(epoch: 1)
         follower.receive(.diff, .zero)
         follower.receive(.newLeader, zxid(1, 0))
-        #expect(!follower.pass(19_999).departs)
+        #expect(!follower.pass(19_999).endsRole)
         follower.receive(.upToDate, .untrusted)
-        #expect(!follower.pass(9999).departs)
+        #expect(!follower.pass(9999).endsRole)
         follower.receive(.ping, .zero)
-        #expect(!follower.pass(9999).departs)
-        #expect(follower.pass(1).departs)
+        #expect(!follower.pass(9999).endsRole)
+        #expect(follower.pass(1).endsRole)
     }
 
     // MARK: The acknowledgement of NEWLEADER (rules 1 and 2)
@@ -166,7 +177,7 @@ import Testing
             let packet = QuorumPacket(
                 .proposal, zxid: zxid(1, 1), data: [1, 2], identities: checksum)
             let effects = follower.step(.fromLeader(packet))
-            #expect(effects.departs && effects.appended.isEmpty)
+            #expect(effects.endsRole && effects.appended.isEmpty)
         }
     }
 
@@ -186,7 +197,7 @@ import Testing
         var follower = PeerHarness()
         follower.discover(epoch: 2)
         follower.receive(.diff, .zero)
-        #expect(follower.receive(.newLeader, zxid).departs)
+        #expect(follower.receive(.newLeader, zxid).endsRole)
     }
 
     // MARK: DIFF
@@ -210,7 +221,7 @@ import Testing
         follower.receive(.diff, zxid(1, 5))
         let effects = follower.receive(proposal(1, 4))
         #expect(effects.contains(.disconnectFromLeader))
-        #expect(!effects.departs)
+        #expect(!effects.endsRole)
         #expect(follower.pass(25).contains(.connect(to: 3)))
         follower.connect()
         #expect(follower.receive(.leaderInfo, zxid(2, 0)).toLeader == ["ACKEPOCH -1"])
@@ -311,7 +322,7 @@ import Testing
         follower.receive(.trunc, zxid(1, 3))
         let effects = follower.truncated(succeeded: false)
         #expect(effects.contains(.disconnectFromLeader))
-        #expect(!effects.departs, "its promise counts only while it stays with this leader")
+        #expect(!effects.endsRole, "its promise counts only while it stays with this leader")
         #expect(follower.history.lastLogged == zxid(1, 5))
     }
 
@@ -421,6 +432,16 @@ import Testing
         }
     }
 
+    @Test func `what an interrupted SNAP has brought is not counted as lost`() {
+        var follower = PeerHarness(
+            floor: zxid(1, 150), committed: zxid(1, 150), accepted: 2, current: 1,
+            integrity: .mayHaveLost(bound: Bound(epoch: 1, zxid: zxid(1, 2))), mostLost: 0)
+        follower.discover(epoch: 3)
+        follower.receive(.snap, zxid(1, 5), data: epochEnds(zxid(1, 5)).snapshotData)
+        follower.drain()
+        #expect(follower.status.hold == nil)
+    }
+
     @Test func `a follower is held if it would lose too many committed transactions`() {
         // The leader's history parts from this one behind transaction 3 of epoch 1.
         let theirs = epochEnds(zxid(1, 3), zxid(4, 9))
@@ -489,13 +510,13 @@ import Testing
     func `a proposal out of order ends the connection (rule 6)`(proposal: Proposal) {
         var follower = PeerHarness()
         follower.follow(epoch: 1)
-        #expect(follower.receive(proposal).departs)
+        #expect(follower.receive(proposal).endsRole)
     }
 
     @Test func `a commit of what was never proposed ends the connection`() {
         var follower = PeerHarness()
         follower.follow(epoch: 1)
-        #expect(follower.receive(.commit, zxid(1, 1)).departs)
+        #expect(follower.receive(.commit, zxid(1, 1)).endsRole)
     }
 
     @Test func `an observer acknowledges no transaction`() {

@@ -68,6 +68,18 @@ import Testing
         }
     }
 
+    /// ZooKeeper servers ignore names, so they would elect this server because of its high epoch.
+    @Test func `untried restored data are held if the old ensemble still has a leader`() {
+        let start = zxid(1 << 20, 0)
+        for (current, isHeld) in [(start.epoch, true), (start.epoch + 1, false)] {
+            var restored = PeerHarness(
+                floor: start, committed: start, accepted: current, current: current)
+            restored.step { peer, _ in peer.know(8, replacing: [7], restoredAt: start) }
+            restored.hear(.leading, for: 2, from: 2, 7)
+            #expect((restored.status.hold == .otherEnsemble(7)) == isHeld)
+        }
+    }
+
     /// The member may have had newer transactions, lost its disk, and got the same data again.
     @Test func `restored data help only a leader that has not gone on from them`() {
         let start = zxid(1 << 20, 0)
@@ -83,6 +95,21 @@ import Testing
             #expect((leader.status.phase == .synchronization) == isCounted)
             #expect((effects.to(member) == ["close"]) != isCounted)
         }
+    }
+
+    /// A ZooKeeper server that has led an epoch without a transaction reports `epoch|0`.
+    @Test(arguments: [true, false])
+    func `an idle epoch after a restore does not count as restored data`(hasLineage: Bool) {
+        let start = zxid(1 << 20, 0)
+        let (idle, current) = (start.epoch + 1, start.epoch + 2)
+        var leader = PeerHarness(
+            id: 3, log: [Proposal(zxid: zxid(current, 1), payload: [1])], floor: start,
+            committed: start, accepted: current, current: current)
+        if hasLineage { leader.step { peer, _ in peer.know(8, restoredAt: start) } }
+        leader.winElection()
+        let member = leader.introduce(1, accepted: idle)
+        leader.promise(current: Int32(idle), last: zxid(idle, 0), on: member)
+        #expect(leader.status.phase == .synchronization)
     }
 
     @Test func `a member with restored data may have had what its leader sends`() {

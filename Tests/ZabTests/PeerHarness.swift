@@ -377,9 +377,9 @@ extension [Effect] {
         }
     }
 
-    var departs: Bool {
+    var endsRole: Bool {
         contains { effect in
-            if case .departed = effect { true } else { false }
+            if case .roleEnded = effect { true } else { false }
         }
     }
 

@@ -180,6 +180,17 @@ import ZnodeTree
         #expect(tracker.expired(now: 13_000) == [session])
     }
 
+    @Test func `repeated pauses add no more than their own time to a session`() {
+        var tracker = SessionTracker(tickMs: 2_000)
+        tracker.track(Self.session, timeoutMs: 4_000, now: 0)
+        // Twenty pauses of 1.1 s. The timeout then ends at 26 s.
+        let looks = Array(stride(from: Int64(0), through: 22_000, by: 1_100))
+        for now in looks + stride(from: 22_500, to: 28_000, by: 500) {
+            #expect(tracker.expired(now: now) == [])
+        }
+        #expect(tracker.expired(now: 28_000) == [Self.session])
+    }
+
     @Test func `a pause shorter than the timeout ends nobody either`() {
         var tracker = SessionTracker(tickMs: 2_000)
         tracker.track(Self.session, timeoutMs: 4_000, now: 1_900)

@@ -178,6 +178,19 @@ import ZnodeTree
         #expect(txns.map(\.type) == [.create])
     }
 
+    @Test func `a multi is refused as soon as the identities in its ACLs make it too long`() {
+        var leader = Leader()
+        let user = Identity(scheme: "digest", id: String(repeating: "u", count: 12_000) + ":x")
+        let create = Operation.create(
+            CreateOperation(
+                path: "/a", data: [], acl: [ACL(.read, Identity(scheme: "auth", id: ""))],
+                mode: .persistent(sequential: true)))
+        // The leader must not get as far as the check.
+        let operations = Array(repeating: create, count: 200) + [.check(path: "/no", version: -1)]
+        let record = leader.prepare(.success(.multi(operations)), as: [user])
+        #expect(record.txn == .error(.marshallingError))
+    }
+
     @Test func `a record that would be too long is refused and changes nothing`() {
         var leader = Leader()
         let digest = leader.tree.digest

@@ -76,10 +76,7 @@ package struct Query: Sendable {
     /// - Returns: The value.
     /// - Throws: `bad-parameter` if the value is empty, or not ASCII although it must be.
     package func text(_ name: String, isASCII: Bool = true) throws(Problem) -> String? {
-        guard let parameter = parameters.first(where: { $0.name == name }) else { return nil }
-        guard let value = parameter.value, !value.isEmpty else {
-            throw Problem(.badParameter, "The parameter \(name) needs a value.")
-        }
+        guard contains(name), let value = try texts(name).first else { return nil }
         guard !isASCII || value.utf8.allSatisfy({ $0 < 0x80 }) else {
             throw Problem(.badParameter, "The parameter \(name) has a bad value.")
         }

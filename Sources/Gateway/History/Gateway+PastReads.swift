@@ -7,7 +7,7 @@ extension Gateway {
     /// Checks a request for an earlier state, and answers it with `lookBack`.
     ///
     /// - Throws: `bad-parameter` for parameters and paths that cannot be combined with `at`.
-    private func readPast<Answer: Sendable>(
+    func readPast<Answer: Sendable>(
         _ path: ZnodePath, at point: Point, _ call: Call,
         past: @escaping @Sendable (HistoryReader, PastMoment) throws(HistoryGone) -> Answer,
         answer: @escaping @Sendable (Answer) throws(Problem) -> HTTPResponse?

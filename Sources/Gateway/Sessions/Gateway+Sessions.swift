@@ -1,6 +1,6 @@
 import HTTPServer
 import JSON
-import Jute
+package import Jute
 import Node
 import Replica
 import ZnodeTree
@@ -8,7 +8,6 @@ import ZnodeTree
 extension Gateway {
     /// `POST /v1/sessions`.
     func openSession(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try ZnodeBody.checkEncoding(call.headers)
         let timeoutMs = Int32(clamping: try sessionTimeout(call.request.body).milliseconds)
         if node.served.secret != nil { return try openSession(timeoutMs, call) }
         // Wait for the key that signs session tokens. The first Aviary node of the ensemble creates
@@ -141,5 +140,118 @@ extension JSONWriter {
         member("id", id)
         member("timeoutMs", timeoutMs)
         member("ephemerals", tree.ephemerals(of: id))
+    }
+}
+
+/// Proves that a client owns a session. It contains the session's id, and a code that only members
+/// of the ensemble can make. As text, it is the id with 16 hex digits, a dot, and the code with 32
+/// hex digits.
+package struct SessionToken: Equatable, Sendable {
+    package let id: SessionID
+    /// The code, as hex digits.
+    private let code: [UInt8]
+
+    /// The number of bytes in the code, which is the first half of an HMAC-SHA256. 128 bits cannot
+    /// be guessed.
+    private static let codeLength = 16
+
+    /// The token of a session.
+    ///
+    /// - Parameters:
+    ///   - id: The session.
+    ///   - key: The ensemble's key, see `sessionKey`.
+    package init(_ id: SessionID, key: [UInt8]) {
+        self.id = id
+        code = SessionToken.code(for: id, key: key)
+    }
+
+    /// Reads a token that a client has sent. Does not check the code: `isGenuine` does this.
+    ///
+    /// - Parameter text: The value of `Aviary-Session`.
+    /// - Throws: `bad-session` if the text does not have the form of a token.
+    package init(parsing text: some Collection<UInt8>) throws(Problem) {
+        let parts = text.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+        guard parts.count == 2, parts[0].count == 16,
+            let id = SessionID(parsing: String(decoding: parts[0], as: UTF8.self)),
+            parts[1].count == 2 * SessionToken.codeLength,
+            parts[1].allSatisfy({ hexValue($0) != nil })
+        else { throw Problem(.badSession) }
+        self.id = id
+        code = parts[1].map(lowercased)
+    }
+
+    /// Whether a member of the ensemble has made this token.
+    package func isGenuine(key: [UInt8]) -> Bool {
+        isEqualInConstantTime(SessionToken.code(for: id, key: key), code)
+    }
+
+    package var text: String { "\(id).\(String(decoding: code, as: UTF8.self))" }
+
+    private static func code(for id: SessionID, key: [UInt8]) -> [UInt8] {
+        var message = Array("aviary session ".utf8)
+        message.append(hexadecimal: UInt64(bitPattern: id.rawValue))
+        return Array(Digest.code(of: message, key: key).hexadecimal.utf8.prefix(2 * codeLength))
+    }
+}
+
+extension Gateway {
+    /// The problem `session-expired` (410), with the reason: `expired`, `closed` or `unknown`.
+    func sessionOver(_ session: SessionID?) -> Problem {
+        let end = session.flatMap { node.end(of: $0) }
+        let detail: String? =
+            switch end {
+            case .expired: "The session expired: it was not used for the length of its timeout."
+            case .closed: "The session was closed."
+            case nil: nil
+            }
+        return Problem(.sessionExpired, detail, members: ["reason": end?.rawValue ?? "unknown"])
+    }
+
+    /// The key that signs session tokens. It is the same on every member.
+    ///
+    /// - Throws: `electing` until the first Aviary node of the ensemble has created the key.
+    func sessionKey() throws(Problem) -> [UInt8] {
+        guard let key = node.served.secret, !key.isEmpty else {
+            throw Problem(
+                .electing, "No Aviary node has created the key for session tokens yet.")
+        }
+        return key
+    }
+
+    /// The session whose token is in the header `Aviary-Session`.
+    ///
+    /// This method does not check that the session exists. Another node may have opened the session
+    /// a moment ago, so that this node does not know it yet.
+    ///
+    /// - Returns: Nil if the header is missing.
+    /// - Throws: `bad-session` for a malformed token, `session-expired` for a token that was made
+    ///   with another key, `electing` if the ensemble has no key yet.
+    func session(_ headers: HTTPHeaders) throws(Problem) -> SessionID? {
+        let values = headers.values("Aviary-Session")
+        guard let value = values.first else { return nil }
+        guard values.count == 1 else { throw Problem(.badSession) }
+        let token = try SessionToken(parsing: value)
+        guard token.isGenuine(key: try sessionKey()) else { throw sessionOver(nil) }
+        return token.id
+    }
+
+    /// Runs `body` if a session exists. Otherwise answers that the session is over.
+    ///
+    /// - Parameters:
+    ///   - session: The session.
+    ///   - call: The request.
+    ///   - body: Gets the session's timeout in milliseconds. Answers the request, immediately or
+    ///     later.
+    func whenKnown(
+        _ session: SessionID, _ call: Call, _ body: @escaping @Sendable (Int32) -> Void
+    ) {
+        if let timeout = node.served.read({ $0.timeout(of: session) }) { return body(timeout) }
+        // Perhaps another node has opened the session, and this node is behind.
+        whenCurrent(call) {
+            guard let timeout = self.node.served.read({ $0.timeout(of: session) }) else {
+                return self.fail(call, self.sessionOver(session))
+            }
+            body(timeout)
+        }
     }
 }

@@ -22,17 +22,13 @@ extension Gateway {
         try SystemPath.checkTree(path)
         let depth = try call.query.integer("depth", in: 0...1_000_000).map { Int($0) } ?? .max
         if let point = try call.query.point("at") {
-            lookBack(
-                to: point, call,
-                past: { reader, moment throws(HistoryGone) in
-                    let tree = try reader.tree(
-                        path, at: moment.zxid, now: moment.present, through: moment.now)
-                    return (tree, moment.zxid)
-                },
-                answer: { tree, zxid throws(Problem) in
-                    try self.export(tree, path, depth: depth, zxid: zxid, call)
-                })
-            return nil
+            return try readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
+                let tree = try reader.tree(
+                    path, at: moment.zxid, now: moment.present, through: moment.now)
+                return (tree, moment.zxid)
+            } answer: { tree, zxid throws(Problem) in
+                try self.export(tree, path, depth: depth, zxid: zxid, call)
+            }
         }
         return try whenFresh(call) { () throws(Problem) in
             let tree = self.node.served.view()
@@ -80,7 +76,6 @@ extension Gateway {
     /// `PUT /v1/tree/{path}`, for administrators: brings a subtree to the state in the body.
     func putTree(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
-        try ZnodeBody.checkEncoding(call.headers)
         try SystemPath.checkTree(path)
         let isDryRun = try call.query.flag("dryRun")
         let approved = try call.approvedDifferences(isDryRun: isDryRun)
@@ -115,7 +110,6 @@ extension Gateway {
 
     /// `POST /v1/rollbacks`, for administrators.
     func rollBack(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try ZnodeBody.checkEncoding(call.headers)
         let request = try RollbackRequest(call.request.body)
         let approved = try call.approvedDifferences(isDryRun: request.isDryRun)
         guard request.isDryRun || approved != nil else {

@@ -10,7 +10,7 @@ struct RollbackRequest: Sendable {
     var restoresACL: Bool
     var isAtomic: Bool
     /// The largest number of znodes that a dry run lists for each kind of change.
-    var limit = 1_000
+    var limit: Int
 
     private static let largestLimit: Int64 = 10_000
     /// The limit exists because comparing trees with very long paths needs too much memory.
@@ -36,14 +36,11 @@ struct RollbackRequest: Sendable {
         isDryRun = try object.flag("dryRun")
         restoresACL = try object.flag("restoreAcl")
         isAtomic = try object.flag("atomic", default: true)
-        switch object["limit"] {
-        case nil: break
-        case .integer(let limit)? where (1...RollbackRequest.largestLimit).contains(limit):
-            self.limit = Int(limit)
-        default:
-            throw Problem(
-                .badRequest, "limit must be a number from 1 to \(RollbackRequest.largestLimit).")
+        let stated = (object["limit"] ?? .integer(1_000)).integer
+        guard let stated, (1...Self.largestLimit).contains(stated) else {
+            throw Problem(.badRequest, "limit must be a number from 1 to \(Self.largestLimit).")
         }
+        limit = Int(stated)
     }
 
     private static func point(_ value: JSONValue?) -> Point? {

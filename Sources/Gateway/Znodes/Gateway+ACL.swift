@@ -40,7 +40,6 @@ extension Gateway {
     func putACL(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
         try SystemPath.checkWritable(path)
-        try ZnodeBody.checkEncoding(call.headers)
         let condition = try condition(call, for: node.served.read { $0.stat(of: path) })
         let stated = try ACL.list(try JSONValue(body: call.request.body))
         try ZnodeBody.checkSize(path, [], stated)

@@ -59,3 +59,140 @@ extension Gateway {
         AccessPolicy.allows(.read, to: call.identities, by: acl)
     }
 }
+
+/// The query of a request for a list of children.
+struct ChildrenRequest: Sendable {
+    var limit = 1_000
+    var cursor: ChildrenCursor?
+    var includesStat = false
+    var includesData = false
+
+    private static let largestPage: Int64 = 10_000
+    /// A page ends early when it has this many bytes.
+    private static let largestPageBytes = 4 << 20
+    /// The longest name that can be the last one on a page. The cursor of the next page contains
+    /// this name, and must fit into a URL.
+    private static let longestCursorName = 4 << 10
+
+    /// Asks for the first page, with names only.
+    init() {}
+
+    init(_ query: Query) throws(Problem) {
+        limit = Int(try query.integer("limit", in: 1...ChildrenRequest.largestPage) ?? 1_000)
+        if let text = try query.text("cursor") { cursor = try ChildrenCursor(parsing: text) }
+        for part in (try query.text("include") ?? "").split(separator: ",") {
+            switch part {
+            case "stat": includesStat = true
+            case "data": includesData = true
+            default: throw Problem(.badParameter, "The parameter include can list stat and data.")
+            }
+        }
+    }
+
+    var includesAnything: Bool { includesStat || includesData }
+
+    /// A page ends early when it has this many bytes of data. Nil for a page without data.
+    var dataLimit: Int? { includesData ? ChildrenRequest.largestPageBytes : nil }
+
+    /// Writes a page of children as members of a JSON object.
+    ///
+    /// - Parameters:
+    ///   - parent: The parent in `tree`.
+    ///   - path: The path of the parent.
+    ///   - tree: A copy of the served tree. With a copy, a long list does not keep the served tree
+    ///     locked.
+    ///   - mayRead: Whether the client is allowed to read a znode with this ACL.
+    ///   - json: The writer. The caller begins and ends the JSON object.
+    func write(
+        childrenOf parent: ZnodeID, _ path: ZnodePath, in tree: DataTree,
+        mayRead: ([ACL]) -> Bool, to json: inout JSONWriter
+    ) {
+        json.member("path", path)
+        let start = json.bytes.count
+        var count = 0
+        var last: ZnodeID?
+        var next: ChildrenCursor?
+        json.array("children") { json in
+            tree.forEachChild(of: parent, after: cursor?.name) { child in
+                let isFull = count >= limit || json.bytes.count - start >= Self.largestPageBytes
+                if isFull, let last, tree.withName(of: last, \.count) <= Self.longestCursorName {
+                    next = ChildrenCursor(zxid: tree.lastApplied, name: tree.name(of: last))
+                    return false
+                }
+                if includesAnything {
+                    let child = listed(child, of: path, in: tree, mayRead: mayRead)
+                    json.object { write(child, to: &$0) }
+                } else {
+                    tree.withName(of: child) {
+                        json.string(utf8: $0.assumingMemoryBound(to: UInt8.self))
+                    }
+                }
+                count += 1
+                last = child
+                return true
+            }
+        }
+        json.member("next", utf8: next?.text)
+        json.member("stat", ZnodeState(parent, in: tree))
+    }
+
+    /// Writes a page of children from an earlier state.
+    ///
+    /// - Parameters:
+    ///   - page: The names on the page.
+    ///   - children: The children on the page, if the client wants more than names.
+    ///   - path: The path of the parent.
+    ///   - state: The parent in the earlier state.
+    ///   - zxid: The last transaction of the earlier state.
+    ///   - json: The writer. The caller begins and ends the JSON object.
+    func write(
+        _ page: ChildrenNames, _ children: [ListedChild], of path: ZnodePath,
+        _ state: ZnodeState, zxid: Zxid, to json: inout JSONWriter
+    ) {
+        json.member("path", path)
+        json.array("children") { json in
+            if includesAnything {
+                for child in children { json.object { write(child, to: &$0) } }
+            } else {
+                for name in page.names { json.string(utf8: name) }
+            }
+        }
+        let last = page.hasMore ? page.names.last : nil
+        json.member("next", utf8: last.map { ChildrenCursor(zxid: zxid, name: $0).text })
+        json.member("stat", state)
+    }
+
+    private func listed(
+        _ child: ZnodeID, of parent: ZnodePath, in tree: DataTree, mayRead: ([ACL]) -> Bool
+    ) -> ListedChild {
+        let name = tree.name(of: child)
+        let isReadable =
+            includesData && mayRead(tree.acl(of: child))
+            && parent.appending(name) != SystemPath.secret
+        return ListedChild(
+            name: name, state: ZnodeState(child, in: tree),
+            data: isReadable ? tree.data(of: child) ?? [] : nil)
+    }
+
+    private func write(_ child: ListedChild, to json: inout JSONWriter) {
+        json.member("name", utf8: child.name)
+        if includesStat {
+            json.member("stat", child.state)
+        }
+        if includesData {
+            if let data = child.data {
+                json.data(data)
+            } else {
+                json.member("code", ProblemCode.forbidden.name)
+            }
+        }
+    }
+}
+
+/// A child in a list that shows more than names.
+struct ListedChild: Sendable {
+    var name: [UInt8]
+    var state: ZnodeState
+    /// Nil if the client is not allowed to read the data.
+    var data: [UInt8]?
+}

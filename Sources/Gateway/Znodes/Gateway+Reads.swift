@@ -35,7 +35,6 @@ extension Gateway {
 
     /// `POST /v1/reads`: several reads of the same state of the tree.
     func readSeveral(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try ZnodeBody.checkEncoding(call.headers)
         guard case .object(let object) = try JSONValue(body: call.request.body),
             case .array(let values)? = object["operations"],
             (1...Gateway.mostReads).contains(values.count)

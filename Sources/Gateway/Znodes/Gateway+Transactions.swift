@@ -8,7 +8,6 @@ import ZnodeTree
 extension Gateway {
     /// `POST /v1/transactions`.
     func transact(_ call: Call) throws(Problem) -> HTTPResponse? {
-        try ZnodeBody.checkEncoding(call.headers)
         let request = try TransactionRequest(call, self)
         let (kinds, steps) = (request.kinds, request.steps)
         let submitted = ContinuousClock.now
@@ -84,5 +83,134 @@ private struct FailedOperation: JSONWritable {
             json.member("status", code.status)
             json.member("code", code.name)
         }
+    }
+}
+
+/// The body of `POST /v1/transactions`.
+struct TransactionRequest: Sendable {
+    enum Kind: String, Sendable {
+        case check, create, set, delete
+
+        var successStatus: Int {
+            switch self {
+            case .check, .set: 200
+            case .create: 201
+            case .delete: 204
+            }
+        }
+    }
+
+    private(set) var kinds: [Kind] = []
+    private(set) var steps: [TransactionStep] = []
+    /// The transaction has at least this many bytes.
+    private(set) var bytes = 0
+
+    private let call: Call
+    private let gateway: Gateway
+
+    /// Reads the operations from the body of a request.
+    ///
+    /// - Throws: `bad-request`, `bad-path`, `bad-acl`, `bad-session`, `too-large`,
+    ///   `transaction-too-large`, and `forbidden` for the system's znodes.
+    init(_ call: Call, _ gateway: Gateway) throws(Problem) {
+        self.call = call
+        self.gateway = gateway
+        guard case .object(let object) = try JSONValue(body: call.request.body),
+            case .array(let operations)? = object["operations"], !operations.isEmpty
+        else {
+            throw Problem(
+                .badRequest, #"The body must be {"operations":[…]} with at least one operation."#)
+        }
+        try object.checkNames(["operations"])
+        for (index, operation) in operations.enumerated() {
+            do throws(Problem) {
+                try append(operation)
+            } catch {
+                var problem = error
+                problem.members.append(("operationIndex", index))
+                throw problem
+            }
+        }
+        try checkSize()
+        try resolveACLs()
+    }
+
+    private mutating func append(_ value: JSONValue) throws(Problem) {
+        guard case .object(let object) = value, let name = object["op"]?.text,
+            let kind = Kind(rawValue: name), case .string(let pathBytes)? = object["path"]
+        else {
+            throw Problem(
+                .badRequest,
+                #"An operation must be {"op":"check"|"create"|"set"|"delete","path",…}."#)
+        }
+        let path = try ZnodePath.checked(pathBytes)
+        try SystemPath.checkWritable(path)
+        switch kind {
+        case .create:
+            try object.checkNames(
+                ["op", "path", "text", "base64", "mode", "sequential", "acl", "ttl"])
+            let sequential = try object.flag("sequential")
+            let mode = try gateway.mode(
+                object.mode(), ttl: object.duration("ttl"), sequential: sequential, call)
+            let data = try object.data() ?? []
+            let acl = try object["acl"].map(ACL.list)
+            try ZnodeBody.checkSize(path, data, acl)
+            bytes += data.count
+            let create = CreateOperation(
+                path: path, data: data, acl: acl ?? ACL.open,
+                mode: mode ?? .persistent(sequential: sequential))
+            steps.append(TransactionStep(.create(create)))
+        case .set:
+            try object.checkNames(["op", "path", "text", "base64", "version", "ifMatch"])
+            let data = try object.data() ?? []
+            try ZnodeBody.checkSize(path, data, nil)
+            bytes += data.count
+            try append(object) { .setData(path: path, data: data, version: $0) }
+        case .delete:
+            try object.checkNames(["op", "path", "version", "ifMatch"])
+            guard !path.isRoot else { throw Problem(.badRequest, "The root cannot be deleted.") }
+            try append(object) { .delete(path: path, version: $0) }
+        case .check:
+            try object.checkNames(["op", "path", "version", "ifMatch"])
+            try append(object) { .check(path: path, version: $0) }
+        }
+        bytes += path.bytes.count + 13
+        kinds.append(kind)
+    }
+
+    /// Appends an operation on an existing znode, with its condition.
+    private mutating func append(
+        _ object: JSONObject, _ operation: (Int32) -> Operation
+    ) throws(Problem) {
+        let stated = (object["version"] ?? .integer(-1)).integer
+        guard let version = stated.flatMap({ Int32(exactly: $0) }) else {
+            throw Problem(.badRequest, "version must be a whole number of 32 bits.")
+        }
+        steps.append(TransactionStep(operation(version), try condition(object)))
+    }
+
+    private func condition(_ object: JSONObject) throws(Problem) -> Condition {
+        guard let value = object["ifMatch"] else { return .none }
+        guard case .string(let text) = value,
+            let condition = try EntityTagCondition.parse([text[...]])
+        else { throw Problem(.badRequest, "ifMatch must be an entity tag as text, or *.") }
+        return Condition(ifMatch: condition)
+    }
+
+    /// Replaces `auth` entries in ACLs by the client's identities.
+    private mutating func resolveACLs() throws(Problem) {
+        for index in steps.indices {
+            guard case .create(var create) = steps[index].operation else { continue }
+            create.acl = try gateway.resolve(create.acl, call)
+            steps[index].operation = .create(create)
+            // An identity can be much longer than the entry that it replaces.
+            bytes += create.acl.sizeBytes
+            try checkSize()
+        }
+    }
+
+    private func checkSize() throws(Problem) {
+        if bytes <= juteMaximumLength { return }
+        throw .transactionTooLarge(operations: steps.count, bytes: bytes)
     }
 }

@@ -4,6 +4,7 @@ import Jute
 import Node
 import Replica
 import Storage
+import Synchronization
 import ZnodeTree
 
 /// The parameter `until`: whether a waiting read waits until the znode exists, or until it is
@@ -23,24 +24,30 @@ extension Gateway {
         if let point = try call.query.point("at") {
             return try readZnode(path, at: point, form, condition, call)
         }
-        let kinds: Interest.Kinds =
-            switch until {
-            case .exists: .created
-            case .deleted: .deleted
+        let isShort: @Sendable () -> Bool = {
+            self.node.served.read { $0.stat(of: path)?.dataLength ?? 0 } <= Self.shortWorkBytes
+        }
+        guard let until else {
             // The entity tag of a raw answer depends only on the znode's value. It stays the same
             // when children are created or deleted, so do not wait for such changes.
-            case nil: form == .raw ? .all.subtracting(.childrenChanged) : .all
+            let kinds: Interest.Kinds = form == .raw ? .all.subtracting(.childrenChanged) : .all
+            return try readOrWait(call, "znode", [Interest(path, .node, kinds)], isShort: isShort) {
+                occasion throws(Problem) in
+                occasion.ifNew(try self.znode(path, form, condition, call))
             }
-        return try readOrWait(call, "znode", [Interest(path, .node, kinds)]) {
-            self.node.served.read { $0.stat(of: path)?.dataLength ?? 0 } <= Self.shortWorkBytes
-        } attempt: { occasion throws(Problem) in
+        }
+        let interest = Interest(path, .node, until == .exists ? .created : .deleted)
+        // The czxid at the last attempt. Another czxid shows that the znode was deleted since.
+        let seen = Mutex<Zxid?>(nil)
+        return try readOrWait(call, "znode", [interest], isShort: isShort) {
+            occasion throws(Problem) in
+            let czxid = self.node.served.read { $0.stat(of: path)?.czxid }
+            let before = seen.withLock { exchange(&$0, with: czxid) } ?? czxid
+            let isReached = until == .exists ? czxid != nil : czxid == nil || czxid != before
             // If `occasion` is `changed`, the change that the client waits for has happened. The
             // wait is then over, even if another client has undone this change since.
-            if let until, occasion == .anything, self.exists(path) != (until == .exists) {
-                return nil
-            }
-            let response = try self.znode(path, form, condition, call)
-            return until == nil ? occasion.ifNew(response) : .answer(response)
+            if occasion == .anything, !isReached { return nil }
+            return .answer(try self.znode(path, form, condition, call))
         }
     }
 

@@ -45,12 +45,6 @@ package struct ZnodeBody: Equatable, Sendable {
     /// The largest size of a JSON body, in bytes.
     package static let largestJSON = 4 << 20
 
-    /// The largest size of a request's body, in bytes.
-    package static func limit(for head: HTTPRequestHead) -> Int {
-        let isZnode = head.rawPath.starts(with: "/v1/znodes".utf8)
-        return isZnode && !isEnvelope(head.headers["Content-Type"]) ? largestZnode : largestJSON
-    }
-
     /// Refuses a znode that is too large for ZooKeeper's own clients.
     ///
     /// - Parameters:
@@ -60,12 +54,7 @@ package struct ZnodeBody: Equatable, Sendable {
     /// - Throws: `too-large`.
     package static func checkSize(_ path: ZnodePath, _ data: [UInt8], _ acl: [ACL]?) throws(Problem)
     {
-        // In ZooKeeper's format, each entry also has three numbers of four bytes: the permissions,
-        // the length of the scheme and the length of the id.
-        let aclBytes = (acl ?? ACL.open).reduce(0) {
-            $0 + 12 + $1.identity.scheme.utf8.count + $1.identity.id.utf8.count
-        }
-        let bytes = path.bytes.count + data.count + aclBytes
+        let bytes = path.bytes.count + data.count + (acl ?? ACL.open).sizeBytes
         guard bytes > largestZnode else { return }
         throw Problem(.tooLarge, path: path, members: ["bytes": bytes, "limit": largestZnode])
     }
@@ -116,16 +105,9 @@ extension JSONObject {
 
     /// A duration as text, or a number of seconds.
     package func duration(_ name: StaticString) throws(Problem) -> Duration? {
-        switch self[name] {
-        case nil: return nil
-        case .integer(let seconds):
-            if let duration = Duration(parsing: String(seconds)) { return duration }
-        case .string(let text):
-            if let duration = String(ascii: text).flatMap({ Duration(parsing: $0) }) {
-                return duration
-            }
-        default: break
-        }
+        guard let value = self[name] else { return nil }
+        let text = value.text ?? value.integer.map { String($0) }
+        if let duration = text.flatMap({ Duration(parsing: $0) }) { return duration }
         throw Problem(.badRequest, "\(name) must be a duration, such as 30s, 500ms or 5m.")
     }
 }

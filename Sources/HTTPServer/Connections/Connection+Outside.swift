@@ -22,7 +22,7 @@ extension Connection {
     func leave() {
         guard let handle, mayLeave, let own = duplicate(socket) else { return }
         let left = socket
-        loop.peerWatch.remove(self)
+        loop.hangups.remove(self)
         // Other threads use `socket` only while they hold this lock, so they never use the dead
         // socket.
         let isReplaced = exchange.withLock { _ in
@@ -113,13 +113,13 @@ extension Connection {
         while true {
             switch outbox.send(on: socket, now: loop.now) {
             case .sent: break
-            case .full: return loop.peerWatch.awaitRoom(self, true)
+            case .full: return loop.hangups.awaitRoom(self, true)
             case .broken: return loop.drop(self)
             }
             if outbox.isLast { return endOutside() }
             // After this many pieces, other connections may send too. The socket still has room, so
             // the loop calls `sendOn` again in its next turn.
-            if pieces == Connection.piecesAtOnce { return loop.peerWatch.awaitRoom(self, true) }
+            if pieces == Connection.piecesAtOnce { return loop.hangups.awaitRoom(self, true) }
             pieces += 1
             guard fillOutbox() else { return }
         }
@@ -149,7 +149,7 @@ extension Connection {
             outbox = Outbox(head: Array("0\r\n\r\n".utf8), isLast: true, movedAt: loop.now)
             return true
         case .drained:
-            loop.peerWatch.awaitRoom(self, false)
+            loop.hangups.awaitRoom(self, false)
             beSuspended()
             return false
         case .end, .closed:
@@ -163,7 +163,7 @@ extension Connection {
     /// Called when the whole answer has been sent.
     private func endOutside() {
         if endsConnection || hasPeerFinished || loop.isStopping { return loop.drop(self) }
-        loop.peerWatch.awaitRoom(self, false)
+        loop.hangups.awaitRoom(self, false)
         requestEnded()
         loop.returning.append(self)
     }

@@ -8,7 +8,7 @@ extension Connection {
 
     /// Makes the loop call `hungUp` when the client disconnects.
     func watchPeer() {
-        isWatched = loop.peerWatch.add(self)
+        isWatched = loop.hangups.add(self)
         // Perhaps the client has already closed its sending side, right after its request.
         if isClosedByPeer(socket) { hasPeerFinished = true }
     }

@@ -33,7 +33,33 @@ package struct CRC32C: StreamingChecksum, Equatable {
 
     package var value: UInt32 { ~register }
 
+    /// Takes sixteen bytes at a time, and then the remaining bytes one by one.
     package mutating func update(_ bytes: UnsafeRawBufferPointer) {
-        register = SlicingTables.castagnoli.advance(register, over: bytes)
+        let (tables, whole) = (CRC32C.tables, bytes.count / 16 * 16)
+        for offset in stride(from: 0, to: whole, by: 16) {
+            let first = bytes.loadUnaligned(fromByteOffset: offset, as: UInt32.self)
+            let start = UInt32(littleEndian: first) ^ register
+            var next: UInt32 = 0
+            for index in 0..<16 {
+                let byte = index < 4 ? Int(start >> (8 * index) & 0xFF) : Int(bytes[offset + index])
+                next ^= tables[(15 - index) * 256 + byte]
+            }
+            register = next
+        }
+        for byte in bytes[whole...] {
+            register = register >> 8 ^ tables[Int(UInt8(truncatingIfNeeded: register) ^ byte)]
+        }
     }
+
+    /// Sixteen tables of 256 entries. For each value of a byte, table k has the CRC of this byte
+    /// followed by k zero bytes.
+    private static let tables: [UInt32] = {
+        var tables = (UInt32(0)..<256).map { byte in
+            (0..<8).reduce(byte) { crc, _ in crc & 1 == 1 ? crc >> 1 ^ 0x82F6_3B78 : crc >> 1 }
+        }
+        for index in 0..<15 * 256 {
+            tables.append(tables[index] >> 8 ^ tables[Int(tables[index] & 0xFF)])
+        }
+        return tables
+    }()
 }

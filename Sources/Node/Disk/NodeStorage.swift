@@ -198,7 +198,9 @@ final class NodeStorage {
         let reception = Reception()
         self.reception = reception
         let directory = directory
-        snapshots.queue.async {
+        snapshots.queue.async { [snapshots] in
+            // The state may need the room of earlier copies, and there will be a newer copy.
+            snapshots.removeCopies()
             reception.write { writer throws(StorageError) in
                 writer = try directory.snapshots.begin(zxid)
             }

@@ -48,10 +48,13 @@ final class SnapshotKeeper: Sendable {
                 do throws(StorageError) {
                     try write(view, ends)
                 } catch {
-                    guard error.isLackOfSpace, retention.interval != nil else { throw error }
+                    guard error.isLackOfSpace else { throw error }
+                    removeCopies()
                     // Without a new snapshot, the log cannot become shorter. So older snapshots are
                     // removed to make room for the new one.
-                    purge(retention.withoutPast(keeping: 1), awaited: awaited)
+                    if retention.interval != nil {
+                        purge(retention.withoutPast(keeping: 1), awaited: awaited)
+                    }
                     try write(view, ends)
                 }
                 outcome = .saved(view.lastApplied)
@@ -94,12 +97,22 @@ final class SnapshotKeeper: Sendable {
     ///   log keeps them.
     func purge(awaited: Zxid?) {
         let isShort = directory.room?.isLow ?? false
+        if isShort { removeCopies() }
         if let interval = retention.interval,
             isShort || state.withLock({ $0.purges.isDue(after: interval) })
         {
             purge(isShort ? retention.withoutPast(keeping: 2) : retention, awaited: awaited)
         }
         history.purge(now: WallClock.now)
+    }
+
+    /// Removes the files that automatic repairs have set aside. Called on `queue`.
+    func removeCopies() {
+        do throws(StorageError) {
+            try directory.removeCopies()
+        } catch {
+            logger.error("the files that repairs have set aside cannot be removed: \(error)")
+        }
     }
 
     private func purge(_ policy: RetentionPolicy, awaited: Zxid?) {

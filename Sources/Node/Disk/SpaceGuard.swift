@@ -21,8 +21,6 @@ package struct SpaceGuard {
     private(set) var isMemoryLow = false
     /// Other members that report too little room.
     private var full: Set<PeerID> = []
-    /// Other members that report enough room.
-    private var roomy: Set<PeerID> = []
     /// Whether this node has left the quorum because its disk is full.
     var hasLeft = false
 
@@ -55,20 +53,17 @@ package struct SpaceGuard {
         return isMemoryLow != wasLow
     }
 
-    /// Stores which other members report too little room, and which ones report enough room.
-    package mutating func note(full: Set<PeerID>, roomy: Set<PeerID> = []) {
-        self.full = full.subtracting([id])
-        self.roomy = roomy.subtracting(full)
-    }
+    /// Stores which other members report too little room.
+    package mutating func note(full: Set<PeerID>) { self.full = full.subtracting([id]) }
 
     /// Whether this leader should give up its role, because it has too little room, and others have
     /// enough.
     ///
     /// - Parameter followers: The servers that follow this leader.
     /// - Returns: True if this leader has too little room, and the followers with enough room are a
-    ///   quorum.
+    ///   quorum. A follower that reports nothing, such as a ZooKeeper server, counts as having room.
     package func prefersOtherLeader(among followers: Set<PeerID>) -> Bool {
-        isFullHere && quorum.isQuorum(followers.intersection(roomy))
+        isFullHere && quorum.isQuorum(followers.subtracting(full))
     }
 
     /// Whether to refuse writes that make data grow.

@@ -184,15 +184,15 @@ extension NodeLoop: ReplicaEnvironment {
             listener.close(learner)
         case .discardSnapshot:
             storage.discardReceived()
-        case .departed(let departure):
-            logger.warning("\(departure.reason)")
+        case .roleEnded(let ending):
+            logger.warning("\(ending.reason)")
         case .metStranger(let server, let ensemble):
             logger.error(
                 """
                 server \(server) has the data of another ensemble, \
                 \(Lineage(ensemble: ensemble).name): its messages are ignored. If both servers must \
                 be in one ensemble, decide whose data to keep, and move the folder version-2 of the \
-                other server to another place (docs/recovery.md, "Changing the members")
+                other server to another place (docs/members.md)
                 """
             )
         case .awaitsEmptyVoters(let voters):
@@ -203,8 +203,8 @@ extension NodeLoop: ReplicaEnvironment {
                 ensemble, it votes when all voters have reported that they are empty too. These \
                 voters have not reported this: \(names). If too few members have data to elect a \
                 leader, or if the ensemble has ZooKeeper servers, a new member can need the file \
-                \(storage.directory.initializePath). Read docs/recovery.md, "Changing the members", \
-                before you create it: if too many members have it, all data can be lost
+                \(storage.directory.initializePath). Read docs/members.md before you create it: \
+                if too many members have it, all data can be lost
                 """)
         // A node that has left the ensemble sends nothing more, and does not change its disk.
         case _ where hasLeft:

@@ -115,8 +115,9 @@ extension Members {
         if !status.strangers.isEmpty { alarms.append(.stranger) }
         if status.isOutOfSpace { alarms.append(.noSpace) }
         if status.hasDiskFailed { alarms.append(.diskFailed) }
-        switch digestWatch.verdict {
-        case .same, .outvotes: if digestWatch.hasFoundRot { alarms.append(.digestDiffers) }
+        let repair = repair.withLock { $0 }
+        switch repair.verdict {
+        case .same, .outvotes: if repair.isMemoryDamaged { alarms.append(.digestDiffers) }
         case .outvoted, .undecided: alarms.append(.digestDiffers)
         }
         if disk?.isLow == true { alarms.append(.diskLow) }

@@ -2,7 +2,7 @@ package import Jute
 import PeerTransport
 import Replica
 package import Storage
-import Synchronization
+package import Synchronization
 package import Zab
 package import ZnodeTree
 
@@ -50,7 +50,9 @@ package final class Members: Sendable {
     let backups: BackupSchedule?
     let poller: PeerPoller
     package let watch: PeerMonitor
-    package let digestWatch = DigestWatch()
+    let repair: Mutex<Repair>
+    /// How often the digest of the whole state was computed again.
+    package let scrubs = Atomic(0)
     let lastKnown = LastKnown()
     let startedAt = ContinuousClock.now
     /// How many runs of `completeHistory` are skipped after the last failure, and how many of them
@@ -67,6 +69,7 @@ package final class Members: Sendable {
         self.node = node
         self.options = options
         self.backups = backups
+        repair = Mutex(Repair(id: node.id, quorum: options.quorum))
         poller = PeerPoller(path: "/v1/node", patience: options.quorumPatience)
         watch = PeerMonitor(patience: options.quorumPatience)
     }
@@ -127,5 +130,53 @@ package final class Members: Sendable {
             return quorum[..<colon] + ":" + http.dropFirst(wildcard.count)
         }
         return http
+    }
+}
+
+// Members that have applied the same transactions must have the same state. If their states differ,
+// the memory, the disk or the program of a member has an error. So members compare their states all
+// the time.
+
+extension Members {
+    /// Compares this node's digests with the other members' digests. If a quorum has a different
+    /// state, starts a repair.
+    func compareDigests() {
+        guard node.status.isSynchronized else { return }
+        let own = node.digests
+        let others = datedReports.filter(\.value.poll.isReachable).mapValues {
+            Repair.Report(digests: $0.report.digests, isSynchronized: $0.report.isSynchronized)
+        }
+        let (former, action, verdict) = repair.withLock {
+            ($0.verdict, $0.compare(own, with: others, now: monotonicMillis()), $0.verdict)
+        }
+        switch verdict {
+        case .undecided(let zxid) where verdict != former:
+            node.recovery.warn("states differ at \(zxid), and no quorum agrees on one")
+        case .outvotes(let peers) where verdict != former:
+            node.recovery.warn("the state of \(peers.listed) differs from a quorum's")
+        default: break
+        }
+        switch action {
+        case .takeLeadersState(let reason):
+            node.distrust("\(reason): getting the leader's state")
+        case .restart(let reason):
+            node.recovery.warn("\(reason): restarting with the state on the disk")
+            node.recovery.restartNow()
+        case nil: break
+        }
+    }
+
+    /// Computes the digest of the whole state again, and compares it with the digest that every
+    /// write updates. Only this comparison finds damaged memory in znodes that are never written.
+    func scrub() async {
+        let view = node.served.view()
+        let isIntact = await Task.detached(priority: .utility) {
+            view.recomputedDigest() == view.digest
+        }.value
+        let wasDamaged = repair.withLock { exchange(&$0.isMemoryDamaged, with: !isIntact) }
+        if !isIntact, !wasDamaged {
+            node.recovery.warn("the state in memory is damaged, at \(view.lastApplied)")
+        }
+        scrubs.add(1, ordering: .relaxed)
     }
 }

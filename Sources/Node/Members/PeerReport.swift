@@ -56,26 +56,22 @@ package struct PeerReport: Equatable, Sendable {
                 digests[zxid] = digest
             }
         }
-        if case .object(let history)? = object["history"] {
-            historyFloor = history["oldest"]?.text.flatMap(Zxid.init(parsing:))
-        }
-        if case .integer(let milliseconds)? = object["time"] { time = .milliseconds(milliseconds) }
-        if case .object(let told)? = object["disk"], case .integer(let total)? = told["totalBytes"],
-            case .integer(let free)? = told["freeBytes"]
+        historyFloor = object["history"]?["oldest"]?.text.flatMap(Zxid.init(parsing:))
+        time = object["time"]?.integer.map { .milliseconds($0) }
+        if let total = object["disk"]?["totalBytes"]?.integer,
+            let free = object["disk"]?["freeBytes"]?.integer
         {
             disk = DiskSpace(totalBytes: total, freeBytes: free)
         }
-        guard case .array(let others)? = object["peers"] else { return }
-        for case .object(let other) in others {
-            guard case .integer(let id)? = other["id"], case .bool(let isUp)? = other["up"]
-            else { continue }
+        for other in object["peers"]?.array ?? [] {
+            guard let id = other["id"]?.integer, case .bool(let isUp)? = other["up"] else {
+                continue
+            }
             var told = Peer(isUp: isUp, failure: other["failure"]?.text)
             told.lastContact = PeerReport.age(other["lastContactMs"])
-            if case .array(let heard)? = other["hears"] {
-                for case .object(let one) in heard {
-                    guard case .integer(let id)? = one["id"] else { continue }
-                    told.hears[id] = PeerReport.age(one["lastContactMs"])
-                }
+            for heard in other["hears"]?.array ?? [] {
+                guard let id = heard["id"]?.integer else { continue }
+                told.hears[id] = PeerReport.age(heard["lastContactMs"])
             }
             peers[id] = told
         }
@@ -84,9 +80,7 @@ package struct PeerReport: Equatable, Sendable {
     /// A duration in a report; nil for a number that no member would send. Calculations with such a
     /// number could overflow.
     private static func age(_ value: JSONValue?) -> Duration? {
-        guard case .integer(let milliseconds)? = value, (0...(1 << 40)).contains(milliseconds)
-        else { return nil }
-        return .milliseconds(milliseconds)
+        value?.integer.flatMap { (0...(1 << 40)).contains($0) ? .milliseconds($0) : nil }
     }
 }
 

@@ -1,12 +1,16 @@
+import Jute
+
 /// Files that were set aside together.
-package struct Detachment: Sendable {
+package struct Detachment: Codable, Equatable, Sendable {
     /// The number of the folder, from 1.
     package var number: Int
     /// Why the files were set aside; nil if this is not recorded.
     package var cause: DetachmentCause?
-    /// When the files were set aside, as time since 1970; zero if this is not recorded.
-    package var time: Duration
-    package var files: [(name: String, sizeBytes: Int)] = []
+    /// When the files were set aside, in milliseconds since 1970; 0 if this is not recorded.
+    package var time: Int64
+    package var files: [String] = []
+    /// The size of all files together.
+    package var bytes = 0
 }
 
 extension DataDirectory {
@@ -21,16 +25,27 @@ extension DataDirectory {
                 let place = SetAside.folder(number, in: folder)
                 if found[number] == nil {
                     let about = place + FileNames.aboutSuffix
+                    let time = try disk.exists(about) ? disk.modificationTime(of: about) : .zero
                     found[number] = Detachment(
-                        number: number, cause: try disk.cause(of: place),
-                        time: try disk.exists(about) ? disk.modificationTime(of: about) : .zero)
+                        number: number, cause: try disk.cause(of: place), time: time.milliseconds)
                 }
                 for file in try disk.names(in: place) {
-                    found[number]?.files.append((file, try disk.size(of: place + "/" + file)))
+                    found[number]?.files.append(file)
+                    found[number]?.bytes += try disk.size(of: place + "/" + file)
                 }
             }
         }
         return found.values.sorted { $0.number < $1.number }
+    }
+
+    /// Makes room: deletes the files that automatic repairs have set aside. Does nothing before the
+    /// last repair is complete. Call this only on the thread that purges.
+    ///
+    /// - Throws: `.disk`.
+    package func removeCopies() throws(StorageError) {
+        guard try knownLoss() == nil else { return }
+        // The log's thread may be setting files aside for a TRUNC at this moment.
+        try disk.removeCopies(in: folders) { $0 == .truncation }
     }
 }
 
@@ -45,16 +60,21 @@ extension Disk {
         return try exists(parent) ? names(in: parent).compactMap { Int($0) } : []
     }
 
-    /// Deletes files that automatic repairs have set aside. In each folder, the newest detachment
-    /// of each cause is kept.
-    func removeOldCopies(in folders: [String]) throws(StorageError) {
+    /// Deletes files that automatic repairs have set aside.
+    ///
+    /// - Parameters:
+    ///   - folders: The folders of snapshots and logs.
+    ///   - keepsNewest: Whether to keep the newest detachment of a cause, in each folder.
+    /// - Throws: `.disk`.
+    func removeCopies(
+        in folders: [String], keepsNewest: (DetachmentCause) -> Bool
+    ) throws(StorageError) {
         for folder in folders {
-            var kept: Set<DetachmentCause> = []
+            var seen: Set<DetachmentCause> = []
             for number in try detachments(in: folder).sorted(by: >) {
                 let place = SetAside.folder(number, in: folder)
-                guard let cause = try cause(of: place), cause.isAutomatic,
-                    !kept.insert(cause).inserted
-                else { continue }
+                guard let cause = try cause(of: place), cause.isAutomatic else { continue }
+                if seen.insert(cause).inserted, keepsNewest(cause) { continue }
                 for name in try names(in: place) { try remove(place + "/" + name) }
                 try remove(place)
                 try removeIfPresent(place + FileNames.aboutSuffix)

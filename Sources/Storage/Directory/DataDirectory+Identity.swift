@@ -1,4 +1,3 @@
-import Jute
 import Synchronization
 
 // The folder of the snapshots and the folder of the logs have the same identity. This shows that

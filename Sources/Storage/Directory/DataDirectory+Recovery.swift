@@ -169,8 +169,12 @@ extension DataDirectory {
             switch repair {
             case .cut(let log, let offset, let last, let isDamaged):
                 if isDamaged {
-                    try aside.copy(FileNames.log(log))
-                    try aside.copy(FileNames.sidecar(log))
+                    do throws(StorageError) {
+                        try aside.copy(FileNames.log(log))
+                        try aside.copy(FileNames.sidecar(log))
+                    } catch {
+                        guard error.isLackOfSpace, isReplicated else { throw error }
+                    }
                     try aside.finish()
                 }
                 try disk.cutLog(log, in: logPath, at: offset, last: last)

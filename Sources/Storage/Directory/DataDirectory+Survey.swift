@@ -21,8 +21,11 @@ extension DataDirectory {
     ///
     /// - Throws: `.disk`.
     package func isUnfinished() throws(StorageError) -> Bool {
-        try disk.exists(snapshotPath + "/" + FileNames.install)
-            || disk.exists(snapshotPath + "/" + FileNames.rebuild)
+        for name in [FileNames.install, FileNames.rebuild]
+        where try disk.exists(snapshotPath + "/" + name) {
+            return true
+        }
+        return false
     }
 
     /// The epochs in the files. Repairs nothing.

@@ -83,7 +83,7 @@ extension Disk {
             try expectNoLog(in: logPath)
             let logs = try names(in: logPath).filter(FileNames.isLogOrSidecar)
             try setAside(logs, of: logPath, because: cause, into: number)
-            try removeOldCopies(in: [snapshotPath, logPath])
+            try removeCopies(in: [snapshotPath, logPath]) { _ in true }
         }
         try remove(path)
         try syncDirectory(snapshotPath)

@@ -17,6 +17,9 @@ package final class DataDirectory: Sendable {
         /// How much space to reserve on each disk for the time when the disk is full; 0 for no
         /// reserve.
         package var reserveBytes = 0
+        /// Whether other voters have the data too. Then a damaged log is cut even if there is no
+        /// room for a copy of it.
+        package var isReplicated = false
 
         package init(dataDirectory: String, logDirectory: String? = nil) {
             self.dataDirectory = dataDirectory
@@ -47,6 +50,7 @@ package final class DataDirectory: Sendable {
 
     let disk: any Disk
     let isReadOnly: Bool
+    let isReplicated: Bool
     let preallocationBytes: Int
     /// The `version-2` folder of the logs.
     let logPath: String
@@ -81,6 +85,7 @@ package final class DataDirectory: Sendable {
     ) throws(StorageError) {
         logDirectory = configuration.logDirectory ?? configuration.dataDirectory
         isReadOnly = readOnly
+        isReplicated = configuration.isReplicated
         preallocationBytes = configuration.preallocationBytes
         snapshotPath = configuration.dataDirectory + "/" + FileNames.version
         logPath = logDirectory + "/" + FileNames.version

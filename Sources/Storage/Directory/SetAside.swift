@@ -1,5 +1,5 @@
 /// Why files were set aside.
-package enum DetachmentCause: String, CaseIterable, Sendable {
+package enum DetachmentCause: String, CaseIterable, Codable, Sendable {
     case damagedSnapshot = "damaged-snapshot"
     case damagedLog = "damaged-log"
     /// A leader's TRUNC has removed the transactions in these files.
@@ -71,12 +71,23 @@ struct SetAside {
         try disk.rename(directory + "/" + name, to: folder + "/" + name)
     }
 
-    /// Copies a file that is about to be shortened.
+    /// Copies a file that is about to be shortened. Preallocated zeros need no room in the copy. If
+    /// the rest does not fit on the disk, no part of the copy stays.
     func copy(_ name: String) throws(StorageError) {
         guard try disk.exists(directory + "/" + name) else { return }
         try makeFolder()
         let source = try disk.open(directory + "/" + name, .read)
-        try disk.open(folder + "/" + name, .create).write(of: source)
+        do throws(StorageError) {
+            let copy = try disk.open(folder + "/" + name, .create)
+            try source.forEachPiece { piece, offset throws(StorageError) in
+                if piece.contains(where: { $0 != 0 }) { try copy.write(piece, at: offset) }
+            }
+            try copy.resize(to: try source.size())
+            try copy.sync()
+        } catch {
+            if error.isLackOfSpace { try disk.removeIfPresent(folder + "/" + name) }
+            throw error
+        }
     }
 
     func finish() throws(StorageError) {

@@ -32,8 +32,12 @@ package final class DiskRoom: Sendable {
         let wasLow = isLow
         var isLow = false
         for reserve in reserves {
-            let isShort = try free(reserve) < (wasLow ? 2 : 1) * reserve.fullBytes
-            if try isShort || (!reserve.isWhole && !reserve.fill()) { isLow = true }
+            let free = try free(reserve)
+            if free < (wasLow ? 2 : 1) * reserve.fullBytes {
+                isLow = true
+            } else if !reserve.isWhole, try !reserve.fill() {
+                isLow = true
+            }
         }
         low.store(isLow, ordering: .releasing)
         return isLow

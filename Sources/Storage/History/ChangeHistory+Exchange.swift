@@ -1,6 +1,7 @@
 import DequeModule
 import Dispatch
 package import Jute
+import Logging
 import Synchronization
 
 extension ChangeHistory {
@@ -95,5 +96,133 @@ extension ChangeHistory {
         }
         // A finished file already ends with a mark.
         return isNewest ? bytes + HistoryRecord.mark(limit) : bytes
+    }
+}
+
+// If a member receives a leader's whole state, it does not get the transactions that led to this
+// state. So its history has a hole. The member closes the hole with pieces of other members'
+// histories.
+
+extension ChangeHistory {
+    /// A missing part of this node's history. Another member may have it.
+    package struct Hole: Equatable, Sendable {
+        /// The history before the hole ends with this zxid; nil if there is no history before the
+        /// hole.
+        package var after: Zxid?
+        /// The last transaction before the hole. If another member has a different transaction with
+        /// the same zxid, everything before the hole belongs to another history. Nil if no
+        /// comparison is needed.
+        package var lastBefore: TransactionStamp?
+        /// The hole ends with this zxid. This node's history has every transaction after it.
+        package var through: Zxid
+    }
+
+    /// Whether the files still have this hole.
+    private func isOpen(_ hole: Hole) -> Bool {
+        state.withLock {
+            $0.hasHole && $0.filesFloor == hole.through && $0.restartsAt == nil
+        }
+    }
+
+    /// The missing part of the history, which other members may have; nil if no part is missing.
+    package var hole: Hole? {
+        guard let through = state.withLock({ $0.hasHole ? $0.filesFloor : nil }) else { return nil }
+        let before = writer.sync {
+            // If the file after the hole does not exist yet, `write` creates it and updates
+            // `files.older`.
+            write()
+            return files.older
+        }
+        return Hole(
+            after: before?.end,
+            lastBefore: before?.isConfirmed == false ? before?.transaction : nil,
+            through: through)
+    }
+
+    /// Compares the last transaction before a hole with another member's transaction that has the
+    /// same zxid. Blocks the calling thread.
+    ///
+    /// - Parameters:
+    ///   - hole: The value that the property `hole` had when the transaction was requested.
+    ///   - bytes: The other member's transaction, as `export` returns it.
+    /// - Returns: True if the transactions are the same. False if they differ: then the method has
+    ///   removed the history before the hole. Nil if they could not be compared.
+    package func confirm(_ hole: Hole, with bytes: [UInt8]) -> Bool? {
+        completing { () throws(StorageError) in
+            guard isOpen(hole), let isSame = try files.confirmOlder(with: bytes) else { return nil }
+            if isSame { return true }
+            logger.warning(
+                "removed history before \(hole.through): its transactions were never committed")
+            state.withLock { $0.revocations += 1 }
+            return false
+        }
+    }
+
+    /// Runs `body` on the writer's queue. Returns nil if `body` throws.
+    private func completing<Answer>(_ body: () throws(StorageError) -> Answer?) -> Answer? {
+        writer.sync {
+            do throws(StorageError) {
+                return try body()
+            } catch {
+                logger.error("the history cannot be completed: \(error)")
+                return nil
+            }
+        }
+    }
+
+    /// How often this node has found out that a part of its history was wrong or never committed.
+    /// Events from this part may already have been sent.
+    package var revocations: Int { state.withLock { $0.revocations } }
+
+    /// Stores a piece of the missing history. Blocks the calling thread.
+    ///
+    /// - Parameters:
+    ///   - hole: The value that the property `hole` had when the first piece was requested.
+    ///   - bytes: The piece, as another member's `export` returns it.
+    ///   - place: Where the piece begins. The previous piece has ended there.
+    /// - Returns: Where the piece ends; nil if the piece cannot be used.
+    package func fill(
+        _ hole: Hole, with bytes: [UInt8], after place: HistoryPlace
+    ) -> HistoryPlace? {
+        completing { () throws(StorageError) in
+            guard isOpen(hole) else { return nil }
+            let hasRoom = try files.hasRoom(for: bytes.count)
+            state.withLock { $0.lacksRoom = !hasRoom }
+            return hasRoom
+                ? try files.keepFetched(bytes, after: place, through: hole.through) : nil
+        }
+    }
+
+    /// Whether the last piece of missing history did not fit on the disk.
+    package var lacksRoom: Bool { state.withLock { $0.lacksRoom } }
+
+    /// Adds the stored pieces to the history if they are complete. Otherwise removes them.
+    ///
+    /// - Parameters:
+    ///   - hole: The value that the property `hole` had when the first piece was requested.
+    ///   - isComplete: Whether the last piece reached the end of the hole.
+    /// - Returns: Whether the pieces were added. A smaller hole may remain.
+    @discardableResult
+    package func finishFilling(_ hole: Hole, isComplete: Bool) -> Bool {
+        let floor = completing { () throws(StorageError) -> Zxid? in
+            guard isComplete, isOpen(hole) else {
+                try files.discardFetched()
+                return nil
+            }
+            try files.adoptFetched()
+            publish()
+            guard let floor = files.floor else { return nil }
+            state.withLock { state in
+                // While the pieces were added, a leader's state may have replaced the history.
+                guard state.restartsAt == nil else { return }
+                state.filesFloor = floor
+                // The history of the other member may have a hole too. A third member may have the
+                // transactions that are still missing.
+                state.hasHole = files.hasHole || floor > hole.after ?? .zero
+            }
+            logger.info("the history reaches back to \(floor) again")
+            return floor
+        }
+        return floor != nil
     }
 }

@@ -238,6 +238,11 @@ package final class HistoryFiles {
         } else if last > zxid || isTorn {
             try reopen(&segments, through: zxid)
         }
+        if hasHole, !isOurs || last != zxid {
+            // Only one hole is remembered. So the files between the old hole and the new one are
+            // dropped, and fetched again as a part of one larger hole.
+            segments = []
+        }
         if segments.isEmpty, let known = older {
             isOurs = isOurs && known.isConfirmed
             segments = known.segments

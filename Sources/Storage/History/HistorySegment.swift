@@ -6,14 +6,14 @@ import Jute
 /// The file has a header of 16 bytes (`AVHI`, the number of the format, the base zxid), then
 /// records: parts of transactions, and marks that the history is complete up to a zxid. A finished
 /// file ends with a mark, whose zxid is the base of the next file.
-struct HistorySegment: Sendable {
+package struct HistorySegment: Sendable {
     /// The file has the transactions after this zxid.
     let base: Zxid
     let path: String
     /// The path of this file's index.
     let indexPath: String
 
-    static let headerSize = 16
+    package static let headerSize = 16
     private static let magic: [UInt8] = Array("AVHI".utf8)
     private static let format: UInt32 = 2
     private static let prefix = "events."

@@ -46,15 +46,6 @@ package struct Inspection: Codable, Equatable, Sendable {
         package var committed: String?
     }
 
-    package struct Detached: Codable, Equatable, Sendable {
-        /// The number of the folder in `aviary-detached`.
-        package var number: Int
-        package var cause: String?
-        package var files: [String]
-        package var bytes: Int
-        package var time: Int64
-    }
-
     package var path: String
     /// Whether an Aviary process has the directory open. If so, this information may already be out
     /// of date.
@@ -72,7 +63,7 @@ package struct Inspection: Codable, Equatable, Sendable {
     package var loss: String?
     /// Files that exist only in special states, such as after a loss.
     package var markers: [String] = []
-    package var detached: [Detached] = []
+    package var detached: [Detachment] = []
 
     /// - Throws: `.disk`.
     package init(of source: DataSource) throws(StorageError) {
@@ -100,11 +91,7 @@ package struct Inspection: Codable, Equatable, Sendable {
         try lookIntoLogs(of: directory)
         loss = try directory.storedLoss()?.bound
         markers = try directory.markers()
-        detached = try directory.detachments().map { found in
-            Detached(
-                number: found.number, cause: found.cause?.rawValue, files: found.files.map(\.name),
-                bytes: found.files.reduce(0) { $0 + $1.sizeBytes }, time: found.time.milliseconds)
-        }
+        detached = try directory.detachments()
     }
 
     private mutating func lookIntoLogs(of directory: DataDirectory) throws(StorageError) {
@@ -168,7 +155,7 @@ extension Inspection {
         }
         for marker in markers { lines.append("marker: \(marker)") }
         for folder in detached {
-            let cause = folder.cause.map { " (\($0))" } ?? ""
+            let cause = folder.cause.map { " (\($0.rawValue))" } ?? ""
             lines.append(
                 "set aside \(folder.number)\(cause): \(timestamp(folder.time)), "
                     + "\(folder.bytes) bytes: " + folder.files.joined(separator: " "))

@@ -226,8 +226,8 @@ package struct Restoration: Sendable {
             lines.append(
                 """
                 it replaces its ensemble: give a copy of it to every member, because each restore \
-                starts a new ensemble. Empty the data directories of ZooKeeper servers yourself, \
-                because they cannot distinguish the old ensemble from the new one
+                starts a new ensemble. Replace the data of all ZooKeeper servers with it too, \
+                before any member starts: with old or empty data, they would elect their own leader
                 """)
         }
         if !isKnownCommitted {

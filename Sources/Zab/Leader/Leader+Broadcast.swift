@@ -82,9 +82,9 @@ extension Leader {
     /// The zxid of the next proposal; nil if this leader is not established yet.
     ///
     /// - Throws: When the counter of this epoch is used up (ZOOKEEPER-1277).
-    func zxidOfNextProposal() throws(Departure) -> Zxid? {
+    func zxidOfNextProposal() throws(RoleEnded) -> Zxid? {
         guard isEstablished else { return nil }
-        guard nextZxid.counter < UInt32.max else { throw Departure("the counter is used up") }
+        guard nextZxid.counter < UInt32.max else { throw RoleEnded("the counter is used up") }
         return nextZxid
     }
 
@@ -102,7 +102,7 @@ extension Leader {
         state.append(proposal)
     }
 
-    mutating func logged(_ state: inout PeerState) throws(Departure) {
+    mutating func logged(_ state: inout PeerState) throws(RoleEnded) {
         if isEstablished { commit(&state) } else { try advance(&state) }
     }
 

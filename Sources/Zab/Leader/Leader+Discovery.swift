@@ -4,7 +4,7 @@ import Jute
 extension Leader {
     mutating func introduce(
         _ packet: QuorumPacket, _ connection: LearnerConnection, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         guard packet.kind == .followerInfo || packet.kind == .observerInfo else {
             return close(connection, "\(packet.kind) instead of FOLLOWERINFO", &state)
         }
@@ -51,7 +51,7 @@ extension Leader {
         // Server `id` cannot follow a leader with a lower epoch than it has promised. So this
         // leader steps down, and after a new election the epoch is higher.
         guard accepted <= epoch else {
-            throw Departure("server \(id) has promised epoch \(accepted)")
+            throw RoleEnded("server \(id) has promised epoch \(accepted)")
         }
     }
 
@@ -83,7 +83,7 @@ extension Leader {
             // leader's. Otherwise, perhaps the learner had newer transactions, lost its disk, and
             // got the restored data again. This leader may lack these transactions, so it must not
             // use the promise.
-            guard end == initialEnd || !end.isUntriedRestoration else {
+            guard end == initialEnd || !state.isUntriedRestoration(end) else {
                 return close(connection, "its restored data are older than this leader's", &state)
             }
             if let follower = followers[connection], let id = follower.id, !follower.observes,

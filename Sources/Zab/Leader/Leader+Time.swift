@@ -9,9 +9,9 @@ extension Leader {
     /// leader would keep its quorum, but no large write could ever reach it.
     static let filler = [Identity(scheme: "", id: String(repeating: "x", count: 9_000))]
 
-    mutating func tick(_ state: inout PeerState) throws(Departure) {
+    mutating func tick(_ state: inout PeerState) throws(RoleEnded) {
         if !isEstablished, state.now >= phaseDeadline {
-            throw Departure("no quorum joined within the initLimit")
+            throw RoleEnded("no quorum joined within the initLimit")
         }
         if state.now >= nextPing {
             nextPing = state.now + state.timing.pingInterval
@@ -35,14 +35,14 @@ extension Leader {
     /// Ends the leadership if a transaction is not committed in time. The reason: a quorum may
     /// connect again and again, but receive no transaction, for example because the leader's
     /// network is too slow for a large one. Another leader may have a better network.
-    private mutating func checkCommits(_ state: PeerState) throws(Departure) {
+    private mutating func checkCommits(_ state: PeerState) throws(RoleEnded) {
         let oldest = state.history.firstUncommitted?.zxid ?? .zero
         if oldest == .zero || oldest != pending {
             pending = oldest
             pendingSince = state.now
         }
         guard state.now - pendingSince <= state.timing.initPeriod + state.timing.syncPeriod else {
-            throw Departure("\(oldest) is not committed for too long")
+            throw RoleEnded("\(oldest) is not committed for too long")
         }
     }
 
@@ -100,7 +100,7 @@ extension Leader {
         }
     }
 
-    func checkQuorum(_ state: PeerState) throws(Departure) {
+    func checkQuorum(_ state: PeerState) throws(RoleEnded) {
         var present: Set<PeerID> = [state.id]
         for follower in followers.values where !follower.observes {
             switch follower.stage {
@@ -112,7 +112,7 @@ extension Leader {
             }
         }
         guard state.ensemble.quorum.isQuorum(present) else {
-            throw Departure("no quorum follows any more")
+            throw RoleEnded("no quorum follows any more")
         }
     }
 }

@@ -151,7 +151,7 @@ struct Leader: Sendable {
 
     mutating func closed(
         _ connection: LearnerConnection, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         noteSilence(of: connection, &state)
         followers[connection] = nil
         if isEstablished { try checkQuorum(state) }
@@ -197,7 +197,7 @@ struct Leader: Sendable {
 
     mutating func receive(
         _ packet: QuorumPacket, from connection: LearnerConnection, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         guard let follower = followers[connection] else { return }
         switch follower.stage {
         case .connected:
@@ -220,10 +220,10 @@ struct Leader: Sendable {
 
     /// Does everything that has become possible: chooses the epoch, enters it, and brings the
     /// followers up to date.
-    mutating func advance(_ state: inout PeerState) throws(Departure) {
+    mutating func advance(_ state: inout PeerState) throws(RoleEnded) {
         if case .discovery = phase, state.ensemble.quorum.isQuorum(introduced) {
             let epoch = highestAcceptedEpoch + 1
-            guard epoch <= Epoch(Int32.max) else { throw Departure("the epochs are used up") }
+            guard epoch <= Epoch(Int32.max) else { throw RoleEnded("the epochs are used up") }
             state.accept(epoch)
             phase = .promising(epoch)
             phaseDeadline = state.now + state.timing.initPeriod

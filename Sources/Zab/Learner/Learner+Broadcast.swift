@@ -12,7 +12,7 @@ extension Learner {
 
     mutating func receiveBroadcast(
         _ packet: QuorumPacket, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         switch packet.kind {
         case .proposal:
             try takeLive(proposal(packet), &state)
@@ -31,7 +31,7 @@ extension Learner {
         case .sync:
             state.perform(.synced(through: commitReceived))
         case .upToDate, .newLeader, .diff, .trunc, .snap:
-            throw Departure("\(packet.kind) during broadcast")
+            throw RoleEnded("\(packet.kind) during broadcast")
         default:
             break
         }
@@ -39,19 +39,19 @@ extension Learner {
 
     private mutating func takeLive(
         _ proposal: Proposal, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         guard proposal.zxid.epoch == epoch,
             proposal.zxid.directlyFollows(state.history.lastLogged)
         else {
-            throw Departure(
+            throw RoleEnded(
                 "PROPOSAL \(proposal.zxid) cannot follow \(state.history.lastLogged)")
         }
         state.append(proposal)
     }
 
-    private mutating func commitLive(_ zxid: Zxid, _ state: inout PeerState) throws(Departure) {
+    private mutating func commitLive(_ zxid: Zxid, _ state: inout PeerState) throws(RoleEnded) {
         guard zxid > commitReceived, zxid <= state.history.lastLogged else {
-            throw Departure("COMMIT \(zxid) after \(commitReceived)")
+            throw RoleEnded("COMMIT \(zxid) after \(commitReceived)")
         }
         commitReceived = zxid
         deliverCommitted(&state)
@@ -59,7 +59,7 @@ extension Learner {
 
     private func receiveRevalidation(
         _ packet: QuorumPacket, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         var reader = JuteReader(packet.data ?? [])
         do throws(JuteError) {
             let session = try reader.readSessionID()
@@ -70,7 +70,7 @@ extension Learner {
                 reader.remaining > 0
                     ? .sessionMoved(session) : .revalidated(session, valid: isValid))
         } catch {
-            throw Departure("malformed REVALIDATE")
+            throw RoleEnded("malformed REVALIDATE")
         }
     }
 
@@ -82,7 +82,7 @@ extension Learner {
         }
     }
 
-    mutating func logged(_ state: inout PeerState) throws(Departure) {
+    mutating func logged(_ state: inout PeerState) throws(RoleEnded) {
         // Before UPTODATE, transactions are applied only to a received state. Clients do not read
         // this state yet.
         if hasSnapshot, statusPhase == .synchronization { deliverCommitted(&state) }

@@ -4,16 +4,24 @@ import Jute
 extension Learner {
     mutating func receiveLeaderInfo(
         _ packet: QuorumPacket, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         guard packet.kind == .leaderInfo else {
-            throw Departure("\(packet.kind) instead of LEADERINFO")
+            throw RoleEnded("\(packet.kind) instead of LEADERINFO")
         }
         let epoch = packet.zxid.epoch
         isLedByAviary = LeaderInfo.isAviarys(packet.data ?? [])
         // An observer's promise never counts. So an observer that has promised a higher epoch can
         // still follow this leader.
         guard epoch >= (observes ? state.currentEpoch : state.acceptedEpoch) else {
-            throw Departure("leader's epoch \(epoch) is older than \(state.acceptedEpoch)")
+            let reason = "leader's epoch \(epoch) is older than \(state.acceptedEpoch)"
+            if isLedByAviary { throw RoleEnded(reason) }
+            // An Aviary leader steps down for this reason, but a ZooKeeper leader stays. So wait
+            // before the next election, which will find the same leader.
+            refusal = RoleEnded("\(reason): restart ZooKeeper server \(leader) to get a new epoch")
+            state.perform(.disconnectFromLeader)
+            phase = .connecting(retryAt: nil)
+            deadline = state.now + state.timing.tickTime
+            return
         }
         // Only the first promise to follow an epoch counts. If this server has promised this epoch
         // before, perhaps the promise was to another leader.
@@ -43,8 +51,8 @@ extension Learner {
 
     mutating func chooseSynchronization(
         _ packet: QuorumPacket, _ epoch: Epoch, _ state: inout PeerState
-    ) throws(Departure) {
-        if state.integrity == .trusted, state.end.isUntriedRestoration,
+    ) throws(RoleEnded) {
+        if state.integrity == .trusted, state.isUntriedRestoration(state.end),
             packet.zxid > state.history.lastLogged
         {
             // This server has restored data, and the leader has newer transactions. Perhaps this
@@ -91,7 +99,7 @@ extension Learner {
             state.perform(
                 .beginSnapshot(packet.zxid, isExact: leaderEnds != nil, digest: digest))
         default:
-            throw Departure("\(packet.kind) instead of DIFF, TRUNC or SNAP")
+            throw RoleEnded("\(packet.kind) instead of DIFF, TRUNC or SNAP")
         }
     }
 
@@ -100,8 +108,14 @@ extension Learner {
     ///
     /// Uncommitted transactions do not count. If this server is only behind the leader, it loses
     /// nothing.
-    private mutating func checkLoss(_ theirs: Zxid, _ state: inout PeerState) throws(Departure) {
-        let (ends, last) = (state.history.ends, state.history.knownCommitted)
+    private mutating func checkLoss(_ theirs: Zxid, _ state: inout PeerState) throws(RoleEnded) {
+        let ends = state.history.ends
+        var last = state.history.knownCommitted
+        if case .mayHaveLost(let bound?) = state.integrity {
+            // Later transactions come from an interrupted SNAP. A ZooKeeper leader's state also
+            // contains the uncommitted end of its log.
+            last = min(last, bound.zxid)
+        }
         let common: Zxid
         if let leaderEnds {
             // If there is no common epoch, perhaps the leader has forgotten its oldest epochs. This
@@ -121,7 +135,7 @@ extension Learner {
             LostTransactions(
                 common: common, through: last, count: count,
                 theirs: leaderEnds?.last ?? theirs))
-        throw Departure("following this leader would lose \(count) committed transactions")
+        throw RoleEnded("following this leader would lose \(count) committed transactions")
     }
 
     /// Connects to the leader again and asks for its whole state, because its DIFF or TRUNC does
@@ -132,8 +146,8 @@ extension Learner {
     /// have no quorum.
     mutating func askForSnapshot(
         _ reason: String, _ state: inout PeerState
-    ) throws(Departure) {
-        guard !asksForSnapshot, !hasSnapshot else { throw Departure(reason) }
+    ) throws(RoleEnded) {
+        guard !asksForSnapshot, !hasSnapshot else { throw RoleEnded(reason) }
         state.needsSnapshot = true
         state.perform(.disconnectFromLeader)
         waiting = []

@@ -5,7 +5,7 @@ extension Learner {
     /// Handles the packets after DIFF, TRUNC or SNAP, up to UPTODATE.
     mutating func synchronize(
         _ packet: QuorumPacket, _ epoch: Epoch, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         switch packet.kind {
         case .proposal:
             try take(proposal(packet), &state)
@@ -17,10 +17,10 @@ extension Learner {
             try commit(proposal.zxid, &state)
         case .newLeader:
             guard case .synchronization(_, .collecting) = phase else {
-                throw Departure("a second NEWLEADER")
+                throw RoleEnded("a second NEWLEADER")
             }
             guard packet.zxid == Zxid(epoch: epoch, counter: 0) else {
-                throw Departure("NEWLEADER of \(packet.zxid) in epoch \(epoch)")
+                throw RoleEnded("NEWLEADER of \(packet.zxid) in epoch \(epoch)")
             }
             // First, everything received so far must be durable. Then currentEpoch is saved. Only
             // then is NEWLEADER acknowledged (rule 1 in quorum-protocol.md).
@@ -28,7 +28,7 @@ extension Learner {
             try acknowledgeNewLeaderIfDurable(&state)
         case .upToDate:
             guard case .synchronization(_, .acknowledged) = phase else {
-                throw Departure("UPTODATE before NEWLEADER")
+                throw RoleEnded("UPTODATE before NEWLEADER")
             }
             beginBroadcast(epoch, &state)
         default:
@@ -36,8 +36,8 @@ extension Learner {
         }
     }
 
-    func proposal(_ packet: QuorumPacket) throws(Departure) -> Proposal {
-        guard let data = packet.data else { throw Departure("\(packet.kind) without data") }
+    func proposal(_ packet: QuorumPacket) throws(RoleEnded) -> Proposal {
+        guard let data = packet.data else { throw RoleEnded("\(packet.kind) without data") }
         guard packet.kind == .informAndActivate else {
             let proposal = Proposal(zxid: packet.zxid, payload: data)
             try check(proposal, packet.identities ?? [])
@@ -45,16 +45,16 @@ extension Learner {
         }
         // The data begin with the id of the designated leader (8 bytes), which is only used for
         // reconfiguration (ZOOKEEPER-3829). Then comes the transaction.
-        guard data.count > 8 else { throw Departure("\(packet.kind) is too short") }
+        guard data.count > 8 else { throw RoleEnded("\(packet.kind) is too short") }
         return Proposal(zxid: packet.zxid, payload: Array(data.dropFirst(8)))
     }
 
     /// Checks a proposal before it is logged. A server ends when it must apply a transaction that
     /// it cannot read.
-    private func check(_ proposal: Proposal, _ checksum: [Identity]) throws(Departure) {
+    private func check(_ proposal: Proposal, _ checksum: [Identity]) throws(RoleEnded) {
         if !checksum.isEmpty {
             guard checksum == proposal.checksum else {
-                throw Departure("transaction \(proposal.zxid) was changed on its way")
+                throw RoleEnded("transaction \(proposal.zxid) was changed on its way")
             }
             return
         }
@@ -62,19 +62,19 @@ extension Learner {
         do throws(JuteError) {
             _ = try TxnRecord(payload: proposal.payload)
         } catch {
-            throw Departure("transaction \(proposal.zxid) cannot be read: \(error)")
+            throw RoleEnded("transaction \(proposal.zxid) cannot be read: \(error)")
         }
     }
 
     /// Appends a proposal of the synchronization to the log.
     private mutating func take(
         _ proposal: Proposal, _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         let last = state.history.lastLogged
         // A ZooKeeper leader may send transactions that its state already contains.
         if proposal.zxid <= last, hasSnapshot { return }
         guard proposal.zxid.epoch <= epoch ?? .max else {
-            throw Departure("PROPOSAL \(proposal.zxid) is of a later epoch than its leader")
+            throw RoleEnded("PROPOSAL \(proposal.zxid) is of a later epoch than its leader")
         }
         guard proposal.zxid.directlyFollows(last) else {
             // The leader's memory has a gap (ZOOKEEPER-4925, -2846). After a reconnect, the leader
@@ -85,10 +85,10 @@ extension Learner {
         state.append(proposal)
     }
 
-    private mutating func commit(_ zxid: Zxid, _ state: inout PeerState) throws(Departure) {
+    private mutating func commit(_ zxid: Zxid, _ state: inout PeerState) throws(RoleEnded) {
         if zxid <= commitReceived { return }
         guard zxid <= state.history.lastLogged else {
-            throw Departure("COMMIT \(zxid) of what was never proposed")
+            throw RoleEnded("COMMIT \(zxid) of what was never proposed")
         }
         commitReceived = zxid
         if hasSnapshot { deliverCommitted(&state) }
@@ -98,10 +98,13 @@ extension Learner {
 
     mutating func acknowledgeNewLeaderIfDurable(
         _ state: inout PeerState
-    ) throws(Departure) {
+    ) throws(RoleEnded) {
         guard case .synchronization(let epoch, .persisting(let last)) = phase,
             state.history.durable >= last
         else { return }
+        // If this server crashed with the new epoch and its old bound, it could support no
+        // candidate. But a server without a bound may have forgotten its epoch, and needs it first.
+        if state.bound != nil { state.trustHistory() }
         state.enter(epoch)
         state.needsSnapshot = false
         state.trustHistory()
@@ -117,7 +120,7 @@ extension Learner {
         state.perform(.sendToLeader(QuorumPacket(.ack, zxid: zxid)))
     }
 
-    private mutating func receiveWaiting(_ state: inout PeerState) throws(Departure) {
+    private mutating func receiveWaiting(_ state: inout PeerState) throws(RoleEnded) {
         let packets = waiting
         waiting = []
         for packet in packets {
@@ -126,7 +129,7 @@ extension Learner {
     }
 
     /// Called when the log was cut, or could not be cut.
-    mutating func truncated(_ succeeded: Bool, _ state: inout PeerState) throws(Departure) {
+    mutating func truncated(_ succeeded: Bool, _ state: inout PeerState) throws(RoleEnded) {
         guard case .synchronization(let epoch, .truncating) = phase else { return }
         guard succeeded else {
             return try askForSnapshot("the log could not be cut", &state)
@@ -143,7 +146,7 @@ extension Learner {
     /// servers have the committed transactions that this server had. So this server saves the end
     /// of its former history as a bound: it votes only for candidates that have everything up to
     /// this bound.
-    mutating func snapshotReceived(_ state: inout PeerState) throws(Departure) {
+    mutating func snapshotReceived(_ state: inout PeerState) throws(RoleEnded) {
         guard case .synchronization(let epoch, .receivingSnapshot(let zxid)) = phase else { return }
         phase = .synchronization(epoch, .installingSnapshot(zxid))
         state.generation += 1
@@ -160,7 +163,7 @@ extension Learner {
                 zxid, leaderEnds ?? EpochEnds(), losesTransactions: losesTransactions))
     }
 
-    mutating func snapshotInstalled(_ state: inout PeerState) throws(Departure) {
+    mutating func snapshotInstalled(_ state: inout PeerState) throws(RoleEnded) {
         guard case .synchronization(let epoch, .installingSnapshot(let zxid)) = phase else {
             return
         }

@@ -53,6 +53,8 @@ struct Learner: Sendable {
     /// The last transaction acknowledged to this leader.
     var acknowledged: Zxid
     var deadline: Milliseconds
+    /// Why this server cannot follow the leader. The role ends at `deadline`.
+    var refusal: RoleEnded?
     var connectUntil: Milliseconds
 
     init(leader: PeerID, state: inout PeerState) {
@@ -88,8 +90,10 @@ struct Learner: Sendable {
 
     // MARK: Time and connection
 
-    mutating func tick(_ state: inout PeerState) throws(Departure) {
-        guard state.now < deadline else { throw Departure("leader \(leader) is silent") }
+    mutating func tick(_ state: inout PeerState) throws(RoleEnded) {
+        guard state.now < deadline else {
+            throw refusal ?? RoleEnded("leader \(leader) is silent")
+        }
         if case .connecting(let retryAt?) = phase, state.now >= retryAt {
             phase = .connecting(retryAt: nil)
             state.perform(.connect(to: leader))
@@ -108,8 +112,8 @@ struct Learner: Sendable {
         }
     }
 
-    mutating func connected(_ state: inout PeerState) throws(Departure) {
-        guard case .connecting = phase else { throw Departure("connected twice") }
+    mutating func connected(_ state: inout PeerState) throws(RoleEnded) {
+        guard case .connecting = phase else { throw RoleEnded("connected twice") }
         phase = .discovery
         heard(state)
         let info = LearnerInfo(id: state.id)
@@ -121,20 +125,20 @@ struct Learner: Sendable {
                     data: info.data)))
     }
 
-    mutating func disconnected(_ state: inout PeerState) throws(Departure) {
+    mutating func disconnected(_ state: inout PeerState) throws(RoleEnded) {
         guard case .connecting = phase, state.now < connectUntil else {
-            throw Departure("lost the connection to leader \(leader)")
+            throw RoleEnded("lost the connection to leader \(leader)")
         }
         phase = .connecting(retryAt: state.now + state.timing.leaderConnectDelay)
     }
 
     // MARK: Packets
 
-    mutating func receive(_ packet: QuorumPacket, _ state: inout PeerState) throws(Departure) {
+    mutating func receive(_ packet: QuorumPacket, _ state: inout PeerState) throws(RoleEnded) {
         heard(state)
         switch phase {
         case .connecting:
-            throw Departure("\(packet.kind) before the connection")
+            throw RoleEnded("\(packet.kind) before the connection")
         case .discovery:
             try receiveLeaderInfo(packet, &state)
         case .choosing(let epoch):

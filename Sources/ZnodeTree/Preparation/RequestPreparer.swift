@@ -153,6 +153,7 @@ package struct RequestPreparer: Sendable {
         if operations.isEmpty { try requireSession(request, tree) }
         var txns: [Txn] = []
         txns.reserveCapacity(operations.count)
+        var aclBytes = 0
         for operation in operations {
             do throws(ErrorCode) {
                 txns.append(try txn(for: operation.inMulti, request, tree))
@@ -163,6 +164,10 @@ package struct RequestPreparer: Sendable {
                 txns += Array(repeating: .error(.runtimeInconsistency), count: rest)
                 return .multi(txns)
             }
+            // An `auth` entry becomes the client's identities, which can be much longer. So stop
+            // before the transaction needs much memory.
+            if case .create(let create)? = txns.last { aclBytes += create.acl.sizeBytes }
+            guard aclBytes <= juteMaximumLength else { throw .marshallingError }
         }
         return .multi(txns)
     }

@@ -9,7 +9,8 @@ package import Jute
 /// - Source: docs/internals/semantics.md, "Sessions".
 package struct SessionTracker: Sendable {
     private struct Tracked: Sendable {
-        var expiry: Int64
+        /// When the timeout ends.
+        var deadline: Int64
         var timeoutMs: Int32
         var isClosing = false
         /// Whether the session was last renewed by `giveGrace`, and not by its client.
@@ -41,9 +42,9 @@ package struct SessionTracker: Sendable {
             touch(session, timeoutMs: timeoutMs, now: now)
             return
         }
-        let expiry = expiry(timeoutMs: timeoutMs, now: now)
-        tracked[session] = Tracked(expiry: expiry, timeoutMs: timeoutMs)
-        insert(session, at: expiry)
+        let deadline = now + Int64(timeoutMs)
+        tracked[session] = Tracked(deadline: deadline, timeoutMs: timeoutMs)
+        insert(session, at: expiry(deadline))
     }
 
     /// Renews a session. If the session already expires later, its expiry does not change.
@@ -56,12 +57,7 @@ package struct SessionTracker: Sendable {
     @discardableResult
     package mutating func touch(_ session: SessionID, timeoutMs: Int32, now: Int64) -> Bool {
         guard let entry = tracked[session], !entry.isClosing else { return false }
-        let expiry = expiry(timeoutMs: timeoutMs, now: now)
-        if expiry > entry.expiry {
-            remove(session, at: entry.expiry)
-            insert(session, at: expiry)
-            tracked[session]?.expiry = expiry
-        }
+        move(session, from: entry.deadline, to: max(entry.deadline, now + Int64(timeoutMs)))
         tracked[session]?.hadGrace = false
         return true
     }
@@ -100,27 +96,31 @@ package struct SessionTracker: Sendable {
         return sessions
     }
 
+    /// Adds exactly the time of a pause to every session. With more, repeated pauses would keep the
+    /// session of a client that is gone.
     private mutating func postpone(by pause: Int64) {
-        let ticks = (pause / tickMs + 1) * tickMs
-        earliest = .max
-        for (expiry, sessions) in exchange(&buckets, with: [:]) {
-            for session in sessions {
-                tracked[session]?.expiry = expiry + ticks
-                insert(session, at: expiry + ticks)
-            }
+        for (session, entry) in tracked where !entry.isClosing {
+            move(session, from: entry.deadline, to: entry.deadline + pause)
         }
+    }
+
+    private mutating func move(_ session: SessionID, from old: Int64, to deadline: Int64) {
+        tracked[session]?.deadline = deadline
+        guard expiry(deadline) != expiry(old) else { return }
+        remove(session, at: expiry(old))
+        insert(session, at: expiry(deadline))
     }
 
     /// Marks a session that the leader is about to close. It does not expire any more.
     package mutating func markClosing(_ session: SessionID) {
         guard let entry = tracked[session], !entry.isClosing else { return }
-        remove(session, at: entry.expiry)
+        remove(session, at: expiry(entry.deadline))
         tracked[session]?.isClosing = true
     }
 
     package mutating func remove(_ session: SessionID) {
         guard let entry = tracked.removeValue(forKey: session) else { return }
-        remove(session, at: entry.expiry)
+        remove(session, at: expiry(entry.deadline))
     }
 
     /// The server that has used the session last; nil if the session was not used after this server
@@ -131,9 +131,8 @@ package struct SessionTracker: Sendable {
         tracked[session]?.owner = owner
     }
 
-    private func expiry(timeoutMs: Int32, now: Int64) -> Int64 {
-        ((now + Int64(timeoutMs)) / tickMs + 1) * tickMs
-    }
+    /// The end of the tick in which a timeout ends.
+    private func expiry(_ deadline: Int64) -> Int64 { (deadline / tickMs + 1) * tickMs }
 
     private mutating func insert(_ session: SessionID, at expiry: Int64) {
         buckets[expiry, default: []].insert(session)

@@ -1,11 +1,13 @@
+import Gateway
 import Jute
+import Storage
 
 /// The configuration of one member. All values have been checked, and missing values are replaced
 /// by their defaults.
 ///
 /// `Configuration()` is a single node on loopback with its data in `./aviary-data`.
 /// `ConfigurationKey` has the names of the keys.
-struct Configuration: Equatable, Sendable {
+struct Configuration: Sendable {
     /// This member's id: the value of the key `myid` or of the file `dataDir/myid`. 1 for a single
     /// node that has neither of them.
     var myID: PeerID = 1
@@ -13,29 +15,17 @@ struct Configuration: Equatable, Sendable {
     var dataDirectory = "aviary-data"
     /// The folder with the transaction log (`dataLogDir`). The default is the data directory.
     var dataLogDirectory = "aviary-data"
-    /// The name of the ensemble (`cluster.id`). A node does not start if its data belong to an
-    /// ensemble with another name.
-    var clusterID: String?
-    /// How long an alarm stays visible after a slow sync or a jump of the clock
-    /// (`cluster.alarmTime`).
-    var alarmTime = Duration.seconds(60)
 
     var timing = Timing()
     var sessions = Sessions()
     var ensemble = Ensemble()
     var http = HTTP()
-    var snapshots = Snapshots()
+    /// The options that are keys. `GatewayOptions.init(_:)` adds those that follow from other keys.
+    var gateway = GatewayOptions()
     var log = Log()
-    var history = History()
-    var recovery = Recovery()
+    var retention = RetentionPolicy()
     var backup = Backup()
 
-    /// Whether znodes can have a TTL (`extendedTypesEnabled`). The default is true, unlike in
-    /// ZooKeeper.
-    var extendedTypesEnabled = true
-    /// `user:base64(sha1("user:password"))` of ZooKeeper's super user
-    /// (`DigestAuthenticationProvider.superDigest`).
-    var superDigest: String?
     /// The value of `peerType`. It must be the same as the role in this member's server line.
     var peerType: Member.Role?
     /// The value of `clientPort`. It must differ from the other ports of this member.
@@ -47,7 +37,7 @@ struct Configuration: Equatable, Sendable {
 
 extension Configuration {
     /// Timeouts between servers. They should be the same on every member.
-    struct Timing: Equatable, Sendable {
+    struct Timing: Sendable {
         /// The unit of every timeout between servers (`tickTime`).
         var tick = Duration.milliseconds(2000)
         /// The time limit of discovery, in ticks (`initLimit`). Synchronization has the same limit.
@@ -67,7 +57,7 @@ extension Configuration {
 
     /// The bounds of a session's timeout. A client that asks for a longer or shorter timeout gets
     /// the nearest bound.
-    struct Sessions: Equatable, Sendable {
+    struct Sessions: Sendable {
         /// The shortest timeout that a session can have (`minSessionTimeout`). The default is 2
         /// ticks.
         var minimumTimeout = Duration.milliseconds(4000)
@@ -77,7 +67,7 @@ extension Configuration {
     }
 
     /// The HTTP port of this member: the keys that begin with `http.`.
-    struct HTTP: Equatable, Sendable {
+    struct HTTP: Sendable {
         /// The address to listen on; port 0 means any free port.
         var address = HostPort(host: "127.0.0.1", port: 7181)
         /// The bearer token of administrators.
@@ -85,43 +75,14 @@ extension Configuration {
         /// Whether other machines are allowed to connect although there is no token
         /// (`http.insecure`).
         var isInsecure = false
-        /// The host names by which clients may address this node, in lower case. Loopback names are
-        /// always allowed.
-        var hosts: [String] = []
-        /// The origins of web pages that may use this node: `scheme://host[:port]` in lower case.
-        var corsOrigins: [String] = []
-        /// The time limit of every request that is not a long poll (a request that waits for a
-        /// change).
-        var requestTimeout = Duration.seconds(10)
-        /// The longest time that a long poll may wait. If a request asks for more time, it waits
-        /// only this long.
-        var maximumWait = Duration.seconds(60)
         /// How many long polls may wait at the same time.
         var maximumWaits = 8000
         /// How many connections may be open at the same time.
         var maximumConnections = 10_000
-        /// The longest body of an import (`http.import.max`).
-        var maximumImportBytes = 4 << 30
-    }
-
-    /// When snapshots are taken, and when old ones are deleted.
-    struct Snapshots: Equatable, Sendable {
-        /// The largest number of transactions between two snapshots (`snapCount`). If nil, it
-        /// depends on the number of znodes.
-        var transactions: Int?
-        /// The largest number of bytes in the log between two snapshots (`snapSizeLimitInKb`). Nil
-        /// means no limit.
-        var logBytes: Int? = 4_194_304 * 1024
-        /// The shortest time between two purges (`autopurge.purgeInterval`, in hours). A purge
-        /// deletes old snapshots and logs, after a new snapshot. Nil means that nothing is deleted.
-        var purgeInterval: Duration? = .zero
-        /// How many snapshots a purge keeps (`autopurge.snapRetainCount`). It also keeps the logs
-        /// that are newer than the oldest of these snapshots.
-        var retained = 3
     }
 
     /// The transaction log.
-    struct Log: Equatable, Sendable {
+    struct Log: Sendable {
         /// How much space is allocated each time that a log file needs more (`preAllocSize`, in
         /// KiB). If 0, no space is allocated in advance.
         var preallocationBytes = 65_536 * 1024
@@ -130,31 +91,21 @@ extension Configuration {
         /// If an `fdatasync` takes longer than this, the node prints a warning
         /// (`fsync.warningthresholdms`).
         var slowSync = Duration.seconds(1)
-    }
-
-    /// How much history is kept. Old history is deleted if it is older than the time limit, or if
-    /// the whole history is larger than the size limit.
-    struct History: Equatable, Sendable {
-        var retentionTime = Duration.seconds(7 * 86_400)
-        var retentionBytes = 4 << 30
+        /// The largest number of transactions between two snapshots (`snapCount`). If nil, it
+        /// depends on the number of znodes.
+        var mostTransactions: Int?
+        /// The largest number of bytes between two snapshots (`snapSizeLimitInKb`). Nil means no
+        /// limit.
+        var mostBytes: Int? = 4_194_304 * 1024
     }
 
     /// Scheduled backups: copies of snapshots in another folder.
-    struct Backup: Equatable, Sendable {
+    struct Backup: Sendable {
         /// The folder for the copies (`backup.directory`). Nil means no backups.
         var directory: String?
         /// The time between two backups (`backup.interval`).
         var interval = Duration.seconds(3_600)
         /// How many backups are kept (`backup.keep`).
         var keep = 24
-    }
-
-    /// How a node checks its data, and when it may replace them without an administrator.
-    struct Recovery: Equatable, Sendable {
-        /// How many committed transactions a repair may discard without an administrator's
-        /// approval.
-        var maximumLostTransactions = 100
-        /// The time between two checks of the digest of the whole tree.
-        var scrubInterval = Duration.seconds(600)
     }
 }

@@ -1,3 +1,7 @@
+import Gateway
+import Node
+import Storage
+
 extension ConfigurationKey {
     /// Every key with a fixed name, in the order of `--help`. The keys `server.N`, `group.G` and
     /// `weight.N` are not in this list.
@@ -15,7 +19,7 @@ extension ConfigurationKey {
             "myid", .id, \.myID, default: "the file dataDir/myid",
             "id of this server among the server lines"),
         .init(
-            "cluster.id", .name, \.clusterID,
+            "cluster.id", .name, \.gateway.clusterID,
             "name of the ensemble; data of another one is refused"),
         .init("peerType", .role, \.peerType, "participant or observer, as the server line says"),
         .init(
@@ -44,7 +48,7 @@ extension ConfigurationKey {
             "cnxTimeout", .milliseconds(atLeast: 1), \.timing.electionConnectTimeout,
             default: "5000", "milliseconds to connect to an election port"),
         .init(
-            "cluster.alarmTime", .duration, \.alarmTime, default: "60s",
+            "cluster.alarmTime", .duration, \.gateway.cluster.alarmTime, default: "60s",
             "how long an alarm stays after a slow sync or a jump of the clock"),
         .init(
             "minSessionTimeout", .milliseconds(atLeast: 1), \.sessions.minimumTimeout,
@@ -56,11 +60,11 @@ extension ConfigurationKey {
 
     private static let storage: [ConfigurationKey] = [
         .init(
-            "snapCount", .number(2...Int(Int32.max)), \.snapshots.transactions,
+            "snapCount", .number(2...Int(Int32.max)), \.log.mostTransactions,
             default: "100000, or half the znodes if that is more",
             "transactions between snapshots, at most"),
         .init(
-            "snapSizeLimitInKb", .orNone(.kibibytes), \.snapshots.logBytes, default: "4194304",
+            "snapSizeLimitInKb", .orNone(.kibibytes), \.log.mostBytes, default: "4194304",
             "KiB of log between snapshots, at most; 0: no limit"),
         .init(
             "preAllocSize", .kibibytes, \.log.preallocationBytes, default: "65536",
@@ -72,17 +76,18 @@ extension ConfigurationKey {
             "disk.reserve", .bytes, \.log.reserveBytes, default: "16MiB",
             "space reserved for deletes on a full disk; 0: none"),
         .init(
-            "autopurge.purgeInterval", .hoursOrNone, \.snapshots.purgeInterval,
+            "autopurge.purgeInterval", .hoursOrNone, \.retention.interval,
             default: "after every snapshot",
             "hours between purges of old snapshots and logs; 0: never"),
         .init(
-            "autopurge.snapRetainCount", .number(atLeast: 3), \.snapshots.retained, default: "3",
+            "autopurge.snapRetainCount", .number(atLeast: 3), \.retention.snapshots, default: "3",
             "snapshots that a purge leaves"),
         .init(
-            "extendedTypesEnabled", .flag, \.extendedTypesEnabled, default: "true",
+            "extendedTypesEnabled", .flag, \.gateway.extendedTypes, default: "true",
             "znodes with a time to live"),
         .init(
-            "DigestAuthenticationProvider.superDigest", .superDigest, \.superDigest, secret: true,
+            "DigestAuthenticationProvider.superDigest", .superDigest, \.gateway.superDigest,
+            secret: true,
             "user:base64(sha1(user:password)) of the super user"),
     ]
 
@@ -100,22 +105,22 @@ extension ConfigurationKey {
             "http.insecure", .flag, \.http.isInsecure, default: "false",
             "allow others to connect without TLS or token"),
         .init(
-            "http.hosts", .hosts, \.http.hosts, default: "",
+            "http.hosts", .hosts, \.gateway.hosts, default: "",
             "names by which clients may address this node"),
         .init(
-            "http.cors.origins", .origins, \.http.corsOrigins, default: "",
+            "http.cors.origins", .origins, \.gateway.origins, default: "",
             "origins of pages that may use this node"),
         .init(
-            "http.request.timeout", .duration, \.http.requestTimeout, default: "10s",
+            "http.request.timeout", .duration, \.gateway.requestTimeout, default: "10s",
             "deadline of a request that is not a long poll"),
         .init(
-            "http.wait.max", .duration, \.http.maximumWait, default: "60s",
+            "http.wait.max", .duration, \.gateway.maximumWait, default: "60s",
             "longest time that a long poll may wait"),
         .init(
             "http.waits.max", .number(1...100_000_000), \.http.maximumWaits, default: "8000",
             "long polls that may wait at the same time"),
         .init(
-            "http.import.max", .bytes, \.http.maximumImportBytes, default: "4GiB",
+            "http.import.max", .bytes, \.gateway.maximumImportBytes, default: "4GiB",
             "largest body of PUT /v1/tree"),
         .init(
             "http.connections.max", .number(1...100_000_000), \.http.maximumConnections,
@@ -124,16 +129,16 @@ extension ConfigurationKey {
 
     private static let history: [ConfigurationKey] = [
         .init(
-            "history.retention.time", .duration, \.history.retentionTime, default: "7d",
+            "history.retention.time", .duration, \.retention.historyTime, default: "7d",
             "how long history is kept"),
         .init(
-            "history.retention.bytes", .bytes, \.history.retentionBytes, default: "4GiB",
+            "history.retention.bytes", .bytes, \.retention.historyBytes, default: "4GiB",
             "how much history is kept"),
         .init(
-            "recovery.maxLostTransactions", .number(atLeast: 0), \.recovery.maximumLostTransactions,
+            "recovery.maxLostTransactions", .number(atLeast: 0), \.gateway.mostLostTransactions,
             default: "100", "committed transactions that a repair may discard without approval"),
         .init(
-            "recovery.scrub", .duration, \.recovery.scrubInterval, default: "10m",
+            "recovery.scrub", .duration, \.gateway.cluster.scrubInterval, default: "10m",
             "time between two checks of the whole state in memory"),
     ]
 

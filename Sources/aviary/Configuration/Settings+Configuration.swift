@@ -1,4 +1,7 @@
+private import CDeflate
+import Gateway
 import Glibc
+import HTTPServer
 import Jute
 import Node
 import PeerTransport
@@ -36,18 +39,15 @@ extension NodeSettings {
             timing.leaderConnectPeriod = limit.milliseconds
         }
 
-        retention.snapshots = configuration.snapshots.retained
-        retention.interval = configuration.snapshots.purgeInterval
-        retention.historyTime = configuration.history.retentionTime
-        retention.historyBytes = configuration.history.retentionBytes
+        retention = configuration.retention
 
         let sessions = configuration.sessions
         replica.tickMs = Int32(clamping: configuration.timing.tick.milliseconds)
         replica.minSessionTimeoutMs = Int32(clamping: sessions.minimumTimeout.milliseconds)
         replica.maxSessionTimeoutMs = Int32(clamping: sessions.maximumTimeout.milliseconds)
-        replica.snapshots.transactions = configuration.snapshots.transactions
-        replica.snapshots.bytes = configuration.snapshots.logBytes
-        replica.extendedTypes = configuration.extendedTypesEnabled
+        replica.snapshots.transactions = configuration.log.mostTransactions
+        replica.snapshots.bytes = configuration.log.mostBytes
+        replica.extendedTypes = configuration.gateway.extendedTypes
 
         election = me.map { me in
             ElectionTransport.Configuration(
@@ -67,10 +67,38 @@ extension NodeSettings {
             {"http":"\(configuration.http.address)","version":"\(Aviary.version)"}
             """.utf8)
         waitLimit = configuration.http.maximumWaits
-        clusterName = configuration.clusterID
+        clusterName = configuration.gateway.clusterID
         slowSync = configuration.log.slowSync
-        alarmTime = configuration.alarmTime
-        mostLostTransactions = configuration.recovery.maximumLostTransactions
+        alarmTime = configuration.gateway.cluster.alarmTime
+        mostLostTransactions = configuration.gateway.mostLostTransactions
+    }
+}
+
+extension GatewayOptions {
+    init(_ configuration: Configuration) {
+        self = configuration.gateway
+        token = configuration.http.token.map(AdminToken.init)
+        isLoopback = configuration.http.address.isLoopback
+        sessionTimeout =
+            configuration.sessions.minimumTimeout...configuration.sessions.maximumTimeout
+        cluster.quorumPatience = configuration.timing.syncTimeout
+        cluster.quorum = QuorumVerifier(configuration)
+        cluster.dataDirectory = configuration.dataDirectory
+        version = Aviary.version
+        libraryVersions = [
+            ("libmicrohttpd", HTTPServer.libraryVersion),
+            ("libdeflate", String(cString: CDeflateVersion())),
+            ("jemalloc", Allocator.version),
+            ("nettle", nettleVersion),
+        ]
+        cluster.members = configuration.ensemble.members.map { member in
+            Members.Options.Member(
+                id: member.id, quorumAddress: "\(member.quorumAddress)",
+                electionAddress: "\(member.electionAddress)")
+        }
+        if cluster.members.isEmpty {
+            cluster.members = [Members.Options.Member(id: configuration.myID)]
+        }
     }
 }
 

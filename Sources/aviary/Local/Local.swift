@@ -29,7 +29,7 @@ struct Local: AsyncParsableCommand {
             throw ValidationError("cannot find out where this program is")
         }
         let stoppedAsAsked: Bool
-        do throws(LocalEnsembleError) {
+        do {
             let ensemble = try LocalEnsemble(
                 nodes: nodes, root: data, httpPort: httpPort, quorumPort: quorumPort,
                 electionPort: electionPort)

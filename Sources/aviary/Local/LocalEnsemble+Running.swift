@@ -12,15 +12,13 @@ extension LocalEnsemble {
     ///   - stop: Returns when the ensemble must stop. Cancelled if all members have already ended.
     ///   - show: Gets each complete line for the user. Called on any thread.
     /// - Returns: Whether all members started, ran until the stop, and then ended without an error.
-    /// - Throws: `.cannotStart`, after the other members were stopped.
+    /// - Throws: `LocalEnsembleError` if a member cannot be started. The others are stopped first.
     func run(
         executable: String, patience: Duration = .seconds(10),
         until stop: @escaping @Sendable () async -> Void,
         show: @escaping @Sendable (String) -> Void
-    ) async throws(LocalEnsembleError) -> Bool {
-        let outcome = await withTaskGroup(
-            of: Event.self, returning: Result<Bool, LocalEnsembleError>.self
-        ) { group in
+    ) async throws -> Bool {
+        try await withThrowingTaskGroup(of: Event.self) { group in
             for member in members {
                 group.addTask {
                     let process = MemberProcess(
@@ -33,12 +31,7 @@ extension LocalEnsemble {
                             "--myid", "\(member.id)",
                         ],
                         patience: patience)
-                    do throws(LocalEnsembleError) {
-                        return .ended(
-                            member, try await process.run { show("[\(member.id)] \($0)") })
-                    } catch {
-                        return .failed(error)
-                    }
+                    return .ended(member, try await process.run { show("[\(member.id)] \($0)") })
                 }
             }
             group.addTask {
@@ -46,19 +39,17 @@ extension LocalEnsemble {
                 return .stopRequested
             }
             group.addTask { await waitUntilReady() ? .ready : .stopRequested }
-            return await supervise(&group, show: show)
+            return try await supervise(&group, show: show)
         }
-        return try outcome.get()
     }
 
     /// Handles the events of the members until all members have ended.
     private func supervise(
-        _ group: inout TaskGroup<Event>, show: @Sendable (String) -> Void
-    ) async -> Result<Bool, LocalEnsembleError> {
+        _ group: inout ThrowingTaskGroup<Event, any Error>, show: @Sendable (String) -> Void
+    ) async throws -> Bool {
         var running = members.count
         var (isReady, isStopping, isClean) = (false, false, true)
-        var failure: LocalEnsembleError?
-        for await event in group {
+        for try await event in group {
             var mustStop = false
             switch event {
             case .ready:
@@ -66,10 +57,6 @@ extension LocalEnsemble {
                 if !isStopping { show(welcome) }
             case .stopRequested:
                 if !isStopping { show("Stopping.") }
-                mustStop = true
-            case .failed(let error):
-                running -= 1
-                failure = error
                 mustStop = true
             case .ended(let member, let ending):
                 running -= 1
@@ -87,7 +74,7 @@ extension LocalEnsemble {
                 group.cancelAll()
             }
         }
-        return failure.map(Result.failure) ?? .success(isClean)
+        return isClean
     }
 
     /// Waits until every member reports that it is in the quorum and synchronized.
@@ -107,5 +94,4 @@ private enum Event: Sendable {
     case ready
     case stopRequested
     case ended(LocalEnsemble.Member, Ending)
-    case failed(LocalEnsembleError)
 }

@@ -29,12 +29,12 @@ struct LocalEnsemble: Equatable, Sendable {
     ///     ports are higher by 1.
     ///   - quorumPort: The port of member 1 for learners.
     ///   - electionPort: The port of member 1 for elections.
-    /// - Throws: `.badCount` for another number of members.
+    /// - Throws: An error for another number of members.
     init(
         nodes: Int, root: String = "aviary-data/local", httpPort: Int = 7181,
         quorumPort: Int = 2888, electionPort: Int = 3888
     ) throws(LocalEnsembleError) {
-        guard 1...9 ~= nodes else { throw .badCount(nodes) }
+        guard 1...9 ~= nodes else { throw .init("a local ensemble has 1 to 9 nodes, not \(nodes)") }
         self.root = root
         members = (1...nodes).map { id in
             Member(
@@ -45,9 +45,8 @@ struct LocalEnsemble: Equatable, Sendable {
 
     /// Writes the configuration and the `myid` file of every member.
     ///
-    /// - Throws: `.portInUse` if a port is not free; `.otherSize` if the folder belongs to an
-    ///   ensemble of more or fewer members; `.cannotWrite` if a folder cannot be read or written.
-    ///   Before the first two errors, nothing is written.
+    /// - Throws: An error if a port is not free, or if the folder belongs to an ensemble of more or
+    ///   fewer members. In these cases, nothing is written. Also an error if a write fails.
     func prepare() throws(LocalEnsembleError) {
         for member in members {
             let ports = [
@@ -55,7 +54,9 @@ struct LocalEnsemble: Equatable, Sendable {
                 (member.electionPort, "election"),
             ]
             for (port, purpose) in ports where !Loopback.isFree(port) {
-                throw .portInUse(port, purpose: purpose, member: member.id)
+                throw .init(
+                    "port \(port) (\(purpose), node \(member.id)) is in use: "
+                        + "is an ensemble running already?")
             }
         }
         try refuseOtherSize()
@@ -68,7 +69,7 @@ struct LocalEnsemble: Equatable, Sendable {
                 try "\(member.id)\n".write(
                     toFile: member.folder + "/myid", atomically: true, encoding: .utf8)
             } catch {
-                throw .cannotWrite(member.folder, reason: error.localizedDescription)
+                throw .init("\(member.folder) cannot be written: \(error.localizedDescription)")
             }
         }
     }
@@ -76,18 +77,13 @@ struct LocalEnsemble: Equatable, Sendable {
     /// Refuses a folder that has the data of more or fewer members. Otherwise new, empty members
     /// could elect a leader without the members that have data.
     private func refuseOtherSize() throws(LocalEnsembleError) {
-        guard FileManager.default.fileExists(atPath: root) else { return }
-        let names: [String]
-        do {
-            names = try FileManager.default.contentsOfDirectory(atPath: root)
-        } catch {
-            throw .cannotWrite(root, reason: error.localizedDescription)
-        }
-        let present = names.compactMap(Int.init).filter {
+        let present = (1...9).filter {
             FileManager.default.fileExists(atPath: "\(root)/\($0)/myid")
         }
-        guard present.isEmpty || Set(present) == Set(members.map(\.id)) else {
-            throw .otherSize(root, present: present.count)
+        guard present.isEmpty || present == members.map(\.id) else {
+            throw .init(
+                "\(root) holds an ensemble of \(present.count): start it with "
+                    + "--nodes \(present.count), or move the folder away")
         }
     }
 
@@ -125,26 +121,8 @@ struct LocalEnsemble: Equatable, Sendable {
 }
 
 /// Why an ensemble was not started: one line for the user.
-enum LocalEnsembleError: Error, Equatable, Sendable, CustomStringConvertible {
-    case badCount(Int)
-    case portInUse(Int, purpose: String, member: Int)
-    case otherSize(String, present: Int)
-    case cannotWrite(String, reason: String)
-    case cannotStart(String, reason: String)
+struct LocalEnsembleError: Error, CustomStringConvertible {
+    let description: String
 
-    var description: String {
-        switch self {
-        case .badCount(let nodes):
-            "a local ensemble has 1 to 9 nodes, not \(nodes)"
-        case .portInUse(let port, let purpose, let member):
-            "port \(port) (\(purpose), node \(member)) is in use: is an ensemble running already?"
-        case .otherSize(let root, let present):
-            "\(root) holds an ensemble of \(present): start it with --nodes \(present), "
-                + "or move the folder away"
-        case .cannotWrite(let path, let reason):
-            "\(path) cannot be written: \(reason)"
-        case .cannotStart(let executable, let reason):
-            "\(executable) cannot be started: \(reason)"
-        }
-    }
+    init(_ description: String) { self.description = description }
 }

@@ -33,7 +33,7 @@ struct MemberProcess {
     /// - Parameter onLine: Gets each line that the process writes to standard output or standard
     ///   error. Called on a separate thread.
     /// - Returns: How the process ended. `onLine` has then received every line.
-    /// - Throws: `.cannotStart`.
+    /// - Throws: An error if the process cannot be started.
     func run(
         onLine: @escaping @Sendable (String) -> Void
     ) async throws(LocalEnsembleError) -> Ending {
@@ -48,7 +48,7 @@ struct MemberProcess {
         do {
             output = try Self.start(process)
         } catch {
-            throw .cannotStart(executable, reason: error.localizedDescription)
+            throw .init("\(executable) cannot be started: \(error.localizedDescription)")
         }
         Self.read(output, in: finished, onLine)
         await withTaskCancellationHandler {

@@ -86,7 +86,7 @@ final class ScriptedNode: NodeInterface {
 
     func touch(_ session: SessionID) {}
 
-    func note(full: Set<PeerID>, roomy: Set<PeerID>) {}
+    func note(full: Set<PeerID>) {}
 
     func end(of session: SessionID) -> SessionEnd? { nil }
 

@@ -53,3 +53,10 @@ class TestSessions:
 
     def test_an_ephemeral_needs_one(self, http, base):
         assert http.put(znode(base + "/e", mode="ephemeral")).status == 400
+
+
+def test_closing_a_session_refuses_conditions(http):
+    session = http.post("/v1/sessions", {}).expect(201).json
+    address, token = f"/v1/sessions/{session['id']}", session["token"]
+    http.delete(address, Aviary_Session=token, If_Match="*").problem(400, "bad-request")
+    http.delete(address, Aviary_Session=token).expect(204)

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 from harness.client import Client, znode
-from harness.events import Stream
+from harness.events import Held, Stream, wait_held
 from harness.waiting import eventually
 
 
@@ -120,6 +120,23 @@ def test_writes_that_a_quorum_has_lost_are_in_no_history(make_ensemble, more):
     alone.start()
     ensemble.wait_ready()
     assert values(alone) == expected
+
+
+def test_a_wait_for_a_deletion_notices_it_in_a_state_received_whole(make_ensemble):
+    ensemble = make_ensemble(settings={"tickTime": 500, "syncLimit": 2})
+    victim, leader = ensemble.followers()[0], ensemble.leader()
+    victim.http.put(znode("/a"), "first").expect(201)
+    with Held(victim, "/v1/znodes/a?until=deleted&wait=60s", timeout=30) as held:
+        wait_held(victim, 1)
+        victim.process.pause()
+        eventually(lambda: "closing learner's" in leader.process.output(), "it is disconnected")
+        leader.http.delete(znode("/a")).expect(204)
+        leader.http.put(znode("/a"), "second").expect(201)
+        for _ in range(40):
+            leader.http.put(znode("/large"), b"x" * 1_000_000).expect(200, 201)
+        victim.process.resume()
+        eventually(lambda: victim.synchronizations()[-1] == "SNAP", "it gets the whole state")
+        assert held.answer().expect(200).json["text"] == "second"
 
 
 def test_an_open_stream_goes_on_over_a_state_received_whole(make_ensemble):

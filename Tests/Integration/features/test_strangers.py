@@ -1,5 +1,6 @@
 """What anybody who reaches the port may send, and what a node must make of it."""
 
+import base64
 import json
 import os
 import random
@@ -132,6 +133,27 @@ def test_a_service_that_restarts_keeps_its_registration(node):
     now = node.http.get(znode("/db")).expect(200).json
     assert now["stat"]["ephemeralOwner"] == after.split(".")[0]
     assert now["text"] == "b"
+
+
+def test_permissions_are_checked_before_a_subtree_is_listed(node):
+    node.http.put(znode("/p")).expect(201)
+    for batch in range(3):
+        names = (f"/p/{batch}-{number}-" + "x" * 10_000 for number in range(100))
+        transaction(node, [{"op": "create", "path": name} for name in names]).expect(200)
+    node.http.delete("/v1/znodes/p?recursive=true").problem(413, "transaction-too-large")
+    node.http.put(acl("/p"), [{"scheme": "world", "id": "anyone", "perms": ["read"]}]).expect(200)
+    node.http.delete("/v1/znodes/p?recursive=true").problem(403, "forbidden")
+
+
+def test_a_long_identity_in_many_acls_needs_little_memory(node):
+    """Each `auth` entry becomes the client's identity. Together, they would have 500 MB."""
+    user = "Basic " + base64.b64encode(b"u" * 11_800 + b":x").decode()
+    auth = [{"scheme": "auth", "id": "", "perms": ["read"]}]
+    body = {"operations": [{"op": "create", "path": "/a", "sequential": True, "acl": auth}] * 36_000}
+    with node.client(timeout=60) as client:
+        answer = client.post("/v1/transactions", body, Authorization=user)
+    answer.problem(413, "transaction-too-large")
+    assert node.process.peak_memory_bytes() < 300 << 20
 
 
 def test_data_are_for_their_owner_only(node):

@@ -11,7 +11,8 @@ _PORTS = range(10_000, 30_000)
 # Workers that run tests in parallel (pytest-xdist) use different ports.
 _worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
 _workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
-_own = _PORTS[_worker % _workers :: _workers]
+_size = len(_PORTS) // _workers
+_own = _PORTS[_worker % _workers * _size :][:_size]
 _candidates = iter(random.sample(_own, len(_own)))
 
 

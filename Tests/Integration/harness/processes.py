@@ -118,6 +118,11 @@ class Process:
         fields = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()
         return sum(map(int, fields[11:13])) / os.sysconf("SC_CLK_TCK")
 
+    def peak_memory_bytes(self):
+        """The most memory that it has used so far."""
+        status = Path(f"/proc/{self.pid}/status").read_text()
+        return int(status.partition("VmHWM:")[2].split()[0]) << 10
+
     def output(self):
         return self.log.read_text(errors="replace") if self.log.exists() else ""
 

@@ -9,6 +9,7 @@ import pytest
 from harness import CANNOT
 from harness.faults import disks
 from harness.client import znode
+from harness.faults.disk import flip, records
 from harness.load import Load
 from harness.waiting import eventually
 
@@ -324,6 +325,55 @@ def test_a_node_does_not_fill_a_small_disk_with_its_own_past(make_ensemble):
                 20,
             )
         eventually(lambda: "no-space" not in alarms(member), "the alarm ends", 20)
+
+
+def test_files_that_a_repair_has_replaced_do_not_keep_a_disk_full(small):
+    victim, leader = small.followers()[0], small.leader()
+    leader.http.put(znode("/large"), b"x" * 1_000_000).expect(201)
+    small.wait_equal()
+    victim.stop()
+    flip(victim.log_files()[-1], records(victim.log_files()[-1])[5].start + 3, 1)
+    victim.start().wait_ready()
+    copies = victim.data / "version-2/aviary-detached"
+    assert list(copies.glob("*/log.*"))
+    victim.disk.fill(leaving=1 << 20)
+    eventually(lambda: not list(copies.glob("*/log.*")), "the copies are deleted")
+
+
+@pytest.mark.parametrize("megabytes", [0, 6], ids=["the copy fits", "the copy does not fit"])
+def test_a_damaged_log_is_repaired_on_a_disk_with_little_room(small, megabytes):
+    victim, leader = small.followers()[0], small.leader()
+    victim.stop()
+    victim.config.write_text(victim.config.read_text() + "preAllocSize=65536\nsnapCount=100000\n")
+    victim.start().wait_ready()
+    for number in range(20):
+        leader.http.put(znode(f"/small{number}")).expect(201)
+    for _ in range(2 * megabytes):
+        leader.http.put(znode("/large"), b"x" * 200_000).expect(200, 201)
+    small.wait_equal()
+    victim.stop()
+    log = victim.log_files()[-1]
+    flip(log, records(log)[5].start + 3, 1)
+    victim.disk.fill(leaving=(1 if megabytes else 8) << 20)
+    victim.start()
+    eventually(lambda: "lost-data" in alarms(victim) or victim.ready(), "it has started")
+    victim.disk.clear()
+    small.wait_ready().wait_equal()
+
+
+def test_a_lost_history_is_logged_and_is_an_alarm(make_ensemble):
+    """Only the folder of the history is full. The node keeps 128 MiB of history in memory."""
+    (member,) = ensemble = make_ensemble(("aviary",), start=False)
+    disk = disks.SmallDisk(member.data / "aviary-history", "1m")
+    try:
+        ensemble.start().wait_ready()
+        for _ in range(200):
+            member.http.put(znode("/large"), b"x" * 1_000_000).expect(200, 201)
+        eventually(lambda: "history-lost" in alarms(member), "the loss is an alarm")
+        assert "the history before" in member.process.output()
+    finally:
+        ensemble.kill()
+        disk.unmount()
 
 
 def test_the_default_reserve_leaves_room_on_a_small_disk(make_ensemble):

@@ -1,14 +1,13 @@
-"""The page about recovery is run as it stands there, with nodes of its own."""
+"""Runs the commands of the pages about recovery and members, with separate nodes."""
 
 import os
 import re
 import subprocess
 
+import pytest
 from harness import documents
 from harness.aviary import binary, environment
 from harness.ports import free_port
-
-PAGE = "docs/recovery.md"
 
 
 class Ports:
@@ -41,12 +40,13 @@ def _is_free(port):
         return True
 
 
-def test_the_page_about_recovery(tmp_path):
+@pytest.mark.parametrize("page", ["docs/recovery.md", "docs/members.md"])
+def test_the_commands_of_a_page(page, tmp_path):
     http, quorum, election = (_three_in_a_row() for _ in range(3))
     folder = tmp_path / "bin"
     folder.mkdir()
     (folder / "aviary").symlink_to(binary())
-    shown = documents.blocks(PAGE, language="console")
+    shown = documents.blocks(page, language="console")
     replaced = {
         "aviary local --nodes 3": f"aviary local --nodes 3 --http-port {http} "
         f"--quorum-port {quorum} --election-port {election}",
@@ -66,7 +66,7 @@ def test_the_page_about_recovery(tmp_path):
     finally:
         os.environ.clear()
         os.environ.update(before)
-        for pid in work.glob("recovery-demo/pid?"):
+        for pid in work.glob("*-demo/pid?"):
             number = pid.read_text().strip()
             if re.fullmatch(r"[0-9]+", number) and _is_ours(number):
                 subprocess.run(["kill", "-9", number], check=False)

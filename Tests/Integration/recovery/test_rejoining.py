@@ -122,7 +122,7 @@ def test_a_node_joins_within_a_minute_over_a_slow_link_while_much_is_written(
             elapsed = time.monotonic() - began
             rate = (writing.written - before) / elapsed
             print(f"joined after {elapsed:.1f} s, while {rate / MB:.1f} MB/s were written")
-            assert rate > WRITTEN / 3, f"only {rate / MB:.1f} MB/s were written"
+            assert rate > 0.9 * WRITTEN, f"only {rate / MB:.1f} MB/s were written"
         assert joining.synchronizations()[-1] == "SNAP"
         ensemble.wait_equal()
 

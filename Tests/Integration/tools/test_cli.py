@@ -138,6 +138,10 @@ def test_help_names_every_command_and_the_keys():
     text = aviary.run("serve", "--help").stdout
     for flag in ("--config", "--http-port", "--data-dir", "--tick-time"):
         assert flag in text
+    lines = {line.split()[0]: line for line in text.splitlines() if line.strip()}
+    assert "not served yet" in lines["--client-port"]
+    assert "not supported yet" in lines["--dynamic-config-file"]
+    assert "only yes is supported" in lines["--force-sync"]
 
 
 def test_a_local_ensemble_serves_stops_and_finds_its_data_again(tmp_path):

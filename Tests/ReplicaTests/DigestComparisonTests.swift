@@ -2,7 +2,7 @@ import Jute
 import Testing
 import Zab
 
-@testable import Node
+@testable import Replica
 
 /// Who is wrong is decided by majority, not by rank.
 @Suite struct DigestComparisonTests {

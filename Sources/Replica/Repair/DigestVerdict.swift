@@ -1,8 +1,8 @@
-import Jute
+package import Jute
 import Zab
 
 /// The result of comparing this member's digests with the other members' digests.
-enum DigestVerdict: Equatable, Sendable {
+package enum DigestVerdict: Equatable, Sendable {
     /// No member is known to have a different digest at the same zxid.
     case same
     /// The members in `by` are a quorum, and their state differs from this member's.
