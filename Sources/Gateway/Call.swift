@@ -60,8 +60,8 @@ final class Call: Sendable {
             hasLeft: { [client] in client.hasLeft })
     }
 
-    /// Like `caller`, but no ACL applies to it (identity `super`), and it may write the entries of
-    /// locks. So first check that the client is allowed to do the write.
+    /// Like `caller`, but ACLs do not apply (identity `super`), and the entries of locks may be
+    /// written. Before you use this value, check that the client is allowed to do the write.
     var administrator: Caller {
         var caller = caller
         caller.identities.append(Identity(scheme: "super", id: ""))

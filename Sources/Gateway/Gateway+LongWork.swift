@@ -5,10 +5,10 @@ import Node
 import Replica
 import ZnodeTree
 
-// Long work must not run on an HTTP thread, because this thread also serves other connections. It
-// must not run on the replica's thread either: if this thread is busy for long, the other members
-// consider the node dead. So this code checks how much data a request needs. If it needs much, the
-// work runs on a separate queue, where it delays only other long work.
+// Long work must not run on an HTTP thread, because this thread also serves other connections. Long
+// work must not run on the replica's thread either: if that thread is busy for a long time, the
+// other members consider the node dead. So this code checks how much data a request needs. If the
+// amount is large, the work runs on a separate queue, where it delays only other long work.
 extension Gateway {
     /// The largest number of znodes that a request can read on an HTTP thread or on the replica's
     /// thread.
@@ -65,8 +65,8 @@ extension Gateway {
         continueOnQueue(call, isBegun: isBegun) { self.complete(call, make) }
     }
 
-    /// Returns the answer that `make` makes on this thread. If this takes long (`isLong`), returns
-    /// nil instead, and the request is answered on another queue.
+    /// Calls `make` on this thread and returns its answer. If `isLong` is true, returns nil
+    /// instead, and the request is answered on another queue.
     func answer(
         _ call: Call, aside isLong: Bool, _ make: @escaping AnswerMaker
     ) throws(Problem) -> HTTPResponse? {

@@ -16,9 +16,9 @@ typealias AnswerMaker = @Sendable () throws(Problem) -> HTTPResponse?
 /// Serves the HTTP interface of one node.
 ///
 /// Short local reads are answered on the HTTP thread of the request, from the served tree. Writes
-/// and linearizable reads are answered on the replica's thread, and waiting reads on the *waits
-/// thread*, which is the queue of `WaitService`. The replica's thread and the waits thread send
-/// their answers in batches.
+/// and linearizable reads are answered on the replica's thread. Waiting reads are answered on the
+/// *waits thread*, which is the queue of `WaitService`. The replica's thread and the waits thread
+/// send their answers in batches.
 package final class Gateway: HTTPHandler {
     let node: any NodeInterface
     let options: GatewayOptions
@@ -41,7 +41,7 @@ package final class Gateway: HTTPHandler {
     let nodeName: [UInt8]
     private let requestIDs = RequestIDs()
     private let server = Mutex<WeakServer>(WeakServer())
-    /// The total size, in bytes, of the long pieces of event streams that are still being sent, see
+    /// The total size, in bytes, of the long pieces that event streams are still sending, see
     /// `EventStream.reserve`.
     let unreadEvents = Atomic(0)
 
@@ -129,9 +129,9 @@ package final class Gateway: HTTPHandler {
         guard request.head.rawQuery?.count ?? 0 > Self.shortQueryBytes else {
             return begin(request, client)
         }
-        // Begin a request with a long query on another queue, because this thread also serves other
-        // connections. Such a query can have a thousand paths. It takes long to parse them and to
-        // begin a wait for each of them.
+        // The query is long. So begin the request on another queue, because this thread also serves
+        // other connections. A long query can have a thousand paths. It takes long to parse them
+        // and to begin a wait for each of them.
         let latest = ContinuousClock.now + options.requestTimeout
         Self.queries.async {
             if let response = self.begin(request, client, latest: latest) {
@@ -178,8 +178,8 @@ package final class Gateway: HTTPHandler {
         if request.body.count > Self.shortWorkBytes,
             call.match.traits.contains(.json) || ZnodeBody.isEnvelope(call.headers["Content-Type"])
         {
-            // Parse a long body on another queue, because it takes long, and this thread also
-            // serves other connections.
+            // Parsing a long body takes long, and this thread also serves other connections. So
+            // parse the body on another queue.
             continueOnQueue(call, Self.parsing) { self.resume(call) }
             return nil
         }
@@ -229,10 +229,11 @@ package final class Gateway: HTTPHandler {
 
     // MARK: Answers
 
-    /// Counts an answer, and adds the header fields for waits and for web pages of other origins.
+    /// Counts an answer in the metrics. Adds `Preference-Applied` if the request has a wait, and
+    /// the header fields for web pages of other origins (CORS).
     private func finish(_ response: HTTPResponse, _ call: Call) -> HTTPResponse {
-        // Do not measure a request with a wait: its duration does not depend on the speed of this
-        // server.
+        // If a request can wait for a change, do not measure its duration. This duration does not
+        // depend on the speed of the server.
         metrics.count(
             call.match.place, call.method, status: response.status,
             since: call.wait == nil ? call.request.head.receivedAt : nil)

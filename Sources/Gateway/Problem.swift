@@ -2,7 +2,7 @@ package import HTTPServer
 package import JSON
 package import Jute
 
-/// An error answer: RFC 9457 problem details, with Aviary's own members.
+/// An error answer: the "problem details" of RFC 9457, with additional JSON members for Aviary.
 package struct Problem: Error, Sendable {
     /// Whether the request changed anything.
     package enum Outcome: String, Sendable {

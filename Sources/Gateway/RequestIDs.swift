@@ -14,8 +14,8 @@ struct RequestIDs: ~Copyable, Sendable {
 
     /// Chooses the id of a request.
     ///
-    /// - Parameter headers: The request's header fields. A `Request-Id` that is too long or has
-    ///   spaces or control characters is ignored.
+    /// - Parameter headers: The request's header fields. The client's `Request-Id` is used only if
+    ///   it has 1 to 128 printable ASCII characters and no spaces.
     /// - Returns: The client's own id, or a new one.
     func id(for headers: HTTPHeaders) -> ArraySlice<UInt8> {
         if let own = headers["Request-Id"], (1...RequestIDs.longest).contains(own.count),

@@ -28,8 +28,8 @@ package struct Resource: Sendable {
 
     /// Finds the resource for the path of a URL.
     ///
-    /// - Returns: The resource's index in `all`, and the parameter in the URL's path, as the client
-    ///   sent it.
+    /// - Returns: The resource's index in `all`, and the parameter in the URL's path. The parameter
+    ///   is not decoded.
     static func find(_ address: ArraySlice<UInt8>) -> (place: Int, parameter: ArraySlice<UInt8>)? {
         for place in all.indices {
             if let parameter = all[place].pattern.match(address) { return (place, parameter) }
@@ -109,8 +109,8 @@ package struct MatchedRequest: Sendable {
     /// Nil for OPTIONS.
     let operation: Resource.Operation?
     package let target: Target
-    /// The query. `init` refuses unknown and repeated parameters. Only `path` can be repeated, if
-    /// the operation has the trait `severalPaths`.
+    /// The query. `init` refuses unknown and repeated parameters. There is one exception: `path`
+    /// can be repeated if the operation has the trait `severalPaths`.
     let query: Query
 
     package var resource: Resource { Resource.all[place] }
@@ -176,8 +176,8 @@ struct AddressPattern: Sendable {
         let parts = text.split(omittingEmptySubsequences: false) { $0 == "{" || $0 == "}" }
         parameter = parts.count == 1 ? nil : Parameter(rawValue: String(parts[1]))
         precondition(parts.count == 1 || (parts.count == 3 && parameter != nil), text)
-        // The slash before `{path}` belongs to the parameter, so a URL can also end before this
-        // slash.
+        // The slash before `{path}` belongs to the parameter. So `/v1/znodes`, without this slash,
+        // also matches `/v1/znodes/{path}`.
         head = Array(parts[0].utf8.dropLast(parameter == .path ? 1 : 0))
         tail = parts.count == 1 ? [] : Array(parts[2].utf8)
     }

@@ -1,7 +1,8 @@
 extension Resource {
     /// All resources of a node. This table determines the routing, the header `Allow`, the metrics,
-    /// the allowed parameters, the limits of bodies, and what only administrators may use. `openapi/aviary.yaml`
-    /// describes the same resources for clients, and a test compares the two.
+    /// the allowed parameters and the size limits of bodies. It also says which operations are for
+    /// administrators only. `openapi/aviary.yaml` describes the same resources for clients, and a
+    /// test compares the two.
     ///
     /// The resources with the most requests come first, because the list is searched in this order.
     package static let all: [Resource] = [

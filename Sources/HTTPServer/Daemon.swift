@@ -51,8 +51,8 @@ struct Daemon {
 
     static var libraryVersion: String { String(cString: MHD_get_version()) }
 
-    /// Whether version 0.9 of libmicrohttpd is loaded; see `FramingGate.keepsLayout`. The version
-    /// in the header file may differ, so the loaded library is asked.
+    /// Whether version 0.9 of libmicrohttpd is loaded; see `FramingGate.keepsLayout`. This property
+    /// asks the loaded library, because the version in the header file may differ.
     static var keepsLayout: Bool { libraryVersion.hasPrefix("0.9.") }
 
     /// This descriptor is readable when `run` has something to do.
@@ -302,7 +302,7 @@ private func connectionChanged(
 }
 
 /// Called when a request line is complete. `target` is still as the client sent it. The library
-/// passes the returned pointer on to `access` and `completed`, where `request` points to it.
+/// passes the returned pointer to `access` and `completed`, as `request.pointee`.
 private func targetSeen(
     _ context: UnsafeMutableRawPointer?, _ target: UnsafePointer<CChar>?,
     _ connection: OpaquePointer?
@@ -318,7 +318,7 @@ private func targetSeen(
 }
 
 /// Prevents libmicrohttpd from parsing the query. For a thousand parameters, the library would need
-/// more memory than a connection has, and our code does not use them.
+/// more memory than a connection has. Our code does not use the parameters that the library parses.
 private func hideQuery(in target: UnsafeBufferPointer<UInt8>) {
     guard let mark = target.firstIndex(of: UInt8(ascii: "?")), mark + 1 < target.count else {
         return

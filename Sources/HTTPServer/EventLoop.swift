@@ -49,8 +49,8 @@ final class EventLoop: @unchecked Sendable {
     /// the library in the next turn of the loop.
     var returning: [Connection] = []
     /// Connections that were given back to libmicrohttpd, but for which it has not called `opened`
-    /// yet. Version 0.9 of the library calls `opened` immediately, version 1.0 when it runs the
-    /// next time.
+    /// yet. Version 0.9 of the library calls `opened` immediately. Version 1.0 calls it in its next
+    /// run.
     ///
     /// The key is the socket's descriptor. The system can use the same number for another socket
     /// later, so `identity` is compared too.
@@ -65,7 +65,7 @@ final class EventLoop: @unchecked Sendable {
     /// The connections that are being resumed. This array is swapped with the one in `answered`, so
     /// that both keep their memory.
     private var batch: [Connection] = []
-    /// Until this time, the loop sends answers only if there are no requests to read; see
+    /// Before this time, the loop sends answers only if there are no requests to read; see
     /// `resumeAnswered`.
     private var resumeDeadline: UInt64 = 0
     /// How often libmicrohttpd has run and asked for another run, without calling our code.
@@ -175,9 +175,9 @@ final class EventLoop: @unchecked Sendable {
         return connection
     }
 
-    /// Closes an idle connection, so that idle clients do not prevent others from connecting. In a
-    /// random sample of the connections, this method closes the one that has been idle for the
-    /// longest time, if this time is longer than a second.
+    /// Closes an idle connection, so that idle clients do not prevent others from connecting. This
+    /// method takes a random sample of the connections, and closes the one that has been idle the
+    /// longest. That connection must have been idle for more than a second.
     ///
     /// - Returns: False if no connection of the sample can be closed.
     private func makeRoom() -> Bool {
@@ -297,8 +297,8 @@ extension EventLoop {
         let limit = now < time ? Int((time - now) / 1_000_000) + 1 : 0
         let wanted = daemon.timeoutMilliseconds ?? limit
         if wanted > 0 { idleTurns = 0 }
-        // libmicrohttpd 0.9.75 always asks for another turn if the head of a chunk does not fit into
-        // its buffer, although it can do nothing until the connection is closed.
+        // If the head of a chunk does not fit into its buffer, libmicrohttpd 0.9.75 asks for
+        // another turn again and again, although it can do nothing until the connection is closed.
         if wanted == 0, idleTurns < EventLoop.mostIdleTurns { return false }
         // If the last turn of the loop has not called `resumeAnswered`, answers may still be
         // queued, and a wake-up is pending. The loop must not sleep then.
@@ -352,7 +352,8 @@ extension EventLoop {
             outside -= 1
             if daemon.add(socket) { continue }
             // libmicrohttpd has refused the socket and closed it. If the library has not called
-            // `opened` before, it does not call `closed` either. So our code calls it.
+            // `opened` for this socket, it does not call `closed` either. So our code calls
+            // `closed`.
             if handedOver.removeValue(forKey: socket) != nil { closed(connection) }
         }
         returning.removeAll(keepingCapacity: true)

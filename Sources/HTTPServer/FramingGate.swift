@@ -2,16 +2,17 @@
 /// disagree about its length.
 ///
 /// libmicrohttpd's parser accepts some wrong requests. A proxy in front of this server might
-/// understand the same bytes differently. For example, the proxy takes some bytes for a body, and
-/// this server takes them for the next request. An attacker could use this to send a request that
+/// understand the same bytes differently. For example, the proxy reads some bytes as a body, and
+/// this server reads them as the next request. An attacker could use this to send a request that
 /// the proxy does not check.
 ///
 /// - Source: RFC 9112, sections 6.3 and 11.2.
 struct FramingGate: Sendable {
     var limits: HTTPServerConfiguration
     /// Whether the parts of a head stay at the addresses in memory where libmicrohttpd received
-    /// them. This is so in version 0.9, which also accepts malformed heads. `RawHead.isContiguous`
-    /// finds malformed heads by these addresses. Later versions refuse malformed heads themselves.
+    /// them. This is true in version 0.9, which also accepts malformed heads.
+    /// `RawHead.isContiguous` uses these addresses to detect malformed heads. Later versions refuse
+    /// malformed heads themselves.
     var keepsLayout: Bool
 
     /// - Returns: The length of the body; nil for a chunked body.

@@ -9,8 +9,8 @@ internal import Synchronization
 /// it should keep only its position, not the next piece.
 ///
 /// The stream ends when the client closes its sending side, because such a client counts as
-/// disconnected. This is different for a request that still waits for its answer: its client still
-/// gets the answer.
+/// disconnected. A request that waits for its answer is different: its client gets the answer even
+/// after it has closed its sending side.
 ///
 /// To avoid deadlocks, a thread that needs two locks takes the stream's lock first, and then the
 /// lock of the connection's `exchange`. No lock is held while an action runs.

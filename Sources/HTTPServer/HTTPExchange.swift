@@ -47,9 +47,10 @@ package struct HTTPExchange: Sendable {
     }
 
     /// The time since the last TCP packet from the client, even if it was only an acknowledgement.
-    /// Nil if the request is over. The first use of this property starts keep-alive probes every
-    /// second, so use it early. The client's system answers the probes, even if the client's
-    /// program hangs. May be called from any thread.
+    /// Nil if the request is over. After the first use of this property, the kernel sends a
+    /// keep-alive probe every second. Before that, a healthy client may be silent too, so use the
+    /// property early. The client's system answers the probes, even if the client's program hangs.
+    /// May be called from any thread.
     package var peerSilence: Duration? {
         // The socket stays open while this lock is held; see `hasPeerFinished`.
         connection.exchange.withLock { state in

@@ -25,7 +25,7 @@ package struct HTTPHeaders: Sendable {
         fields.append((start..<middle, middle..<Int32(bytes.count)))
     }
 
-    /// The value of the first field with this name. Upper and lower case are the same.
+    /// The value of the first field with this name. The name is case-insensitive.
     package subscript(_ name: StaticString) -> ArraySlice<UInt8>? {
         fields.first { matches($0, name) }.map(value)
     }
@@ -48,7 +48,7 @@ package struct HTTPHeaders: Sendable {
     }
 }
 
-/// Whether both texts are equal. Upper and lower case of ASCII letters are the same.
+/// Whether both texts are equal, ignoring the case of ASCII letters.
 package func isSame(_ text: some Collection<UInt8>, as wanted: StaticString) -> Bool {
     text.count == wanted.utf8CodeUnitCount
         && wanted.withUTF8Buffer { bytes in

@@ -15,7 +15,7 @@ package struct HTTPResponse: Sendable {
     /// there is no memory for the answer, the client gets status 429 and can repeat the request.
     package var isRepeatable = false
     /// A closure that takes back what the answer grants, such as a lock. If the client has closed
-    /// its sending side or the connection, the closure is called, and the answer is not sent.
+    /// the connection or only its sending side, the closure is called, and the answer is not sent.
     package var onUndelivered: (@Sendable () -> Void)?
 
     package init(

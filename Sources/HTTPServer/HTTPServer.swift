@@ -41,7 +41,7 @@ package final class HTTPServer: Sendable {
     package var port: Int { running.withLock { $0 }?.port ?? 0 }
 
     /// Sends everything that `HTTPExchange.respond(_:flush:)` and `HTTPBodyStream.write(_:flush:)`
-    /// have only queued. If nothing is queued, this is very fast.
+    /// have queued with `flush: false`. If nothing is queued, this is very fast.
     package func flush() {
         running.withLock { $0 }?.loop.flush()
     }

@@ -27,9 +27,9 @@ package struct HTTPServerConfiguration: Sendable {
     /// applies only after the first use of `HTTPExchange.peerSilence`, which starts keep-alive
     /// probes. For streams, `stallTimeout` applies.
     package var peerTimeout: Duration = .seconds(20)
-    /// How long the client of a stream may read nothing while all buffers are full, or acknowledge
-    /// nothing. This is longer than `peerTimeout`, because perhaps the client's program is only
-    /// slow.
+    /// A stream is closed after this time if its client reads nothing while all buffers are full,
+    /// or if the client acknowledges nothing. The time is longer than `peerTimeout`, because the
+    /// client's program may only be slow.
     package var stallTimeout: Duration = .seconds(30)
     /// How much of a refused body is read and discarded. Some clients read the answer only after
     /// they have sent the whole body.

@@ -1,7 +1,7 @@
 internal import CMicroHTTPD
 internal import Glibc
 
-/// Tells a connection when its client disconnects, or when its socket was full and can send again.
+/// Tells a connection when its client disconnects, or when its full socket has room again.
 ///
 /// May be used only on the loop's thread.
 final class HangupPoller {

@@ -35,8 +35,8 @@ struct RawHead {
         max(0, sizeBytes - method.count - target.count - version.count - 6)
     }
 
-    /// Whether there is nothing between the parts of the head except single spaces, colons, blanks
-    /// before values, and CRLF.
+    /// Whether the parts of the head are separated only by single spaces, colons, blanks before
+    /// values, and CRLF.
     ///
     /// libmicrohttpd accepts some wrong heads without an error. It accepts a line feed without CR
     /// as a line end, cuts a value at NUL, ignores the second part of a folded line, and skips

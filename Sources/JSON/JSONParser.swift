@@ -175,7 +175,7 @@ extension JSONParser {
 
     /// Skips characters of a string up to an escape, a control character or the end.
     ///
-    /// - Returns: Whether all skipped characters are ASCII, and so valid UTF-8.
+    /// - Returns: Whether all skipped characters are ASCII. If so, they are also valid UTF-8.
     private mutating func skipPlainText() -> Bool {
         var seen: UInt8 = 0
         var end = index

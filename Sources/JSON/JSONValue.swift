@@ -8,7 +8,7 @@ package enum JSONValue: Equatable, Sendable {
     /// Any other number, as it is written in the text.
     case number(String)
     /// The bytes of a string, in valid UTF-8. They are not stored as a `String`, because ZooKeeper
-    /// compares the names of znodes as bytes, and `String` does not.
+    /// compares the names of znodes byte by byte, and two equal `String`s can have different bytes.
     case string([UInt8])
     case array([JSONValue])
     case object(JSONObject)
@@ -20,7 +20,7 @@ package enum JSONValue: Equatable, Sendable {
         if case .string(let utf8) = self { String(ascii: utf8) } else { nil }
     }
 
-    /// The number of an integer; nil for anything else.
+    /// The value of an integer; nil for anything else.
     package var integer: Int64? { if case .integer(let number) = self { number } else { nil } }
 
     /// The elements of an array; nil for anything else.

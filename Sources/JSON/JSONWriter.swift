@@ -32,7 +32,7 @@ package struct JSONWriter: Sendable {
         end(UInt8(ascii: "]"))
     }
 
-    /// Writes the name of a member. The name must not contain characters that must be escaped.
+    /// Writes the name of a member. The name must not contain characters that need escaping.
     package mutating func key(_ name: StaticString) {
         separate()
         bytes.append(UInt8(ascii: "\""))

@@ -1,6 +1,6 @@
 /// What an access control entry allows.
 ///
-/// Bits without a meaning are stored and returned too, as in ZooKeeper.
+/// As in ZooKeeper, bits that have no meaning are stored and returned too.
 package struct Permissions: OptionSet, Hashable, Sendable {
     package var rawValue: Int32
 

@@ -119,9 +119,8 @@ package struct JuteReader: Sendable {
     /// as in ZooKeeper.
     ///
     /// - Parameters:
-    ///   - minimumSize: The smallest size of one element in bytes. With it, the reader refuses a
-    ///     count that is too large for the remaining bytes, before it allocates memory for the
-    ///     elements.
+    ///   - minimumSize: The smallest size of one element in bytes. Before the reader allocates
+    ///     memory, it checks with this size that the remaining bytes can hold all elements.
     ///   - element: Reads one element.
     /// - Returns: The elements in order.
     /// - Throws: `.badLength` if the remaining bytes are too few for the count, and the errors of

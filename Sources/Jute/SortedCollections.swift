@@ -1,6 +1,6 @@
 extension RandomAccessCollection where Index == Int {
-    /// Finds the first element for which a condition is true. The collection must be sorted so that
-    /// the condition is also true for all later elements.
+    /// Finds the first element for which a condition is true. The condition must also be true for
+    /// all elements after this one.
     ///
     /// - Parameter isBehind: The condition.
     /// - Returns: The index of the element; `endIndex` if there is no such element.

@@ -1,7 +1,8 @@
-// Swift normalizes text before it compares or hashes it. For a long run of combining marks, the
-// time for this grows with the square of the length. So one small request could block a thread that
-// serves all clients. To prevent this, text from clients is compared as bytes, or as a String that
-// has only ASCII characters. Such a String needs no normalization.
+// Swift normalizes text before it compares or hashes it. If the text is a long sequence of
+// combining marks, the time to normalize it grows with the square of its length. So one small
+// request could block a thread that serves all clients. To prevent this, text from clients is
+// compared as bytes, or as a String that has only ASCII characters. Such a String needs no
+// normalization.
 
 extension String {
     /// Creates a string from ASCII bytes; nil if a byte is not ASCII.

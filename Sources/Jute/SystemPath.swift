@@ -4,7 +4,8 @@ package enum SystemPath {
     package static let aviary: ZnodePath = "/aviary"
     /// Each member publishes its HTTP address in an ephemeral child of this znode.
     package static let nodes: ZnodePath = "/aviary/nodes"
-    /// The key that signs session tokens. No HTTP client can read it, even if its ACL allows it.
+    /// The key that signs session tokens. No HTTP client can read this znode, whatever its ACL
+    /// allows.
     package static let secret: ZnodePath = "/aviary/secret"
     /// The names of the ensemble and of its history.
     package static let lineage: ZnodePath = "/aviary/lineage"
@@ -17,7 +18,7 @@ package enum SystemPath {
     /// The members of the ensemble, as ZooKeeper prints them.
     package static let config: ZnodePath = "/zookeeper/config"
 
-    /// The tops of the system's subtrees.
+    /// The roots of the subtrees that belong to Aviary and to ZooKeeper.
     package static let roots = [aviary, zookeeper]
     /// The znodes that every tree has. They cannot be deleted.
     package static let builtIn = [.root, zookeeper, quota, config]

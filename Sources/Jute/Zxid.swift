@@ -20,7 +20,7 @@ package struct Zxid: Hashable, Sendable, RawRepresentable {
     /// The zxid before the first transaction.
     package static let zero = Zxid(rawValue: 0)
 
-    /// Sent by a server that must not vote or lead, because its data may be incomplete
+    /// The zxid that a server sends if it must not lead, because its data may be incomplete
     /// (docs/internals/zab.md, "Integrity").
     package static let untrusted = Zxid(rawValue: -1)
 

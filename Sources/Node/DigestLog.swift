@@ -19,7 +19,7 @@ final class DigestLog: Sendable {
     private static let depth = 64
 
     /// - Parameter exactAfter: Digests up to this zxid are not compared, because the state came
-    ///   from a snapshot that is not exact.
+    ///   from a fuzzy snapshot.
     init(exactAfter: Zxid) {
         state = Mutex(State(exactAfter: exactAfter))
     }

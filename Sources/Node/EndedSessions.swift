@@ -10,8 +10,8 @@ package enum SessionEnd: String, Sendable {
     case expired
 }
 
-/// Remembers how the latest sessions ended. A client that still uses an ended session gets this
-/// information. Sessions that ended before this node's start are not included.
+/// Remembers how the latest sessions ended. A client that still uses such a session is told how it
+/// ended. Sessions that ended before this node's start are not included.
 final class EndedSessions: Sendable {
     /// At least this many ended sessions are remembered.
     private static let limit = 10_000
@@ -25,7 +25,7 @@ final class EndedSessions: Sendable {
     func applied(_ result: TxnResult) {
         guard result.header.type == .closeSession, result.error == .ok else { return }
         let session = result.header.session
-        // The leader proposes the end of an expired session with the cxid 0
+        // When the leader closes an expired session, the transaction has the cxid 0
         // (docs/internals/quorum-protocol.md, "Requests").
         let end = result.header.cxid == 0 ? SessionEnd.expired : .closed
         ends.withLock { ends in

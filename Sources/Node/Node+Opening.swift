@@ -13,9 +13,9 @@ package struct OpenedNode: ~Copyable {
     /// The log. Nil after it was passed to the log thread.
     package var log: TransactionLog?
     package var epochs: EpochStore
-    /// The state is exact when it has all transactions up to this zxid. Before that, it can contain
-    /// some effects of later transactions, because ZooKeeper writes a snapshot while the state
-    /// changes.
+    /// The state is exact when it has all transactions up to this zxid. Until then, the state can
+    /// be fuzzy: it can contain some effects of transactions that are not applied yet. The reason
+    /// is that ZooKeeper writes a snapshot while the state changes.
     package var exactAfter: Zxid
     /// How much of the log was applied after the snapshot.
     package var sinceSnapshot: SnapshotSchedule.Amount
@@ -37,7 +37,7 @@ extension OpenedNode {
     ///   - settings: The node's settings.
     ///   - disk: The disk with the data directory.
     ///   - now: The time in milliseconds.
-    ///   - logger: Gets a line for everything that was damaged.
+    ///   - logger: Gets a line for each damage that is found.
     ///   - keepHistory: Creates the history; nil to keep none.
     /// - Returns: The state, and the protocol, which is ready to start.
     /// - Throws: One line that names the file and its problem.
@@ -104,8 +104,8 @@ extension OpenedNode {
             voters.count > 2, voters.contains(settings.id)
         {
             // As the only voter, this node would elect itself, although it may lack acknowledged
-            // writes. Its epoch would then be higher than the other members', so in a later
-            // election, its data would win.
+            // writes. Its epoch would then be higher than the epochs of the other members. So it
+            // would win a later election, and its data would replace theirs.
             throw .layout(
                 """
                 the data belong to an ensemble with \(voters.count) voters, but the configuration \
@@ -117,15 +117,15 @@ extension OpenedNode {
         if !isAlone, state.lastLogged > .zero, mustAskLeader || directory.isFresh {
             // Acknowledged writes may be missing here, for one of two reasons. Either this node was
             // an observer, so writes were acknowledged without it. Or no server has used this
-            // directory yet, so its snapshot is a copy, and this member may have had later
-            // transactions.
+            // directory yet. Then its snapshot was copied from elsewhere, and this member may have
+            // acknowledged transactions that are newer than the snapshot.
             try directory.noteLoss(.unknown)
             state.loss = .unknown
         }
         let hasNoState = state.snapshot == nil && state.lastLogged == .zero
         if hasNoState, directory.identity != nil, state.loss == nil {
-            // The first start writes a snapshot before the identity. So a snapshot has vanished,
-            // and no log shows how much it contained.
+            // The first start writes a snapshot before the identity. The identity exists, so a
+            // snapshot has disappeared. No log shows how much this snapshot contained.
             try directory.noteLoss(.unknown)
             state.loss = .unknown
         }
@@ -185,7 +185,7 @@ extension OpenedNode {
         return try directory.voters().map { !$0.contains(settings.id) } ?? false
     }
 
-    /// The last transaction that this node's history can have had; nil if it is unknown.
+    /// The newest transaction that this node may have had before the loss; nil if it is unknown.
     private static func bound(of loss: Loss, _ epochs: EpochStore) -> Bound? {
         guard case .through(let zxid) = loss, !epochs.wereLost else { return nil }
         // Perhaps the log already had transactions of a new epoch, and the epoch file still had the

@@ -39,8 +39,8 @@ extension OpenedNode {
         }
         // If the old and the new list differ by one voter, every quorum of the old list shares a
         // voter with every quorum of the new list. If they differ by more, both lists can have a
-        // quorum at the same time. But if the old list has a single voter, this voter was stopped
-        // to change its list. So it no longer accepts writes with the old list.
+        // quorum at the same time. An old list with a single voter is an exception. This voter had
+        // to be stopped to get the new list, so it no longer accepts writes with the old list.
         if before.count > 1, before.symmetricDifference(voters).count > 1 {
             logger.warning(
                 """
@@ -51,15 +51,15 @@ extension OpenedNode {
         return directory
     }
 
-    /// Whether the data contain only the znodes that every node creates itself, and none of a
-    /// client.
+    /// Whether the data contain only the znodes that every node creates itself, and no znodes of
+    /// clients.
     private static func isUnused(
         _ configuration: DataDirectory.Configuration, by node: PeerID, on disk: any Disk
     ) throws(StorageError) -> Bool {
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
         guard try directory.knownLoss() == nil else { return false }
-        // If the data cannot be read, they count as used, so they are kept. The start then reads
-        // them again, and reports the error.
+        // If the data cannot be read, they count as used, so they are kept. `open` then reads them
+        // again, and reports the error.
         guard let tree = try? directory.newestTree(), let root = tree.stat(of: ZnodePath.root),
             root.version == 0, root.aversion == 0
         else { return false }

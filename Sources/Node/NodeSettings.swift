@@ -42,14 +42,14 @@ package struct NodeSettings: Sendable {
 
     /// Limits old data to a part of the disk, so that they cannot fill a small disk.
     ///
-    /// The history may use a quarter of the disk. Old logs and snapshots that a start does not need
-    /// may use another quarter. The logs that a start needs stay small, because snapshots are
-    /// written often enough. The reserve may use a sixteenth. After the disk was full, three times
-    /// the size of the reserve must become free before the node accepts all writes again. With a
-    /// larger reserve, a small disk might never have so much free space.
+    /// The history may use a quarter of the disk. Another quarter is for old logs and snapshots,
+    /// which the node does not need to start. The logs that it needs to start stay small, because
+    /// snapshots are written often enough. The reserve may use a sixteenth. After the disk was
+    /// full, three times the size of the reserve must become free before the node accepts all
+    /// writes again. With a larger reserve, a small disk might never have so much free space.
     ///
-    /// A start reads the log after the last snapshot into memory, so this log is also limited to an
-    /// eighth of the memory.
+    /// When a node starts, it keeps all transactions after the last snapshot in memory. So the size
+    /// of these transactions is also limited to an eighth of the memory.
     package mutating func fit(diskOf totalBytes: Int, memoryOf memoryBytes: Int) {
         directory.reserveBytes = min(directory.reserveBytes, max(1 << 20, totalBytes / 16))
         retention.historyBytes = min(retention.historyBytes, totalBytes / 4)

@@ -72,8 +72,9 @@ final class NodeShared: Sendable {
 
 /// An action that is called at the end of each batch. It is set once, before the node starts.
 final class BatchListener: Sendable {
-    /// The closure must be in a struct. A `Mutex` with a closure as its value would wrap it in one
-    /// more closure at every access. So each call would be slower than the call before it.
+    /// The closure must be in a struct. A `Mutex` with a closure as its value would wrap this
+    /// closure in another closure at every access. So each call would be slower than the call
+    /// before it.
     private struct Listener: Sendable {
         var batchEnded: @Sendable () -> Void
     }

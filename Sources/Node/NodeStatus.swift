@@ -19,7 +19,7 @@ package struct NodeStatus: Sendable {
     package var isOutOfSpace: Bool
     /// Whether a write or sync has failed. The node has then left the ensemble.
     package var hasDiskFailed: Bool
-    /// Whether a sync of the log takes too long now, or did so in the last 30 seconds.
+    /// Whether a sync of the log takes too long now, or did so within `cluster.alarmTime`.
     package var isDiskSlow = false
     package var slowSyncs = 0
     /// The learners of this node, if it leads.
@@ -30,7 +30,7 @@ package struct NodeStatus: Sendable {
     package var heardAt: [PeerID: ContinuousClock.Instant]
     /// Voters that have the data of another ensemble.
     package var strangers: [PeerID]
-    /// How long this node has had no leader with a quorum; nil if it has one.
+    /// How long this node has been without a leader that has a quorum; nil if it has such a leader.
     package var leaderlessFor: Duration?
     /// How many bytes of a leader's whole state have arrived; nil if no state is being received.
     package var receivedBytes: Int?

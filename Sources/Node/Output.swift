@@ -2,9 +2,9 @@ import Glibc
 
 /// Writes one line to standard output or standard error.
 ///
-/// If the system does not accept the line soon, the line is lost. So the node continues when the
-/// disk of its log file is full, or when no process reads its output. `FileHandle.write` would end
-/// the process in these cases.
+/// If the system does not accept the line soon, the line is lost. So the node continues if its
+/// output goes to a full disk, or if no process reads its output. `FileHandle.write` would end the
+/// process in these cases.
 package func writeLine(_ line: String, to descriptor: Int32) {
     var ready = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
     guard poll(&ready, 1, longestWait) > 0 else { return }
@@ -12,8 +12,8 @@ package func writeLine(_ line: String, to descriptor: Int32) {
     write(descriptor, bytes, bytes.count)
 }
 
-/// How many milliseconds a line may wait. If the reader of a pipe hangs, every line delays the
-/// thread that writes it by this time.
+/// How many milliseconds a line may wait. If the reader of a pipe hangs, the writing thread loses
+/// this time for every line.
 private let longestWait: Int32 = 10
 
 /// Writes one line to standard error, and ends the process immediately.

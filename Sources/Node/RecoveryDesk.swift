@@ -130,8 +130,8 @@ package final class RecoveryDesk: Sendable {
         logger.warning("\(line)")
     }
 
-    /// Writes a warning about a problem that can last. If this function is called again with the
-    /// same line, the line is not repeated.
+    /// Writes a warning about a problem that may exist for a long time. If this function is called
+    /// again with the same line, the line is not repeated.
     package func announce(_ line: String) {
         let last = announced.withLock { exchange(&$0, with: line) }
         if last != line { warn(line) }

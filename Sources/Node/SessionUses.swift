@@ -50,8 +50,8 @@ package final class SessionUses: Sendable {
     }
 
     fileprivate func end(_ number: Int) {
-        // `withLock` returns the closure `silence`, so that the closure is released after the lock.
-        // Its release can run other code.
+        // `withLock` returns the closure `silence`, so that the closure is released outside the
+        // lock. Its release can run other code.
         _ = state.withLock { $0.uses.removeValue(forKey: number) }
     }
 

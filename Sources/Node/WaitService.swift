@@ -35,15 +35,15 @@ package final class WaitService: Sendable {
 
     /// Why a waiter is called.
     package enum Signal: Equatable, Sendable {
-        /// Something that the waiter waits for has changed since the last call, first in this
-        /// transaction. Later transactions may have changed more.
+        /// Something that the waiter waits for has changed since the last call. The zxid is the
+        /// transaction with the first change. Later transactions may have changed more.
         case changed(Zxid)
         /// Anything may have changed: another state has replaced the served state, or the state of
         /// the cluster is different.
         case anything
         /// The waiter's time is over. Since its last call, no transaction up to `quietThrough` has
-        /// changed anything that it waits for. `quietThrough` is nil if there was a change, whose
-        /// signal is still queued.
+        /// changed anything that it waits for. `quietThrough` is nil if the signal for a change is
+        /// still queued.
         case deadline(quietThrough: Zxid?)
     }
 
@@ -68,7 +68,7 @@ package final class WaitService: Sendable {
 
     private static let batchSize = 256
     /// One waiter may wait for a thousand paths, which need memory and time. So the total number of
-    /// paths is limited too: to this number, multiplied by the largest number of waiters.
+    /// paths is limited too. The limit is this number multiplied by the largest number of waiters.
     private static let interestsPerWait = 16
     /// The limit for the total number of paths is never lower than this.
     private static let fewInterests = 1_000

@@ -17,7 +17,7 @@ extension ByteBuffer {
         }
     }
 
-    /// Appends a string with the length of its UTF-8 in front of it.
+    /// Appends the length of a string in bytes, and then the string as UTF-8.
     private mutating func write(ustring: String) {
         writeInteger(Int32(ustring.utf8.count))
         writeString(ustring)

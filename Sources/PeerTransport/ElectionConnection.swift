@@ -174,8 +174,8 @@ final class ElectionConnection: ChannelInboundHandler {
         return received.readBytes(length: Int(length))
     }
 
-    /// Checks every second whether the other side still answers. The kernel could do this too, but
-    /// must not: see `longKernelTimeout`.
+    /// Checks every second whether the other side still answers, and closes the connection if it is
+    /// silent for too long. The kernel must not close the connection: see `longKernelTimeout`.
     private func watchSilence() {
         channel.eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) { [weak self] in
             self?.checkSilence()

@@ -7,9 +7,8 @@ package import NIOCore
 /// each peer, used in both directions.
 ///
 /// Of two servers, the server with the larger id opens the connection. If the server with the
-/// smaller id has something to send, it asks the other server to *call back*. For this, it
-/// connects, sends its hello and closes the connection. Then the server with the larger id
-/// connects.
+/// smaller id has something to send, it asks the other server to *call back*. To ask, it connects,
+/// sends its hello and closes the connection. Then the server with the larger id connects.
 ///
 /// A newer message to a peer replaces a message that has not been sent yet. The last message is
 /// sent again on every new connection, so receivers see duplicates and old messages. A server
@@ -56,9 +55,9 @@ package final class ElectionTransport {
         var lastDialFailed = false
     }
 
-    /// The largest number of connections of servers that are not configured. It is also the largest
-    /// number of accepted connections on which no hello has arrived yet. Each connection uses a
-    /// file descriptor, and without free descriptors the process cannot work.
+    /// The largest number of connections from servers that are not in the configuration. It is also
+    /// the largest number of accepted connections on which no hello has arrived yet. Each
+    /// connection uses a file descriptor, and without free descriptors the process cannot work.
     private static let mostUnlisted = 64
 
     /// How long a server with a larger id may take to call back before it is asked again.
@@ -305,7 +304,8 @@ extension ElectionTransport {
     func ended(_ connection: ElectionConnection, _ end: ElectionConnection.End) {
         if unidentified.removeValue(forKey: connection.number) != nil {
             // It is normal that a port scanner closes the connection without a hello. A peer with a
-            // smaller id does this too, if this server connects to it before it has sent its hello.
+            // smaller id does the same if this server connects to the peer before the peer has sent
+            // its hello.
             let level: Logger.Level = end == .closedByPeer ? .debug : .warning
             logger.log(
                 level: level, "refused an election connection",
@@ -328,8 +328,8 @@ extension ElectionTransport {
         eventLoop.assumeIsolated().execute { [self] in onPeerLost(peer) }
     }
 
-    /// Any host can send hellos with many ids. So that they cannot fill the memory, the state of a
-    /// peer that is not configured is removed when its connection ends.
+    /// Removes the state of a peer that is not configured, when its connection has ended. Otherwise
+    /// any host could fill the memory by sending hellos with many different ids.
     private func forgetIfUnlisted(_ peer: PeerID) {
         guard configuration.peers[peer] == nil, let link = links[peer] else { return }
         if link.connection == nil, link.dial == nil { links[peer] = nil }

@@ -7,8 +7,8 @@ internal import Synchronization
 /// Finds the addresses of host names, and remembers the last known addresses of each name.
 ///
 /// If no DNS server answers, a lookup takes many seconds. So each lookup has its own thread, and
-/// does not delay other names. If the addresses of a name are already known, a caller waits only a
-/// short time for new ones.
+/// does not delay the lookups of other names. If the addresses of a name are already known, a
+/// caller waits only a short time for new ones.
 final class HostNames: Sendable {
     /// Looks up names as the system does, for example with DNS.
     static let system = HostNames { host in try systemAddresses(of: host) }

@@ -9,6 +9,7 @@ extension ChannelOption where Self == ChannelOptions.Types.SocketOption {
 /// One hour in milliseconds. It is so long that this program always closes a silent connection
 /// before the kernel does.
 ///
-/// The kernel must not close such a connection: if the route to the other side is a blackhole,
-/// `read` then fails with EINVAL. swift-nio ends the process when `read` returns this error.
+/// The kernel must not close such a connection. If it does, and the route to the other side is a
+/// blackhole route, `read` fails with EINVAL. swift-nio ends the process when `read` returns this
+/// error.
 let longKernelTimeout: SocketOptionValue = 3_600_000

@@ -17,11 +17,11 @@ package final class LeaderConnection {
     package var onConnected: () -> Void = {}
     /// Called for each packet. A SNAP packet comes before the chunks of its snapshot.
     package var onPacket: (QuorumPacket) -> Void = { _ in }
-    /// Gets the next bytes of the snapshot: sessions, ACLs and nodes, split at any position. The
-    /// path `/` marks the end of the nodes. Returns nil if the chunk does not contain this end.
+    /// Gets the next bytes of the snapshot: sessions, ACLs and znodes, split at any position. The
+    /// path `/` marks the end of the znodes. Returns nil if the chunk does not contain this end.
     /// Otherwise returns how many bytes of the chunk come after the end.
     package var onSnapshotChunk: ([UInt8]) -> Int? = { _ in nil }
-    /// Called when the snapshot is complete and has its signature.
+    /// Called when the whole snapshot and the signature after it have arrived.
     package var onSnapshotEnd: () -> Void = {}
     /// Called when all received packets were delivered. The receiver should now `flush` its
     /// answers.

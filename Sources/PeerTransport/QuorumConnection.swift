@@ -19,12 +19,12 @@ protocol QuorumConnectionOwner: AnyObject {
 final class QuorumConnection: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
 
-    /// Chunks of a snapshot are written until more bytes than the high mark wait to be sent.
-    /// Writing continues when fewer bytes than the low mark wait.
+    /// Chunks of a snapshot are written until the number of unsent bytes is above the high mark.
+    /// Writing continues when this number is below the low mark.
     private static let waterMarks = ChannelOptions.Types.WriteBufferWaterMark(
         low: 256 << 10, high: 1 << 20)
-    /// How many bytes of a snapshot are written in one turn of the loop, so that other connections
-    /// do not have to wait long.
+    /// How many bytes of a snapshot are written in one turn of the loop. With this limit, other
+    /// connections do not have to wait long.
     private static let snapshotTurn = 1 << 20
     /// When a batch was sent, its memory is used again for the next one. If the memory is larger
     /// than this, it is freed instead.
@@ -50,7 +50,7 @@ final class QuorumConnection: ChannelInboundHandler {
     /// The source of the snapshot that is being sent; `batch` is sent after it.
     private var snapshot: (() -> [UInt8]?)?
     private var isPumpScheduled = false
-    /// Called when fewer bytes than the low mark wait to be sent.
+    /// Called when the number of unsent bytes is below the low mark.
     private var onReady: (() -> Void)?
 
     /// Adds itself to the pipeline of a connected or accepted channel.

@@ -8,7 +8,7 @@ package typealias ConnectionID = Int
 /// The leader's side of the quorum port: accepts learners and carries packets.
 ///
 /// The packets for each learner are collected until `flush` sends them. If a learner does not read,
-/// and more bytes than the limit wait to be sent to it, its connection is closed.
+/// unsent bytes collect for it. When they exceed the limit, its connection is closed.
 ///
 /// Belongs to one event loop: it must be created, called and released there. Callbacks run there
 /// too. No method of this class calls a callback directly. There are no callbacks for a connection

@@ -8,8 +8,8 @@ package import ZnodeTree
 package struct ClosingQueue {
     private var waiting: Deque<RequestPreparer.Input> = []
     private let ephemeralsAtOnce: Int
-    /// How many more ephemerals may be deleted before the next `refill`; negative after the closing
-    /// of a session with many ephemerals.
+    /// How many more ephemerals may be deleted before the next `refill`; negative after a session
+    /// with many ephemerals was closed.
     private var room: Int
 
     /// - Parameter ephemeralsAtOnce: How many ephemerals may be deleted between two calls of

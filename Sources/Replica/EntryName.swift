@@ -14,8 +14,8 @@ package enum EntryName {
     }
 
     /// Whether a name belongs to an entry for a shared lock; nil if it belongs to no entry. Does
-    /// not copy the name, because a request for a lock checks the names of all entries in the
-    /// queue.
+    /// not copy the name. This saves time, because a request for a lock checks the names of all
+    /// entries in the queue.
     package static func isShared(_ name: UnsafeRawBufferPointer) -> Bool? {
         let digits = name.suffix(10)
         guard digits.count == 10,

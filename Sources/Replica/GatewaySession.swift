@@ -17,7 +17,7 @@ enum GatewaySession: Equatable {
 
 /// Whether this node may write under a client's session.
 enum SessionStanding {
-    /// The node has asked the leader for the session, and has no answer yet.
+    /// The node has asked the leader to make it the owner of the session, and has no answer yet.
     case asking
     /// The leader has confirmed that this node owns the session.
     case owned

@@ -23,15 +23,15 @@ struct PendingReads: Sendable {
 
     enum Completion: Sendable {
         case client(ReadCompletion)
-        /// The answer to a keepalive. It counts only while the leader of this epoch leads, because
-        /// a later leader has not received the keepalive.
+        /// The answer to a keepalive. It is valid only while the leader of this epoch still leads,
+        /// because a later leader has not received the keepalive.
         case keepalive(Epoch, @Sendable (Bool) -> Void)
         /// A write that this node could not turn into a request. This node's tree may have been out
-        /// of date. So the node tries again after a linearizable read, and only then refuses the
-        /// write.
+        /// of date. So the node tries again after a linearizable read. It refuses the write only if
+        /// this attempt fails too.
         case write(PendingWrite)
-        /// The answer to an observer that takes over a session. It waits until earlier writes of
-        /// this session are committed.
+        /// The answer to an observer that takes over a session. The answer is sent when all earlier
+        /// writes of this session are committed.
         case takeover(SessionID, LearnerConnection)
     }
 
@@ -46,8 +46,8 @@ struct PendingReads: Sendable {
         for waiter in waiters { ended.append((waiter.completion, outcome)) }
     }
 
-    /// The reads of each round in progress. In a round, a quorum confirms once, for many reads,
-    /// that the leader still leads.
+    /// The reads of each round in progress. In a round, a quorum confirms that the leader still
+    /// leads. One confirmation is enough for all reads of the round.
     private var rounds: [ReadToken: [Waiter]] = [:]
     /// Reads that wait for the next round, which confirms all of them.
     private(set) var gathering: [Waiter] = []

@@ -30,15 +30,15 @@ struct PendingWrite: Sendable {
     /// outcome will never be known.
     var mayBeLost = false
     /// Whether this node's tree certainly has every write that was acknowledged before this write
-    /// came. Only then can this node itself refuse the write.
+    /// came. Only then may this node refuse the write without asking the leader.
     var viewIsFresh = false
     var completion: Completion
 
     /// What to do with the outcome.
     enum Completion: Sendable {
         case client(WriteCompletion)
-        /// An empty write under a Java leader. Its commit confirms the linearizable reads of the
-        /// round with this token.
+        /// An empty write under a Java leader. When it is committed, the linearizable reads are
+        /// confirmed. The token identifies their round.
         case barrier(ReadToken)
         /// An empty write on a new connection to the same leader. The keys belong to requests that
         /// were sent on the earlier connection. When the empty write is answered, the leader has

@@ -12,8 +12,9 @@ extension Replica {
             .awaitsEmptyVoters:
             environment.perform(effect)
         case .drainLog:
-            // If the log cannot be written, `drained` must not be called. Otherwise, the only voter
-            // of an ensemble would commit transactions that are not on its disk.
+            // If the log cannot be written, the protocol must not get the input `drained`.
+            // Otherwise, the only voter of an ensemble would commit transactions that are not on
+            // its disk.
             if environment.drainLog() { peer.step(.drained, now: now) }
         case .truncateLog(let zxid):
             peer.step(.truncated(environment.truncateLog(after: zxid)), now: now)
@@ -115,9 +116,10 @@ extension Replica {
             restoredAt: lineage.discarded.last?.base, isCommitted: isCommitted)
     }
 
-    /// If the served tree has no name yet, looks for it in the transactions that are logged but not
-    /// applied. At the first start with a log of ZooKeeper, these are all transactions after the
-    /// snapshot, because it is unknown which of them are committed.
+    /// Looks for the name of the ensemble in the transactions that are logged but not applied. Does
+    /// nothing if the served tree already has the name. At the first start with a log of ZooKeeper,
+    /// no transaction after the snapshot is applied, because the node does not know which of them
+    /// are committed.
     func learnLoggedLineage() {
         guard served.lineage == nil, peer.state.history.hasUncommitted else { return }
         var tree = served.view()
@@ -148,14 +150,15 @@ extension Replica {
         snapshotIfDue()
     }
 
-    /// Writes a snapshot if one is due and this node's own disk has all of its state.
+    /// Writes a snapshot if one is due, and if this node's own disk has all transactions that the
+    /// snapshot contains.
     ///
     /// The other servers may commit transactions faster than this node's disk syncs them. Then the
-    /// disk never has all of the served state. So the state is kept when the snapshot becomes due,
-    /// and written when the disk has caught up with it.
+    /// disk never has all of the served state. So the node keeps a copy of the state when the
+    /// snapshot becomes due. It writes this copy as soon as the disk has all of its transactions.
     private func snapshotIfDue() {
         // While `staged` waits to be served, the disk already has the leader's state. A snapshot of
-        // the old state would replace it.
+        // the old state would replace the leader's state there.
         guard snapshots.isDue, staged == nil, !environment.isSavingSnapshot else { return }
         let state = dueState ?? (served.view(), peer.state.history.ends)
         guard peer.state.history.durable >= state.tree.lastApplied else { return dueState = state }
@@ -223,8 +226,9 @@ extension Replica {
         do {
             let state = try complete.finish(lastApplied: stagedZxid)
             // If a bit of the state has flipped in the leader's memory or in the network, this node
-            // must not take over the wrong state. It tries again when the leader has closed the
-            // connection, so that the leader does not send its state all the time.
+            // must not take over the wrong state. This node waits until the leader closes the
+            // connection, and only then tries again. Without this pause, the leader would send its
+            // state all the time.
             if let stagedDigest, state.digest != stagedDigest { return }
             counters.snapshotsReceived += 1
             if let own = served.lineage, !own.mayInclude(state), !isOlderThanName(state) {

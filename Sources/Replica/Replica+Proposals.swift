@@ -72,8 +72,8 @@ extension Replica {
             now)
     }
 
-    /// Whether a member publishes its address with this request. This must be possible even if a
-    /// disk is full.
+    /// Whether a member publishes its address with this request. Such a request must be accepted
+    /// even if a disk is full.
     private func isAnnouncement(_ operation: Operation) -> Bool {
         guard case .multi(let operations) = operation else { return false }
         return operations.allSatisfy { $0.path?.isAtOrBelow(SystemPath.aviary) ?? false }

@@ -29,7 +29,8 @@ extension Replica {
 
     // MARK: Leading
 
-    /// The ACL of `/aviary`. Clients could replace the secret if they had more permissions.
+    /// The ACL of `/aviary`. Clients may only read. With more permissions, they could replace the
+    /// secret.
     package static let rootACL = [ACL(.read, .anyone)]
 
     /// Whether all clients can change `/aviary`, because it was created under a ZooKeeper
@@ -60,8 +61,8 @@ extension Replica {
 
     /// The znodes that Aviary itself needs. The first Aviary node in an ensemble creates them.
     ///
-    /// - Parameter rootACL: The ACL of `/aviary`. A ZooKeeper leader checks the permissions of
-    ///   this node's requests, so under such a leader the root must be open.
+    /// - Parameter rootACL: The ACL of `/aviary`. A ZooKeeper leader checks the permissions of this
+    ///   node's requests, so under such a leader `/aviary` must be open to all clients.
     /// - Returns: The operations that create the znodes that do not exist yet.
     package func missingSystemZnodes(rootACL: [ACL]) -> [Operation] {
         // No client may read the secret, because session tokens are signed with it.
@@ -120,8 +121,8 @@ extension Replica {
         }
     }
 
-    /// Starts a round: a quorum confirms, for all gathered reads at once, that the leader still
-    /// leads. Does nothing if another round is in progress.
+    /// Starts one round for all gathered reads. In this round, a quorum confirms that the leader
+    /// still leads. Does nothing if another round is in progress.
     func beginReads(_ now: Milliseconds) {
         guard !reads.gathering.isEmpty, !reads.isRoundUnderWay, status.isSynchronized else {
             return

@@ -119,8 +119,9 @@ extension Replica {
         for keepalive in keepalives.removeValue(forKey: session) ?? [] { keepalive(valid) }
     }
 
-    /// Continues the writes that have waited for the leader's answers about their sessions. Called
-    /// for many answers at once, because it looks at all parked writes and at much of the history.
+    /// Continues the writes that have waited for the leader's answers about their sessions. This
+    /// method is slow: it looks at all parked writes and at much of the history. So it is called
+    /// once for many answers.
     func useAnswers(_ now: Milliseconds) {
         guard !answered.isEmpty else { return }
         // If this node has asked the leader about a session again, the earlier answer does not
@@ -240,8 +241,8 @@ extension Replica {
         environment.announce(session)
     }
 
-    /// An id for a new session. No open session has this id. Ids contain the time, so an ended
-    /// session can only have had the same id if the clock was set back.
+    /// An id for a new session. No open session has this id. Ids contain the time, so the id of an
+    /// ended session is not used again, unless the clock was set back.
     package func newSessionID() -> SessionID {
         served.read { tree in sessionIDs.next { tree.timeout(of: $0) != nil } }
     }
@@ -280,8 +281,9 @@ extension Replica {
         _ session: SessionID, silentFor silence: Milliseconds = 0, now: Milliseconds
     ) {
         guard let timeoutMs = served.read({ $0.timeout(of: session) }) else { return }
-        // This node notices even a connected client only once a second. A session with a short
-        // timeout must not expire because of this, so the age is limited.
+        // This node notices even a connected client only once a second. This delay must not make a
+        // session with a short timeout expire. So a short silence counts as at most a quarter of
+        // the timeout.
         let age = silence < 1_500 ? min(silence, Int64(timeoutMs) / 4) : silence
         guard age < timeoutMs else { return }
         if status.role == .leading {
@@ -301,8 +303,8 @@ extension Replica {
         environment.perform(.sendToLeader(packet))
     }
 
-    /// Renews a session. `complete` gets whether the session exists, or nil if no leader with a
-    /// quorum has confirmed this.
+    /// Renews a session. `complete` gets true if the session exists, and false if it does not. It
+    /// gets nil if no leader with a quorum has confirmed the answer.
     ///
     /// A leader that was replaced, but does not know this yet, would confirm sessions that have
     /// ended. So an answer counts only if a quorum still follows the leader after the answer.
@@ -344,8 +346,8 @@ extension Replica {
             take(touch.session, for: sender, now)
             let history = peer.state.history
             // An observer gets the answer only when everything proposed so far is committed. The
-            // reason: it receives only committed writes, and needs all earlier writes of this
-            // session before it sends new ones.
+            // reason is that an observer receives only committed writes. It needs all earlier
+            // writes of this session before it sends new ones.
             if history.hasUncommitted, !peer.state.ensemble.voters.contains(sender) {
                 return reads.wait(
                     for: history.lastLogged,

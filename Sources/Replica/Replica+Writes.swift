@@ -55,7 +55,8 @@ extension Replica {
     ///   - write: The write.
     ///   - now: The time.
     ///   - refusal: The leader's refusal of the last attempt. This node's tree is now as new as the
-    ///     leader's tree was. So if the write becomes the same request again, the refusal is final.
+    ///     leader's tree was. So if the write is compiled to the same request again, the refusal is
+    ///     final.
     func dispatch(
         _ write: PendingWrite, _ now: Milliseconds, after refusal: WriteOutcome.Refusal? = nil
     ) {
@@ -74,9 +75,9 @@ extension Replica {
         }
         let compiler = RequestCompiler(
             tree: served.view(), leaderTakesGuards: isAviaryLeading, for: write.caller)
-        // A write with an ACL to an existing znode is allowed only if the znode already has this
-        // ACL. This node may not have applied the last change of the ACL yet. So a linearizable
-        // read comes first.
+        // If a write has an ACL and its znode exists, the znode must already have this ACL. This
+        // node may not have applied the last change of the ACL yet. So a linearizable read comes
+        // first.
         if !write.viewIsFresh, case .put(let path, _, _, let creation?) = write.write,
             creation.acl != nil, compiler.tree.find(path) != nil
         {
@@ -129,8 +130,9 @@ extension Replica {
             let request = ForwardedRequest(
                 session: key.session, cxid: key.cxid, code: operation.code, body: operation.body)
             // The transaction will be larger than the request: it also has a header, a digest and
-            // the type of each operation, and names of sequential znodes get ten digits. A ZooKeeper
-            // leader does not check this, and could not read its own log any more.
+            // the type of each operation, and names of sequential znodes get ten digits. A
+            // ZooKeeper leader does not check the size of a transaction. If it wrote one that is
+            // too large, it could not read its own log any more.
             let operations = if case .multi(let all) = operation { all.count } else { 1 }
             if request.body.count + 64 + 10 * operations > juteMaximumLength {
                 pending[key] = nil
@@ -186,9 +188,9 @@ extension Replica {
         if compiled.isForOwner, let stat = result.results.last?.stat,
             stat.ephemeralOwner != result.header.session, write.attempts < options.maximumAttempts
         {
-            // A ZooKeeper leader checks only the version, and not the owner. An ephemeral of
-            // another session with the same version has taken the place of this session's
-            // ephemeral. So the write is sent again.
+            // A ZooKeeper leader checks only the version, and not the owner. This session's
+            // ephemeral was replaced by an ephemeral of another session, and both had the same
+            // version. So the write is sent again.
             return dispatch(write, now)
         }
         let results = compiled.indices.map { indices in indices.map { result.results[$0] } }
@@ -202,7 +204,8 @@ extension Replica {
     }
 
     /// Called when the leader has refused a write. If this node's tree may have been out of date,
-    /// the write is compiled again. If it becomes the same request again, the refusal is final.
+    /// the write is compiled again. If the result is the same request as before, the refusal is
+    /// final.
     private func failed(
         _ write: PendingWrite, _ compiled: RequestCompiler.Compiled, _ result: TxnResult,
         _ now: Milliseconds
@@ -227,8 +230,9 @@ extension Replica {
             // The failed transaction is applied here, so this view is as new as the leader's tree
             // was.
             refusal = write.write.located(refusal, in: served.view())
-            // If the znode exists by now, the write needs other permissions than a creation. So it
-            // is compiled again, but only once.
+            // After these errors, the write is compiled again. After `noAuth`, this happens only
+            // once: the znode may exist by now, and changing it needs other permissions than
+            // creating it.
             if [.noNode, .nodeExists, .badVersion, .notEmpty].contains(error)
                 || (error == .noAuth && write.attempts == 1)
             {
@@ -278,8 +282,8 @@ extension Replica {
         guard !undecided.isEmpty else { return }
         guard status.isLedByAviary else {
             // A ZooKeeper leader may still read the earlier connection while it reads the new one.
-            // So these writes wait for their answers, but at most a minute, because perhaps none
-            // will come.
+            // So these writes wait for their answers. They wait at most a minute, because an answer
+            // may never come.
             let latest = peer.state.now + 60_000
             for key in undecided {
                 guard let deadline = pending[key]?.deadline else { continue }

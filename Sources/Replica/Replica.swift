@@ -41,7 +41,8 @@ package final class Replica {
     var tracker: SessionTracker
     var closings: ClosingQueue
     var nextSweep: Milliseconds = 0
-    /// The last transaction of the previous sweep. The next sweep begins when it is committed.
+    /// The last transaction of the previous sweep. A sweep deletes empty containers and expired TTL
+    /// znodes. The next sweep does not begin before this transaction is committed.
     var lastSwept = Zxid.zero
     /// Transactions that this leader has proposed and that are not committed yet, in order.
     var prepared: Deque<TxnRecord> = []
@@ -74,8 +75,8 @@ package final class Replica {
     /// Client sessions under which this node writes. Cleared when a new leader is elected, because
     /// a new leader does not know which node uses which session.
     var owned: [SessionID: SessionStanding] = [:]
-    /// The last logged transaction when the leader last changed. After such a change, this node
-    /// does not know where a session was used.
+    /// The transaction that was last in the log when the current leader took over. After such a
+    /// change, this node does not know where a session was used.
     var lastChange = Zxid.zero
     /// For each session that changed its owner in the last minutes: the last logged transaction at
     /// that time.
@@ -92,7 +93,8 @@ package final class Replica {
     /// The leader's answers that `useAnswers` has not used yet: whether each session exists.
     var answered: [SessionID: Bool] = [:]
     var snapshots: SnapshotSchedule
-    /// The state for the next snapshot, while this node's disk does not have all of it.
+    /// The state for the next snapshot. It is kept here until this node's disk has all of its
+    /// transactions.
     var dueState: (tree: DataTree, ends: EpochEnds)?
     /// Whether a leader must refuse forwarded requests that make data grow, because a disk or the
     /// memory is full.

@@ -5,7 +5,8 @@ package import ZnodeTree
 /// What a replica needs from outside: sockets, disk and clocks, real or simulated.
 ///
 /// Everything is called on the replica's thread. A method that is "durable on return" waits until
-/// the data are on the disk. It throws no errors: if the disk fails, the node leaves the ensemble.
+/// the data are on the disk. The methods throw no errors: if the disk fails, the node leaves the
+/// ensemble.
 package protocol ReplicaEnvironment: AnyObject {
     /// Performs an effect that concerns only sockets and files, as `Effect` describes it.
     /// `sendSnapshot` sends the served state. Anything that must be durable is durable on return.
@@ -21,8 +22,8 @@ package protocol ReplicaEnvironment: AnyObject {
     /// Called when the served tree has this transaction.
     func applied(_ result: TxnResult)
     /// Called when another state has replaced the served tree. The new state contains all
-    /// transactions up to `zxid`, but `applied` was not called for those that the old state did not
-    /// have.
+    /// transactions up to `zxid`, but `applied` is not called for any transaction that is only in
+    /// the new state.
     ///
     /// - Parameters:
     ///   - zxid: The last transaction of the new state.

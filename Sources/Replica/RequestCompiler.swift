@@ -18,7 +18,7 @@ package struct RequestCompiler: Sendable {
         var usesVersionCheck = false
         /// Whether the first operation checks that the fence exists.
         var isFenced = false
-        /// Whether the write is only meant for an ephemeral of the caller's session.
+        /// Whether the znode must be an ephemeral of the caller's session after the write.
         var isForOwner = false
 
         /// The operations of a multi, or the single operation.
@@ -150,8 +150,8 @@ package struct RequestCompiler: Sendable {
     ///
     /// - Returns: `condition`, extended so that the write fails if the znode is deleted and created
     ///   again before the leader handles the request. An Aviary leader compares the czxid. A
-    ///   ZooKeeper leader can only compare the version. Other clients may change the version too,
-    ///   so it is compared only for ephemerals.
+    ///   ZooKeeper leader can only compare the version. But ordinary writes of other clients change
+    ///   the version too. So the version is compared only for ephemerals.
     private func replacement(
         of znode: ZnodeID, by creation: Creation, _ condition: Condition
     ) throws(Refusal) -> Condition {
@@ -231,8 +231,8 @@ package struct RequestCompiler: Sendable {
 
     /// Creates a delete operation for each znode below `top`, children before their parents.
     ///
-    /// The leader would also refuse missing permissions and too many bytes. They are checked here
-    /// because there may be millions of znodes, and the search ends at the first failed check.
+    /// The leader checks the permissions and the size of the request too. This method checks them
+    /// so that it can stop at the first failure, because there may be millions of znodes.
     private func deletions(below top: ZnodeID) throws(Refusal) -> [Operation] {
         var access = RememberedAccess(for: caller.identities)
         func requireDelete(below parent: ZnodeID) throws(Refusal) {
@@ -277,9 +277,9 @@ package struct RequestCompiler: Sendable {
                 // guard.
                 target = guardPath("czxid", czxid, path)
             } else if let znode = tree.find(path), tree.stat(of: znode).czxid != czxid {
-                // A Java leader cannot check the tag's czxid, so it is compared here. If it
-                // differs, the znode with this tag was deleted, so the condition can never become
-                // true.
+                // A Java leader cannot check the czxid in the ETag, so this node compares it with
+                // the czxid of the znode. If they differ, the znode with this tag was deleted, so
+                // the condition can never become true.
                 throw Refusal(.conditionFailed)
             }
         }
@@ -301,7 +301,7 @@ package struct RequestCompiler: Sendable {
                 throw Refusal(.needsAviaryLeader)
             }
             if tag != nil {
-                // A ZooKeeper leader cannot check the tag. So this node compares the tag with its
+                // A ZooKeeper leader cannot check the ETag. So this node compares the tag with its
                 // own tree, and the leader checks the version of the znode.
                 guard let stat, condition.holds(of: stat) else { throw Refusal(.conditionFailed) }
                 compiled.operation = operation(stat.version)

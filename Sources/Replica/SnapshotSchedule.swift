@@ -1,9 +1,9 @@
-/// Decides when the log after the last snapshot is long enough for the next one.
+/// Decides when the next snapshot is due, from the amount of log after the last snapshot.
 ///
 /// As in ZooKeeper, there is a limit for transactions and one for bytes. For each snapshot, both
-/// limits are chosen at random, between half of the configured limit and the full limit. Otherwise
-/// the nodes of an ensemble, which count the same transactions, would write their snapshots at the
-/// same moment (`SyncRequestProcessor.shouldSnapshot`).
+/// limits are chosen at random, between half of the configured limit and the full limit. All nodes
+/// of an ensemble count the same transactions. So with fixed limits, they would write their
+/// snapshots at the same moment (`SyncRequestProcessor.shouldSnapshot`).
 ///
 /// In ZooKeeper, the default limit for transactions is fixed. Here it grows with the tree: it is
 /// half the number of znodes. So the log that a node reads at its start does not become larger than
@@ -46,7 +46,8 @@ package struct SnapshotSchedule: Sendable {
     /// - Parameters:
     ///   - limits: The limits from the configuration.
     ///   - since: The part of the log that was applied after the last snapshot. This part counts
-    ///     for the next snapshot. So a node that restarts often still writes snapshots.
+    ///     toward the limits for the next snapshot. So a node that restarts often still writes
+    ///     snapshots.
     package init(_ limits: Limits, since: Amount = Amount()) {
         self.limits = limits
         self.since = since

@@ -42,8 +42,8 @@ struct UsedSessions: Sendable {
     /// Returns the sessions that were not reported to the leader yet. If there are too many for one
     /// report, those that would expire first are returned first.
     ///
-    /// This must be fast, because each linearizable read causes a PING, and each PING a call. So
-    /// expired sessions are removed only when there are many sessions.
+    /// This method must be fast: it is called for each PING, and each linearizable read causes a
+    /// PING. So expired sessions are removed only when there are many sessions.
     mutating func takeUnreported(now: Milliseconds) -> [SessionTouch] {
         var later: [SessionID: Milliseconds] = [:]
         if unreported.count > Self.longestReport {

@@ -7,18 +7,20 @@ package struct Caller: Sendable {
     package var identities: [Identity]
     /// The client's own session; nil if the write uses the session of this node.
     package var session: SessionID?
-    /// A znode that must exist for a write to be applied, checked in the same transaction.
+    /// A write is applied only if this znode exists. The check is a part of the write's
+    /// transaction.
     package var fence: ZnodePath?
-    /// Whether the write may create or change entries of locks. Other writes may only delete them:
-    /// a change would increase a version of the entry's znode, and these versions count the
-    /// requests that share the entry.
+    /// Whether the write may create or change entries of locks. Other writes may only delete
+    /// entries. The reason is that the versions of an entry's znode count the requests that share
+    /// the entry, and a change would increase one of these versions.
     package var mayWriteEntries = false
     /// Whether the client has closed its connection, or at least stopped sending on it. If so, the
     /// client has given up this request, and may have written something newer since then. Each call
     /// makes one system call.
     package var hasLeft: @Sendable () -> Bool
-    /// If the outcome of a write is `unknown` at its deadline, this is called once, later. It gets
-    /// the real outcome, or `unknown` again if the real outcome cannot be found out.
+    /// If the outcome of a write is `unknown` at its deadline, this closure is called once at a
+    /// later time. It gets the real outcome, or `unknown` again if the real outcome cannot be found
+    /// out.
     package var learnsLate: WriteCompletion?
 
     package init(
@@ -37,15 +39,15 @@ package struct Caller: Sendable {
 package struct Condition: Equatable, Sendable {
     /// `If-None-Match: *`
     package var mustBeMissing = false
-    /// `If-Match`, with tags or without.
+    /// `If-Match`, with ETags or with `*`.
     package var mustExist = false
-    /// The znode's mzxid must be one of these; nil for any. Empty if none of the request's tags can
-    /// belong to a znode.
+    /// The znode's mzxid must be one of these; nil for any. Empty if none of the request's ETags
+    /// can belong to a znode.
     package var mzxids: [Zxid]?
     /// The expected version of the znode, or of its ACL if the write replaces the ACL; -1 for any.
     /// ZooKeeper leaders check this too.
     package var version: Int32 = -1
-    /// The transaction that created the znode. The tag of an ACL contains it.
+    /// The transaction that created the znode. The ETag of an ACL contains this zxid.
     package var czxid: Zxid?
     /// No transaction after this zxid may have changed anything at or below the znode.
     package var unchangedSince: Zxid?
@@ -186,7 +188,7 @@ package enum WriteOutcome: Sendable {
         /// One result for each of the client's operations, in the same order.
         package var results: [OperationResult]
         package var isCreation: Bool
-        /// Whether a Java leader has compared the znode's version instead of the tag.
+        /// Whether a Java leader has compared the znode's version instead of the ETag.
         package var usedVersionCheck: Bool
     }
 
@@ -209,7 +211,8 @@ package enum WriteOutcome: Sendable {
         case code(ErrorCode)
         case missingParent
         case conditionFailed
-        /// The caller lacks this permission on a znode. For a create or delete, this is the parent.
+        /// The caller lacks this permission on a znode. For a create or delete, the path is that of
+        /// the parent.
         case forbidden(Permissions, on: ZnodePath)
         /// The znode exists with another mode.
         case modeMismatch
@@ -231,8 +234,8 @@ package enum WriteOutcome: Sendable {
         case lockEntry
         /// The write needs a guard, which only an Aviary leader checks.
         case needsAviaryLeader
-        /// There is no room for the write, on the disk or in the memory of this node, of the leader
-        /// or of too many voters.
+        /// A disk or the memory has no room for the write: on this node, on the leader, or on too
+        /// many voters.
         case noSpace
     }
 

@@ -19,9 +19,9 @@ struct Attempt {
         }
     }
 
-    /// The session of a write, and the process that it went through. Writes of one session through
-    /// different processes must take effect in the order in which they were sent. Writes through
-    /// the same process are concurrent, so they may take effect in any order.
+    /// The session of a write, and the process that received the write. If a session sends writes
+    /// to different processes, the writes must take effect in the order in which they were sent.
+    /// Writes to the same process are concurrent, so they may take effect in any order.
     struct Source: Hashable {
         var session: SessionID
         var node: PeerID

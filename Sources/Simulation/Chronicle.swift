@@ -75,7 +75,8 @@ struct Chronicle {
         }
     }
 
-    /// Called when a node that served the state at `last` applies a transaction.
+    /// Called when a node applies a transaction. `last` is the zxid of the state that the node
+    /// served before.
     ///
     /// - Returns: How many ephemerals were deleted with their session; 0 if another node has
     ///   already applied the transaction.
@@ -135,7 +136,7 @@ struct Chronicle {
         }
     }
 
-    /// Compares a node's state with the state that `PlainTree` makes from the same transactions.
+    /// Compares a node's state with the state that `PlainTree` computes from the same transactions.
     func compare(_ served: borrowing DataTree) throws(BrokenPromise) {
         let zxid = served.lastApplied
         for path in Self.clientPaths {
@@ -168,9 +169,9 @@ struct Chronicle {
         sources[attempt.number] = attempt.source
     }
 
-    /// Called when a write takes effect. This must happen only once. It must not happen if the
-    /// client was told that the write is not applied, or if a later write of the same session, sent
-    /// through another process, has already taken effect.
+    /// Called when a write takes effect. A write must take effect at most once. It must not take
+    /// effect if the client was told that the write is not applied. It also must not take effect
+    /// after a later write that the same session has sent through another process.
     private mutating func took(_ number: Int, effectAt zxid: Zxid) throws(BrokenPromise) {
         if denied.contains(number) {
             throw BrokenPromise("write \(number) was denied, but is at \(zxid)")

@@ -7,23 +7,25 @@ import ZnodeTree
 /// write the same few znodes.
 ///
 /// The client sends one request at a time. It waits until the answer arrives, the node's process
-/// ends, or its own patience ends. A request without an answer can still take effect later.
+/// ends, or the client's own time limit is reached. A request without an answer can still take
+/// effect later.
 final class Client {
     let number: Int
     let hasSession: Bool
     var session: SessionID?
     var isOpening = false
-    /// The request that the client waits for, and the node and the process that got it.
+    /// The request whose answer the client waits for, with the node and the process that received
+    /// this request.
     var waitsFor: (node: SimulatedNode, life: Int, request: Int)?
     /// The node that the client uses as long as this node answers.
     var home: SimulatedNode?
     var patienceEnds: Int64 = 0
-    /// Requests that the client has given up, but whose node has not noticed this.
+    /// Requests that the client has given up, although their nodes think that it still waits.
     var givenUpUnheard: Set<Int> = []
     /// If this is set, the client sends nothing until the time `until`. Then it asks `node` whether
     /// its session still exists.
     var rest: (node: SimulatedNode, until: Int64)?
-    /// The last mzxid that the client has seen of each znode.
+    /// For each znode, the last mzxid that the client has seen.
     var tags: [ZnodePath: Zxid] = [:]
 
     init(number: Int, hasSession: Bool) {
@@ -32,7 +34,7 @@ final class Client {
     }
 
     /// Makes a function that tells a node whether the client has given up a request. The function
-    /// returns false if the node cannot notice this.
+    /// returns false for the requests in `givenUpUnheard`.
     func leaving(_ request: Int) -> @Sendable () -> Bool {
         let connection = Connection(client: self)
         return {
@@ -63,8 +65,8 @@ extension NodeSimulation {
         return lastAttempt
     }
 
-    /// Lets a client send its next request. Does nothing while the client waits for an answer, or
-    /// has to be silent. Calls itself again after a random pause.
+    /// Lets a client send its next request. The client sends nothing while it waits for an answer
+    /// or has to be silent. This method calls itself again after a random pause.
     func step(_ client: Client) {
         after(1 + delay(faults.pause)) { [self] in step(client) }
         if let rest = client.rest {
@@ -80,9 +82,8 @@ extension NodeSimulation {
             if isThere, now < client.patienceEnds { return }
             if isThere {
                 count(.clientGaveUp)
-                // A paused node notices the closed connection when it continues. In half of the
-                // cases, a node that is not paused does not notice it, as if the network were
-                // broken.
+                // A paused node notices the closed connection when it continues. Any other node
+                // notices it only in half of the cases. The other half simulates a broken network.
                 if request.node.pause == 0, random.oneIn(2) {
                     client.givenUpUnheard.insert(request.request)
                 }
@@ -151,7 +152,7 @@ extension NodeSimulation {
                     complete: complete)
             }
             guard random.oneIn(20) else { return submit(replica, nil) }
-            // Simulates a large write, which a node keeps until there is room for it.
+            // Simulates a large write, which waits in the node until there is room for it.
             let (cameAfter, life) = (replica.peer.state.history.lastLogged, node.life)
             node.unanswered.remove(attempt.number)
             after(delay(2_000)) {

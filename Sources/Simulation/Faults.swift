@@ -10,7 +10,7 @@ struct Faults {
     let duplicationRate: Int
     /// The mean time between two disturbances.
     let disturbanceInterval: Int64
-    /// How long the part of the run with disturbances takes.
+    /// The duration of the first part of the run, in which the disturbances happen.
     let chaosDuration: Int64
     /// How often a process ends between two effects of one step.
     let deathInStepRate: Int
@@ -21,8 +21,8 @@ struct Faults {
     let recentTransactions: Int
     /// After how many transactions a node writes a snapshot.
     let snapshotInterval: Int
-    /// Whether the disks of all servers are completely empty at first. Otherwise they contain the
-    /// marker file with which an operator allows an empty disk.
+    /// Whether the disks of all servers are completely empty at first. Otherwise each disk contains
+    /// a marker file. With this file, an operator allows a server to start without data.
     let beginsEmpty: Bool
     /// The longest pause of a client between two requests.
     let pause: Int64

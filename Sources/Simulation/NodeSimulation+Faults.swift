@@ -163,7 +163,7 @@ extension NodeSimulation {
     // MARK: What is lost
 
     /// Destroys data on a node's disk. Perhaps the node cannot find out how much is missing. Only
-    /// one node at a time loses data: if a majority had lost acknowledged transactions, the
+    /// one node at a time loses data. The reason: if a majority lost acknowledged transactions, the
     /// ensemble would have to stop working.
     private func loseWhatIsOnDisk(_ node: SimulatedNode) {
         guard ensemble.voters.count > 1, stranger == nil, nodes.allSatisfy(\.isWhole) else {
@@ -200,8 +200,9 @@ extension NodeSimulation {
     }
 
     /// Replaces a node's disk with an earlier copy. The node has then forgotten everything that it
-    /// acknowledged or promised after the copy was made. This must do no harm if nothing was lost
-    /// before, and all other voters have at least the data of this node.
+    /// acknowledged or promised after the copy was made. The disk is replaced only if no voter has
+    /// lost data, and every other voter has at least the data of this node. Under these conditions,
+    /// the replacement must do no harm.
     private func setBack(_ node: SimulatedNode) {
         guard ensemble.voters.count > 1, node.isRunning else { return }
         let copy = node.disk.copy()
@@ -222,8 +223,9 @@ extension NodeSimulation {
         }
     }
 
-    /// Stops a node, and records on its disk that it may have lost data. This may happen to several
-    /// nodes, if one intact voter has everything that they have ever acknowledged.
+    /// Stops a node, and records on its disk that it may have lost data. Several nodes may have
+    /// such a record at the same time, but only if one intact voter has everything that these nodes
+    /// have ever acknowledged.
     func noteLoss(_ node: SimulatedNode) {
         guard stranger == nil, mayLose(node) else { return }
         stop(node, powerLoss: false)
@@ -246,8 +248,8 @@ extension NodeSimulation {
     }
 
     /// Makes a node distrust its state, as if a quorum had a different one. The node then needs a
-    /// leader's whole state. Until it has this state, it votes only for candidates that have
-    /// everything that it may have acknowledged.
+    /// leader's whole state. Until then, it votes for a candidate only if the candidate has
+    /// everything that the node may have acknowledged.
     func distrust(_ node: SimulatedNode) {
         guard stranger == nil, let replica = node.replica, node.pause == 0, mayLose(node) else {
             return

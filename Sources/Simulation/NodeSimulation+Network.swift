@@ -13,7 +13,7 @@ struct Network {
     struct Connection {
         var learner: SimulatedNode
         var leader: SimulatedNode
-        /// The processes at both ends, by their numbers; see `SimulatedNode.life`.
+        /// The numbers of the processes at both ends; see `SimulatedNode.life`.
         var lives: (learner: Int, leader: Int)
         /// When the last packet arrives in each direction. Packets arrive in the order in which
         /// they were sent.
@@ -31,7 +31,8 @@ struct Network {
     var connections: [Int: Connection] = [:]
     var lastConnection = 0
     var blocked: Set<Link> = []
-    /// The server whose port for learners is blocked for all other servers; nil if there is none.
+    /// The server that no learner can connect to, because its port is blocked; nil if there is
+    /// none.
     var filtered: PeerID?
     /// Packets that wait because their link is blocked. They are sent again when the link is open.
     var held: [(connection: Int, toLeader: Bool, deliver: () -> Void)] = []
@@ -166,7 +167,8 @@ extension NodeSimulation {
         return packet
     }
 
-    /// Delivers an input to a learner, if it still has this connection when the input arrives.
+    /// Delivers an input to a learner, if the learner still has this connection when the input
+    /// arrives.
     func sendToLearner(on number: Int, _ input: @escaping SimulatedNode.Input) {
         send(on: number, toLeader: false) { [self] in
             guard let connection = network.connections[number] else { return }

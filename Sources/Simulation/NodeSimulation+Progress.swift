@@ -6,12 +6,12 @@ import Zab
 extension NodeSimulation {
     /// How long an ensemble may take to recover after the disturbances, in milliseconds. In the
     /// worst case, a server waits one `initLimit` for a leader that does not lead. Then it tries to
-    /// lead, and waits another `initLimit` for a quorum that follows a different leader. Each time,
-    /// it can take another `syncLimit` until the server notices this. The transfer of a large state
-    /// takes additional time.
+    /// lead, and waits another `initLimit`, while the quorum follows a different leader. In both
+    /// cases, the server may need an additional `syncLimit` to notice the failure. The transfer of
+    /// a large state takes additional time.
     private var healingLimit: Int64 { 60_000 + 2 * faults.transfer }
 
-    /// Chooses a minimal quorum that has all data that it needs to make progress.
+    /// Chooses a minimal quorum that has enough data to make progress.
     ///
     /// - Returns: Nil if none was found. If nodes have lost data, there may be none.
     func drawQuorum() -> Set<PeerID>? {
@@ -32,8 +32,8 @@ extension NodeSimulation {
         return nil
     }
 
-    /// Ends the faults of a minimal quorum, cuts it off from the other nodes, and requires progress
-    /// from it.
+    /// Ends the faults of a minimal quorum, and disconnects it from the other nodes. The quorum
+    /// must then make progress alone.
     func letGoOn(_ quorum: Set<PeerID>) throws(BrokenPromise) {
         note("only \(quorum.sorted()) go on")
         let others = nodes.filter { !quorum.contains($0.id) }
@@ -49,13 +49,13 @@ extension NodeSimulation {
     }
 
     /// Connects each outsider to one server of the quorum. An outsider is a voter that is not in
-    /// the quorum. It might have the newest history, but it cannot lead, because it cannot reach a
-    /// quorum. Outsiders must not prevent the quorum from electing a leader.
+    /// the quorum. An outsider might have the newest history, but it cannot lead, because it cannot
+    /// reach a quorum. Outsiders must not prevent the quorum from electing a leader.
     private func meddle(with quorum: Set<PeerID>) {
         guard ensemble.voters.count > 3,
             // The servers of the quorum must be intact. A server that has lost data might need an
-            // outsider's history. It also joins a leader only if it hears from a quorum, and an
-            // outsider might belong to that quorum.
+            // outsider's history. Also, such a server joins a leader only after it has heard from
+            // enough of the leader's followers, and an outsider might be one of them.
             nodes.allSatisfy({ $0.isWhole || !quorum.contains($0.id) })
         else { return }
         let outsiders = nodes.filter { $0.isVoter && !quorum.contains($0.id) }
@@ -73,8 +73,9 @@ extension NodeSimulation {
         }
     }
 
-    /// Restarts all servers of the quorum. Then blocks one server's port for learners, if another
-    /// server's history is at least as new. So the other server can lead instead.
+    /// Restarts all servers of the quorum. Then blocks the port on which one of them accepts
+    /// learners. The port is blocked only if another server can lead instead, because its history
+    /// is at least as new.
     private func filterPort(in quorum: Set<PeerID>) {
         let servers = quorum.sorted().map { self[$0] }
         for server in servers {

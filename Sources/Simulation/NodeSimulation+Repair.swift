@@ -21,7 +21,8 @@ extension NodeSimulation {
 
     private func compareDigestsEverySecond() {
         after(1_000) { [self] in compareDigestsEverySecond() }
-        // A minimal quorum must keep the data with which it was chosen.
+        // No repair may begin while a minimal quorum runs alone. The quorum was chosen because of
+        // its data, so it must keep them.
         guard isChaotic || haveAllComeBack else { return }
         let answering = members.filter { $0.isRunning && $0.pause == 0 && !$0.hasLeft }
         for node in answering where node.replica?.status.isSynchronized == true {

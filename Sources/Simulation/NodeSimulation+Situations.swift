@@ -4,7 +4,7 @@ import Zab
 
 // Sequences of events that random disturbances would almost never cause.
 extension NodeSimulation {
-    /// Cuts off the leader, so that no other node gets its last proposals. When the leader comes
+    /// Disconnects the leader, so that no other node gets its last proposals. When the leader comes
     /// back, a TRUNC must remove these proposals. If the other nodes have written much while the
     /// leader was away, a SNAP must replace the whole state.
     func strandLeader() {
@@ -39,7 +39,7 @@ extension NodeSimulation {
         }
     }
 
-    /// Cuts off a node for a few seconds. Its clients give up within a second, and write again
+    /// Disconnects a node for a few seconds. Its clients give up within a second, and write again
     /// through other nodes. If these newer writes have taken effect, the older writes that wait at
     /// the first node must not take effect any more.
     func leaveBehind() {
@@ -51,10 +51,10 @@ extension NodeSimulation {
         after(500 + delay(2_000)) { [self] in if isChaotic { join(Set(ids)) } }
     }
 
-    /// Lets clients write through an observer, and soon write again through the leader. The older
+    /// Lets clients write through an observer, and a little later through the leader. The older
     /// writes must not take effect after the newer ones. Before the observer sends the older
-    /// writes, it asks the leader about the sessions. At this moment, it cannot know the newer
-    /// writes: they are not committed, because the disks of the followers hang.
+    /// writes, it asks the leader about the sessions. At this moment, the observer cannot know of
+    /// the newer writes: they are not committed, because the disks of the followers hang.
     func overtake(_ observer: SimulatedNode) {
         guard let leader, leader.isRunning, observer.isRunning else { return }
         for node in nodes where node !== leader && node.isVoter { node.diskHangsUntil = now + 500 }
@@ -63,7 +63,7 @@ extension NodeSimulation {
         }
     }
 
-    /// Cuts off the leader. The other nodes elect a new leader, and the old leader does not know
+    /// Disconnects the leader. The other nodes elect a new leader, and the old leader does not know
     /// this. Then one of two things happens. Either a follower of the new leader loses its disk,
     /// and can reach only the old leader. Or clients ask the old leader whether their sessions
     /// exist, and then send nothing for 10 seconds.
@@ -112,9 +112,9 @@ extension NodeSimulation {
     }
 
     /// Lets a client write through one node. If the answer takes too long, the client writes again
-    /// through another node. If the first node is paused, it continues later, and then notices that
-    /// the client has given up. A node that is not paused never notices this, as if the network
-    /// were broken.
+    /// through another node. If the first node is paused, it notices after the pause that the
+    /// client has given up. If the first node is not paused, it never notices this, as if the
+    /// network were broken.
     private func changeMind(
         _ client: Client, from first: SimulatedNode, to second: SimulatedNode,
         after patience: Int64
@@ -132,10 +132,10 @@ extension NodeSimulation {
         }
     }
 
-    /// Pauses the leader. Meanwhile, clients write through another node, the process of this node
-    /// restarts, and the clients write again through the new process. When the leader continues, it
-    /// finds the requests of both processes. The older writes must not take effect after the newer
-    /// ones.
+    /// Pauses the leader. Meanwhile, clients write through another node. Then the process of that
+    /// node restarts, and the clients write again through the new process. When the leader
+    /// continues, it finds the requests of both processes. The older writes must not take effect
+    /// after the newer ones.
     func stumble() {
         guard let leader,
             let node = nodes.filter({ $0 !== leader && $0.isVoter }).randomElement(
@@ -159,7 +159,7 @@ extension NodeSimulation {
     }
 
     /// Restarts all nodes. During the election, one of them loses data. Perhaps this node was the
-    /// best candidate, and votes that it sent before the loss arrive only now.
+    /// best candidate, and its earlier votes arrive at the other nodes only after the loss.
     func loseWhileLooking() throws(BrokenPromise) {
         for node in nodes {
             stop(node, powerLoss: false)
@@ -172,8 +172,8 @@ extension NodeSimulation {
     }
 
     /// Called when the first leader has committed the name of the ensemble, and no other node knows
-    /// this yet. Restarts the other nodes, or cuts them off from the leader. Then makes the leader
-    /// distrust its state.
+    /// this yet. Restarts the other nodes, or disconnects them from the leader. Then makes the
+    /// leader distrust its state.
     func doubtFirstLeader(_ leader: SimulatedNode) {
         if random.oneIn(2) {
             for node in nodes where node !== leader {

@@ -3,12 +3,12 @@ import Replica
 import Zab
 import ZnodeTree
 
-/// Simulates complete nodes in one thread. The protocol, the state machine, the request pipeline
-/// and the storage logic are the real ones. The network, the disks and the time are simulated. All
+/// Simulates complete nodes in one thread. The nodes run the real code for the protocol, the state
+/// machine, the requests and the storage. The network, the disks and the time are simulated. All
 /// random choices come from one seed.
 ///
 /// First there are many disturbances. Then a minimal quorum must make progress alone, and finally
-/// all nodes must recover. `Chronicle` checks what must be true at any time.
+/// all nodes must recover. `Chronicle` checks the guarantees that must hold at all times.
 package final class NodeSimulation {
     var random: SeededGenerator
     let faults: Faults

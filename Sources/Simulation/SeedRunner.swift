@@ -1,5 +1,5 @@
-/// Runs seeds. A seed always gives the same run. In one of 20 runs, a node gets a disk that comes
-/// from another ensemble.
+/// Runs one simulation for each seed. A seed always gives the same run. In one of 20 runs, a node
+/// gets a disk that comes from another ensemble.
 package struct SeedRunner: Sendable {
     package struct Outcome: Sendable {
         package let seed: UInt64
@@ -24,7 +24,7 @@ package struct SeedRunner: Sendable {
     /// What happens while `strangeDisk` is made.
     package static func traceOfOtherEnsemble() -> [String] {
         let other = NodeSimulation(seed: otherEnsemble, keepsTrace: true)
-        // The error is ignored, because the trace ends with it.
+        // The error is ignored, because the caller already knows it from `init`.
         try? other.run()
         return other.trace
     }

@@ -29,7 +29,7 @@ extension SimulatedNode {
         set(.mayHaveLost(bound: nil))
     }
 
-    /// Flips a bit of the newest log file, so that everything after it is lost.
+    /// Flips a bit of the newest log file, so that everything after this bit is lost.
     func rot() {
         editing { () throws(StorageError) in
             let logs = try disk.names(in: Self.folder).compactMap(FileNames.log(named:))
@@ -68,8 +68,8 @@ extension SimulatedNode {
         }
     }
 
-    /// Records on the disk that the node may have lost data, and the last transaction that it may
-    /// have acknowledged. So the node no longer relies on its data.
+    /// Records on the disk that the node may have lost data. The record contains the last
+    /// transaction that the node may have acknowledged. The node then no longer relies on its data.
     func noteLoss() {
         var bound = end
         editing { () throws(StorageError) in

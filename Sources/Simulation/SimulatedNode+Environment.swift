@@ -73,7 +73,7 @@ extension SimulatedNode: ReplicaEnvironment {
 
     private func sendToLeader(_ packet: QuorumPacket) {
         guard let uplink else { return }
-        // An ACKEPOCH with the epoch -1 is no promise to the leader, so its zxid is not checked.
+        // An ACKEPOCH with the epoch -1 is not a promise to the leader, so its zxid is not checked.
         let promisesNothing = packet.data?.starts(with: [0xFF, 0xFF, 0xFF, 0xFF]) ?? false
         if packet.kind == .ackEpoch, !promisesNothing, packet.zxid < end.zxid {
             world.fail("\(id) reports only \(packet.zxid), but has acknowledged \(end.zxid)")
@@ -125,8 +125,8 @@ extension SimulatedNode: ReplicaEnvironment {
         let isStored = storing { () throws(StorageError) in
             try directory?.noteLoss(.through(zxid))
         }
-        // If the disk has failed, it does not have the record. If the power has failed, only the
-        // next start shows this.
+        // If the disk has failed, the loss is not recorded. If the power has failed, only the next
+        // start shows whether the loss is recorded.
         guard isStored || isDying else { return }
         set(.mayHaveLost(bound: Bound(epoch: max(epoch, zxid.epoch), zxid: zxid)))
     }

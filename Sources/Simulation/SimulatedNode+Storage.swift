@@ -6,7 +6,7 @@ import ZnodeTree
 
 // The work of `NodeStorage`, in virtual time instead of on several threads.
 extension SimulatedNode {
-    /// Performs a disk operation for which the replica's thread waits.
+    /// Performs a disk operation that blocks the replica's thread.
     ///
     /// - Returns: Whether it has succeeded. If not, the node leaves the ensemble, or its process
     ///   ends.
@@ -37,8 +37,8 @@ extension SimulatedNode {
 
     // MARK: Log
 
-    /// Writes the next batch to the log, and syncs it a little later. If the process ends in
-    /// between, the batch is in the system's memory, but not on the disk.
+    /// Writes the next batch to the log, and syncs it a little later. If the process ends before
+    /// the sync, the batch is in the operating system's memory, but not on the disk.
     func writeSoon() {
         guard !isWriting, let generation = unwritten.first?.generation else { return }
         let batch = unwritten.prefix { $0.generation == generation }.map(\.record)

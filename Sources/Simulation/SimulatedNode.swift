@@ -37,7 +37,8 @@ final class SimulatedNode {
     /// When the process continues after a pause. Until then, its inputs wait.
     private var goesOnAt: Int64 = 0
     private var waiting: [Input] = []
-    /// The numbers of the clients' requests that the process has read and not answered yet.
+    /// The numbers of the requests that the process has read from clients, but has not answered
+    /// yet.
     var unanswered: Set<Int> = []
     /// Until this time, no sync of the disk ends.
     var diskHangsUntil: Int64 = 0
@@ -237,7 +238,7 @@ final class SimulatedNode {
     /// Called when the node can rely on its history as it is now.
     func trust(_ state: PeerState) {
         integrity = .trusted
-        // The epoch in memory may be saved only by the next effect.
+        // The epoch is taken from the disk, because the epoch in memory is perhaps not saved yet.
         let durable = state.history.durable
         end = Bound(epoch: max(epochs?.current ?? 0, durable.epoch), zxid: durable)
     }
@@ -295,8 +296,8 @@ final class SimulatedNode {
         }
     }
 
-    /// Whether to perform the next effect. Sometimes ends the process instead, because a real
-    /// process can end between any two effects.
+    /// Whether to perform the next effect. Sometimes this method ends the process instead, because
+    /// a real process can end between any two effects.
     func acts() -> Bool {
         if isDying || hasLeft { return false }
         if case .restart? = fate { return false }
@@ -346,7 +347,7 @@ final class SimulatedNode {
     // MARK: Clients
 
     /// Makes a completion that gives the answer to the client at the end of the step, unless the
-    /// process ends before.
+    /// process ends earlier.
     func answering<Outcome: Sendable>(
         _ number: Int, _ tell: @escaping (Outcome) -> Void
     ) -> @Sendable (Outcome) -> Void {

@@ -1,6 +1,6 @@
 package import Jute
 
-/// An error when data are read from the disk or written to it.
+/// An error that occurs when data are read from the disk or written to it.
 package enum StorageError: Error, Equatable, Sendable {
     /// A file operation failed. If a write has failed, the content of the file is unknown.
     case disk(DiskError)

@@ -20,14 +20,15 @@ package enum Effect: Equatable, Sendable {
     /// Durable before the next effect.
     case saveCurrentEpoch(Epoch)
     /// Durable before the next effect. Saves that this server's history up to `through` may be
-    /// incomplete. The server assumes this at every start, until the effect `trustHistory` is
+    /// incomplete. At every start, the server assumes this loss, until the effect `trustHistory` is
     /// performed.
     case saveLoss(through: Zxid)
     /// Durable before the next effect. Saves that this server's history can be relied on. A server
     /// that restarts before this effect is complete must not rely on its history yet, even if an
     /// epoch or a leader's state was already saved.
     case trustHistory
-    /// Append to the log. When the entry is on disk, send `Input.logged` with the same generation.
+    /// Append to the log. When the proposal is on disk, send `Input.logged` with the same
+    /// generation.
     case append(Proposal, generation: Int)
     /// Wait until everything appended is on disk, then send `Input.drained`.
     case drainLog

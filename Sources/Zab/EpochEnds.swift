@@ -10,7 +10,8 @@ package struct EpochEnds: Equatable, Sendable {
     /// At most one end for each epoch.
     package private(set) var list: [EpochEnd] = []
 
-    /// How many epochs are remembered. A learner that is more epochs behind gets the whole state.
+    /// How many epochs are remembered. If a learner is behind by more epochs than this, it gets the
+    /// whole state.
     private static let most = 4_096
 
     package init() {}
@@ -32,8 +33,9 @@ package struct EpochEnds: Equatable, Sendable {
         append(EpochEnd(last: proposal.zxid, beginning: beginning))
     }
 
-    /// ZooKeeper 3.5 removes the digest from a transaction before it logs it. The bytes then differ
-    /// from those on other servers, so their checksum says nothing. Errors never have a digest.
+    /// ZooKeeper 3.5 logs a transaction without its digest. The bytes then differ from those on
+    /// other servers, so the checksums cannot be compared. Error transactions have no digest on any
+    /// server, so the result is false for them.
     private static func lacksDigest(_ proposal: Proposal) -> Bool {
         // Bytes that cannot be read are compared as they are.
         guard let record = try? TxnRecord(payload: proposal.payload) else { return false }

@@ -2,8 +2,8 @@ package import Jute
 
 /// Why a server is excluded from the ensemble until an administrator decides.
 package enum Hold: Equatable, Sendable {
-    /// The other servers have the data of a different ensemble, which has this name. Nil if it has
-    /// no name.
+    /// The other servers have the data of a different ensemble. The value is the name of that
+    /// ensemble; nil if it has no name.
     case otherEnsemble(EnsembleID?)
     /// The ensemble's name in the configuration (`cluster.id`) differs from the name in the data.
     case otherName

@@ -8,8 +8,9 @@ package enum Input: Sendable {
     case start(heldFor: Hold?)
     /// Time has passed. The driver must send this at `Peer.nextDeadline`, or earlier.
     case tick
-    /// This server has saved an epoch, and could do nothing else for this time. Packets from other
-    /// servers may have arrived meanwhile, so the time limits for these servers are extended.
+    /// Saving an epoch took this long, and this server could do nothing else during that time.
+    /// Packets from other servers may have arrived meanwhile, so the time limits for these servers
+    /// are extended.
     case wasBusy(for: Milliseconds)
     /// Asks the other voters to prefer other candidates for the next 10 s.
     case pause
@@ -32,8 +33,8 @@ package enum Input: Sendable {
 
     // MARK: Log
 
-    /// The disk holds everything up to this zxid that was appended with this generation. Reports of
-    /// an older generation are ignored.
+    /// The transactions that were appended with this generation are on disk, up to this zxid.
+    /// Reports of an older generation are ignored.
     case logged(through: Zxid, generation: Int)
     /// The answer to `drainLog`: the whole log is on disk.
     case drained
@@ -69,7 +70,7 @@ package enum Input: Sendable {
     case logRead([Proposal], for: LearnerConnection)
     /// Proposes a transaction. Its zxid must be the last result of `Peer.zxidOfNextProposal`.
     case propose(Proposal)
-    /// The answer to `revalidate`: whether the session is alive.
+    /// The answer to the effect `revalidate`: whether the session is alive.
     case revalidated(SessionID, valid: Bool, for: LearnerConnection)
     /// Tells a learner that one of its sessions is now used through another server. A ZooKeeper
     /// server ignores this. It notices the change when the leader refuses a request of the session.

@@ -10,9 +10,9 @@ extension Peer {
         if emptiness.question != 0 { state.emptinessQuestions[voter] = emptiness.question }
         emptinessPoll?.receive(emptiness, from: voter)
         if let poll = emptinessPoll, poll.isUnanimous {
-            // Perhaps this server is not new, but has lost its disk, and with it a promise to
-            // follow an epoch. Another voter may have made the same promise. So this server accepts
-            // the highest epoch that the others have promised to follow.
+            // Perhaps this server is not new, but has lost its disk, and so has forgotten a promise
+            // to follow an epoch. Another voter may have made the same promise. So this server
+            // accepts the highest epoch that the others have promised to follow.
             if poll.highestPromise > state.acceptedEpoch { state.accept(poll.highestPromise) }
             state.trustHistory()
             look()

@@ -45,8 +45,9 @@ extension Peer {
             // history is then ahead of this log. Otherwise, the sender belongs to another ensemble.
             let theirs = Bound(epoch: notification.peerEpoch, zxid: notification.zxid)
             guard state.ensembleID == nil || theirs > state.end else { return false }
-            // If this server's log has a different name, the decision depends on the sender's own
-            // history. A vote shows this history only if the sender votes for itself.
+            // If this server's log has a different name, this server gives up its history only if
+            // the sender's own history is ahead. A vote shows the sender's history only if the
+            // sender votes for itself.
             if state.ensembleID == nil || sender == notification.leader { takeOverName() }
             return true
         }
@@ -60,9 +61,10 @@ extension Peer {
         // a leader.
         guard isLooking else { return false }
         let others = Set(state.strangers.filter { $0.value == name }.keys)
-        // Votes of a replaced ensemble do not count, even from a quorum. But if that ensemble still
-        // has a leader, and no leader has used this server's restored data, the restore was a
-        // mistake. ZooKeeper servers would elect this server, because they ignore names.
+        // Votes of a replaced ensemble do not count, even from a quorum. But the restore was a
+        // mistake if that ensemble still has a leader, and no leader has used this server's
+        // restored data. This server is then held. Otherwise ZooKeeper servers would elect it,
+        // because they ignore names.
         let isOutnumbered =
             state.replacedEnsembles.contains(name)
             ? notification.state == .leading && state.isUntriedRestoration(state.end)
@@ -73,10 +75,10 @@ extension Peer {
 
     /// Stops relying on this server's history, because it may come from another ensemble.
     ///
-    /// Another voter has a committed name. So a quorum has this name, and all transactions before
-    /// it. This server has no committed name. It cannot become leader until it has received a
-    /// leader's whole state. This decision is not saved. After a restart, this server compares the
-    /// names again.
+    /// Another voter has a committed name. So a quorum has the transaction with this name, and all
+    /// earlier transactions. This server has no committed name. It cannot become leader until it
+    /// has received a leader's whole state. This decision is not saved. After a restart, this
+    /// server compares the names again.
     private mutating func takeOverName() {
         guard isLooking else { return }
         let logged = state.ensembleID

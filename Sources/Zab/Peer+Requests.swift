@@ -1,6 +1,6 @@
 package import Jute
 
-// Requests of the driver that have an immediate result, unlike an `Input`.
+// Requests of the driver. Unlike an `Input`, each of them has an immediate result.
 
 extension Peer {
     // MARK: Learner
@@ -69,18 +69,18 @@ extension Peer {
         withReadOnlyLeader { $0.learners() } ?? []
     }
 
-    /// The zxid after which the log must keep all transactions, because a learner still needs them.
-    /// Nil if every learner has everything.
+    /// The log must keep all transactions after this zxid, because a learner still needs them. Nil
+    /// if every learner has everything.
     package var oldestAwaited: Zxid? { withReadOnlyLeader { $0.oldestAwaited } ?? nil }
 
-    /// Returns the time up to which the leader knows every use of a session, on any server.
-    /// Learners report later uses with their next answers to PINGs.
+    /// Returns the time up to which the reports of all learners are complete. In its answers to
+    /// PINGs, a learner reports which sessions its clients have used.
     package func reportedAt(now: Milliseconds) -> Milliseconds {
         withReadOnlyLeader { $0.reportedAt(now: now) } ?? now
     }
 
-    /// Returns for how long the reports of a disconnected learner are missing, and sets this time
-    /// to 0. If this time is long, the caller must renew all sessions.
+    /// Returns the time between a learner's last report and its disconnection, and resets this time
+    /// to 0. If the result is large, the caller must renew all sessions.
     ///
     /// Learners regularly report which sessions their clients have used. When a learner
     /// disconnects, the leader does not know which sessions were used after the last report. If

@@ -128,8 +128,9 @@ package struct Peer: Sendable {
         guard state.integrity == .trusted, state.ensemble.voters != [state.id] else { return }
         // From now on, this server votes only for candidates that have everything up to `last`. For
         // a follower, `last` is the end of its log on disk, because it has acknowledged this log.
-        // An established leader uses its last committed transaction: perhaps no other server has
-        // its uncommitted ones, and then this server could vote for no candidate.
+        // For an established leader, `last` is its last committed transaction. The reason: perhaps
+        // no other server has the leader's uncommitted transactions. If `last` included them, this
+        // server could vote for no candidate.
         let isEstablished = withReadOnlyLeader { $0.isEstablished } ?? false
         let last = isEstablished ? state.history.lastCommitted : state.history.durable
         state.giveUpHistory(through: last)
@@ -322,9 +323,10 @@ package struct Peer: Sendable {
     }
 
     private mutating func notify(_ peer: PeerID, _ stand: Notification.State, _ vote: Vote) {
-        // If another server finds the name of its own ensemble in `replaced`, it is held. This must
-        // not happen if only this server was restored from a copy, by mistake or for a test. So
-        // this server sends `replaced` only after a leader has used the restored data.
+        // Another server is held if it finds the name of its own ensemble in `replaced`. But
+        // perhaps this server alone was restored from a copy, by mistake or for a test. The other
+        // servers must not be held in that case. So this server sends `replaced` only after a
+        // leader has used the restored data.
         let tellsReplaced = state.isNameCommitted && !state.isUntriedRestoration(state.end)
         let notification = Notification(
             state: stand, leader: vote.leader, zxid: vote.zxid, electionEpoch: logicalClock,

@@ -1,7 +1,7 @@
 package import Jute
 
 /// The end of a server's history. If the server has lost a part of its history, this is the end
-/// before the loss. Another history that ends here or later contains everything that the server
+/// before the loss. If another history ends here or later, it contains everything that the server
 /// ever acknowledged.
 ///
 /// - Source: docs/internals/zab.md, "Integrity".
@@ -68,24 +68,24 @@ package struct PeerState: Sendable {
     var restoredAt: Zxid?
     /// Whether `ensembleID` is committed. Only a committed name is sent to other servers.
     var isNameCommitted = true
-    /// Whether this server has been synchronized with a leader since its start. If so, it belongs
-    /// to the ensemble.
+    /// Whether this server has been synchronized with a leader since its start. If so, this server
+    /// certainly belongs to the ensemble.
     var hasBeenInLine = false
     /// Voters that have the history of another ensemble, and the name of that ensemble.
     package internal(set) var strangers: [PeerID: EnsembleID] = [:]
-    /// The number of the last question that each voter with an empty disk has asked, see
-    /// `EmptinessPoll`.
+    /// For each voter with an empty disk, the number of its last question, see `EmptinessPoll`.
     var emptinessQuestions: [PeerID: UInt64] = [:]
     /// Voters that are disconnected, and have sent nothing since they disconnected.
     var absent: Set<PeerID> = []
     /// When this server last left a working quorum, as its leader or as a learner. If it has not
     /// been in one since its start, this is the time of the start.
     var leaderlessSince: Milliseconds
-    /// Until this time, this server asks the other voters to prefer other candidates. It does so
-    /// after it was elected and no quorum could follow it, and while its disk is full.
+    /// Until this time, this server asks the other voters to prefer other candidates. It asks if it
+    /// was elected but no quorum could follow it. It also asks if its disk or memory is nearly
+    /// full, or if its disk is much too slow.
     var pausesUntil: Milliseconds = .min
     var reachability = Reachability()
-    /// For how long the reports of a disconnected learner are missing, see `Peer.takeSilence`.
+    /// The time between a learner's last report and its disconnection, see `Peer.takeSilence`.
     var silence: Milliseconds = 0
     package internal(set) var now: Milliseconds
     /// How many committed transactions this server may discard without an administrator's approval.
@@ -109,13 +109,15 @@ package struct PeerState: Sendable {
     /// Whether a history with this end was restored from a copy (`aviary data restore`), and no
     /// leader has used it yet.
     ///
-    /// Restored data end with the zxid `epoch|0`, which no transaction has, and only a restore leads
-    /// to an epoch above `longestEpochJump`. But the state of a ZooKeeper leader ends like this too,
-    /// in each later epoch without a transaction.
+    /// Restored data have two properties. They end with the zxid `epoch|0`, which no transaction
+    /// has. Their epoch is above `longestEpochJump`, which happens only after a restore. But after
+    /// a restore, the state of a ZooKeeper leader has both properties too, if its epoch has no
+    /// transaction yet. So the end is also compared with the zxid of the restore.
     func isUntriedRestoration(_ end: Bound) -> Bool {
         guard end.epoch > Leader.longestEpochJump, end.zxid == Zxid(epoch: end.epoch, counter: 0)
         else { return false }
-        // Restored data of ZooKeeper have no lineage. They are the first data with a high epoch.
+        // If the restored data come from ZooKeeper, they have no lineage, and `restoredAt` is nil.
+        // The end of the first epoch above `longestEpochJump` is then used instead.
         let first = history.ends.list.first { $0.last.epoch > Leader.longestEpochJump }?.last
         return end.zxid <= restoredAt ?? first ?? end.zxid
     }

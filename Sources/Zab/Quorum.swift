@@ -40,8 +40,8 @@ package enum QuorumVerifier: Equatable, Sendable {
         }
     }
 
-    /// How many of these servers can fail, no matter which ones, while the others are still a
-    /// quorum. 0 if all of these servers together are no quorum.
+    /// How many servers in `live` can fail without a loss of the quorum, no matter which ones fail.
+    /// 0 if `live` itself is not a quorum.
     package func failureTolerance(of live: Set<PeerID>) -> Int {
         guard isQuorum(live) else { return 0 }
         switch self {

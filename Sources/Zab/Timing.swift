@@ -26,14 +26,14 @@ package struct Timing: Equatable, Sendable {
     /// finishes the election a little later than its followers, and only then begins to listen.
     package var leaderConnectPeriod: Milliseconds = 2000
 
-    /// If no quorum could follow a new leader, or if a leader's disk is full, the leader asks the
-    /// other voters to prefer other candidates for this time.
+    /// How long a server asks the other voters to prefer other candidates. For the reasons, see
+    /// `PeerState.pausesUntil`.
     package var leadershipPause: Milliseconds = 10_000
-    /// A server that has had no leader for this time assumes that some voters cannot reach each
-    /// other.
+    /// If a server has been without a leader for this time, it assumes that some voters cannot
+    /// reach each other.
     package var electionPatience: Milliseconds = 1000
-    /// A server that has had no leader for `electionPatience` plus this time follows a leader even
-    /// if it does not hear the leader's followers.
+    /// If a server has been without a leader for `electionPatience` plus this time, it follows a
+    /// leader even without messages from the leader's followers.
     package var leaderPatience: Milliseconds = 4000
 
     package init() {}

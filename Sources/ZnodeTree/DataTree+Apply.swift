@@ -86,7 +86,7 @@ extension DataTree {
         guard slash + 1 < path.count else { return .badArguments }
         if store[parent].flags.contains(.ephemeral) {
             // This happens only when the log is replayed over a fuzzy snapshot. Later transactions
-            // in the log delete this child, and replace its parent by an ephemeral with the same
+            // in the log delete this child and its parent, and create an ephemeral at the parent's
             // path. The snapshot already has this ephemeral, so the child cannot be created.
             return .noChildrenForEphemerals
         }
@@ -150,9 +150,9 @@ extension DataTree {
         return .ok
     }
 
-    /// Removes a znode and everything below it. A deleted znode can only have children here if the
-    /// log is replayed over a fuzzy snapshot. In this case, the snapshot has children of a newer
-    /// znode with the same path. Later transactions in the log create these children again.
+    /// Removes a znode and everything below it. The znode can have children only if the log is
+    /// replayed over a fuzzy snapshot. In this case, the snapshot has children of a newer znode
+    /// with the same path. Later transactions in the log create these children again.
     private mutating func removeSubtree(_ top: UInt32) {
         var number = top
         while true {
@@ -210,7 +210,8 @@ extension DataTree {
     }
 
     /// Closes a session. Deletes the ephemerals in `paths`, and then all other ephemerals of the
-    /// session, because transactions of ZooKeeper before 3.6 do not list any paths.
+    /// session. The second step is needed because ZooKeeper before 3.6 lists no paths in this
+    /// transaction.
     private mutating func closeSession(
         _ session: SessionID, paths: [ZnodePath], _ result: inout TxnResult
     ) {

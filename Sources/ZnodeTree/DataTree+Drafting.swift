@@ -6,7 +6,7 @@ extension DataTree {
     /// The longest time to live, in milliseconds.
     package static var longestTTL: Int64 { ZnodeMode.longestTTL }
 
-    /// Whether names and data use nearly all memory that a tree can have.
+    /// Whether the names and data of the znodes use nearly all memory that a tree can have.
     package var isNearlyFull: Bool { store.isNearlyFull }
 
     /// Creates a znode, or replaces the data and the ACL of an existing one. Does not set the

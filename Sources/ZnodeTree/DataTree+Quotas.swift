@@ -1,11 +1,11 @@
-/// Counts znodes and bytes for quotas. The numbers for a subtree are the data of its
-/// `zookeeper_stats`. Counting does not change the stat of this znode.
+/// Counts znodes and bytes for quotas. The counts of a subtree are stored as the data of a znode
+/// named `zookeeper_stats`. Counting does not change the stat of this znode.
 ///
 /// Only znodes that are really added, removed or changed are counted. So a znode is not counted
 /// twice when the log is replayed.
 extension DataTree {
     /// Counts a change at `path`, if a subtree that contains this path has a quota. If there are
-    /// several such subtrees, only the numbers of the smallest one change.
+    /// several such subtrees, only the counts of the smallest one change.
     mutating func account(_ path: [UInt8], count: Int64, bytes: Int64) {
         guard let subject = quotas.deepest(around: path[...]) else { return }
         let statsPath = Quotas.statsPath(of: subject)
@@ -53,8 +53,8 @@ extension DataTree {
             guard store.name(of: number).elementsEqual(Quotas.limitsName) else { return }
             found.append(store.path(of: store[number].parent).dropFirst(Quotas.prefix.count))
         }
-        // If a quota contains another one, the inner one is counted first, so that its znodes are
-        // not visited again for the outer one.
+        // A subtree with a quota may contain another such subtree. The inner one is counted first,
+        // so that its znodes are not visited again for the outer one.
         var counted: [UInt32: QuotaValues] = [:]
         for subject in found.sorted(by: { $0.count > $1.count }) {
             if !subject.isEmpty { quotas[subject] = () }
@@ -97,7 +97,7 @@ extension DataTree {
     }
 
     /// Calls `body` with a znode and everything below it, parents first. If `body` returns false,
-    /// the znodes below the present one are left out.
+    /// the znodes below that znode are skipped.
     private func visit(_ top: UInt32, _ body: (UInt32) -> Bool) {
         guard body(top) else { return }
         // The roots of the treaps that must still be visited. A treap is a search tree of siblings.

@@ -196,8 +196,8 @@ extension DataTree {
     /// count, even if the tree keeps it for later znodes.
     package var liveBytes: Int { store.liveBytes + acls.liveBytes }
 
-    /// Computes the digest again from all bytes. It differs from `digest` only if memory is damaged
-    /// or the code has a bug.
+    /// Computes the digest again from all bytes. The result differs from `digest` only if memory is
+    /// damaged or the code has a bug.
     package func recomputedDigest() -> UInt64 {
         var sum: UInt64 = 0
         forEachDescendant(of: ZnodeStore.root) { number in

@@ -17,12 +17,13 @@ package import Jute
 package struct Lineage: Equatable, Sendable {
     /// The id of the ensemble. It never changes.
     package var ensemble: EnsembleID
-    /// The id of the current history. Every new lineage uses the id of the ensemble for it.
+    /// The id of the current history. In a new lineage, it is equal to `ensemble`.
     package var history: UInt64
     /// The parts that recoveries have discarded, in order.
     package var discarded: [Branch] = []
     /// Earlier ensembles that an administrator has replaced with this one, in order. A member that
-    /// still has the data of a replaced ensemble is held as soon as it learns this.
+    /// still has the data of such an ensemble is held as soon as it learns that its ensemble was
+    /// replaced.
     package private(set) var replaced: [EnsembleID] = []
 
     /// How many replaced ensembles are remembered. There is a limit because every vote contains

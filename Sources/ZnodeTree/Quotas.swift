@@ -18,8 +18,8 @@ enum Quotas {
         return rest.isEmpty || rest.first == UInt8(ascii: "/") ? rest : nil
     }
 
-    /// Whether the znode is a `zookeeper_stats`. When such a znode is created, the znodes in the
-    /// subtree with the quota are counted.
+    /// Whether the znode is a `zookeeper_stats`. When such a znode is created, all znodes that the
+    /// quota applies to are counted.
     static func isCount(_ path: ZnodePath) -> Bool {
         path.name.elementsEqual(statsName) && path.bytes.starts(with: prefix)
     }
@@ -42,8 +42,8 @@ extension QuotaValues {
     ///
     /// - Parameter text: The data of the znode.
     init?(text: some Collection<UInt8>) {
-        // Clients can write these texts, and every change in the subtree reads them. So a long text
-        // is refused before it is copied.
+        // Clients can write this text, and it is read for every change in the subtree. So a long
+        // text is refused before it is copied.
         guard text.count <= QuotaValues.longestText else { return nil }
         self.init()
         let text = Array(text)

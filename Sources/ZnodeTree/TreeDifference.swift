@@ -3,8 +3,8 @@ package import Jute
 /// The operations that change a subtree to the state that it has in another tree.
 ///
 /// Ephemerals belong to their sessions. So they are not created, changed or deleted, and their
-/// ancestors are kept. Znodes at or below `/aviary` and `/zookeeper` are only compared if the given
-/// subtree lies there too.
+/// ancestors are kept. Znodes at or below `/aviary` and `/zookeeper` are compared only if the root
+/// of the subtree is at or below one of these paths.
 package struct TreeDifference: Sendable {
     package struct Rules: Equatable, Sendable {
         /// Whether to change existing znodes that differ from the target. If not, they are
@@ -148,8 +148,8 @@ package struct TreeDifference: Sendable {
     }
 
     private func hasSameData(_ current: ZnodeID, _ target: ZnodeID) -> Bool {
-        // A `zookeeper_stats` never counts as different, because each server updates its data
-        // itself.
+        // A `zookeeper_stats` never counts as different, because each server computes the data of
+        // this znode itself.
         if path.isAtOrBelow(SystemPath.zookeeper), Quotas.isCount(currentTree.path(of: current)) {
             return true
         }

@@ -25,7 +25,8 @@ package struct Change: Equatable, Sendable {
     package struct Replaced: Equatable, Sendable {
         /// The stat of the znode before a change of its data or ACL.
         package var stat: Stat?
-        /// The data before a change of data or a deletion; nil also if the data was null.
+        /// The data before a change of data or a deletion; nil if the data were null, and for other
+        /// kinds of change.
         package var data: [UInt8]?
         /// The ACL before a change of the ACL.
         package var acl: [ACL]?

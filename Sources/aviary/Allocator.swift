@@ -11,7 +11,7 @@ enum Allocator {
     ///
     /// Does nothing if MALLOC_CONF is set, because the operator has then configured the allocator.
     ///
-    /// - Parameter logger: Gets a warning if this fails.
+    /// - Parameter logger: Gets a warning if jemalloc cannot be configured.
     static func returnUnusedMemory(_ logger: Logger) {
         guard ProcessInfo.processInfo.environment["MALLOC_CONF"] == nil else { return }
         let code = CJemallocReturnUnusedMemory()

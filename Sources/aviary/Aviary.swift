@@ -13,8 +13,9 @@ struct Aviary: AsyncParsableCommand {
         subcommands: [Serve.self, Local.self, DataCommand.self])
 }
 
-/// The entry point. `main` is not asynchronous. If it were, Dispatch would open file descriptors
-/// before the first line of `main`, and these could get the numbers of closed standard descriptors.
+/// The entry point. `main` is not asynchronous. With an asynchronous `main`, Dispatch would open
+/// file descriptors before the first line of `main`. If standard input, output or error is closed,
+/// one of these descriptors could get its number.
 @main
 enum Program {
     static func main() {

@@ -75,12 +75,13 @@ struct Member {
         backups?.cancel()
         server.stop()
         await gateway.stop()
-        // Clients that waited for a lock have now got an error. They do not know about their
-        // entries in the lock's queue, so this node deletes the entries. Wait until this is done.
+        // Clients that were waiting for a lock have now received an error. They do not know about
+        // their entries in the lock's queue, so this node deletes the entries. Wait up to one
+        // second until they are deleted.
         await node.settle(within: .seconds(1))
         await node.stop()
-        // Break the reference cycle: these closures refer to the server, the server to the gateway,
-        // and the gateway to the node.
+        // Break the reference cycle: the node's `onBatchEnded` closures refer to the server, the
+        // server to the gateway, and the gateway to the node.
         node.onBatchEnded {}
         node.waits.onBatchEnded {}
     }

@@ -14,8 +14,8 @@ package struct Credentials: Equatable, Sendable {
     /// No identities. For OPTIONS requests, which browsers send without credentials.
     static let none = Credentials(identities: [], isAdmin: false)
 
-    /// Whether the client has sent credentials. If not, a refusal may have the status 401, which
-    /// asks for them, instead of 403.
+    /// Whether the client has sent credentials. If not, a refusal may have status 401 instead of
+    /// 403. Status 401 asks the client for credentials.
     package var areGiven: Bool { isAdmin || identities.contains { $0.scheme == "digest" } }
 }
 

@@ -79,7 +79,7 @@ package struct OriginCheck: Sendable {
         return name.isEmpty ? nil : String(name)
     }
 
-    /// Whether the text is empty, or a colon and at most five digits.
+    /// Whether the text is empty, or consists of a colon and at most five digits.
     private static func isPort(_ text: Substring) -> Bool {
         if text.isEmpty { return true }
         let digits = text.dropFirst()

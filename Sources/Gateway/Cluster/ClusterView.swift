@@ -29,8 +29,8 @@ struct ClusterView: Equatable, Sendable {
         return isHealthy ? quorum.failureTolerance(of: live) : 0
     }
 
-    /// A weak entity tag. It does not depend on zxids, so it changes only when something happens
-    /// that a waiting client wants to know.
+    /// A weak entity tag. It does not depend on zxids, so it changes only if the change is
+    /// important for a waiting client.
     var tag: EntityTag {
         var text = "\(id ?? "")|\(epoch)|\(leader ?? -1)|\(isHealthy)|\(alarms)|\(recovery)"
         for member in members {

@@ -45,13 +45,13 @@ extension Gateway {
         return state
     }
 
-    /// A state of the cluster that is at most `age` old. Requests and streams that wait for a
-    /// change use it, because thousands of them can need a state at the same time, and it takes
-    /// long to make one.
+    /// A state of the cluster that is at most `age` old. This method is for requests and streams
+    /// that wait for a change. Thousands of them can need a state at the same time, and it takes
+    /// long to make a new state.
     ///
     /// The state always contains the change that woke the request, because `watchCluster` stores
-    /// the new state before it wakes the requests. It is never older than a state that a client has
-    /// already received.
+    /// the new state before it wakes the requests. The state is never older than a state that a
+    /// client has already received.
     func recentClusterState(within age: Duration = .milliseconds(100)) -> ClusterState {
         if let last = lastClusterState.withLock({ $0 }), ContinuousClock.now - last.time < age {
             return last

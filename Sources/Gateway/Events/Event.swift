@@ -51,7 +51,7 @@ struct Event: Sendable {
         EventCursor(zxid, position: position + 1, history: history)
     }
 
-    /// Writes the members of the event. The caller begins and ends the JSON object.
+    /// Writes the JSON members of the event. The caller begins and ends the JSON object.
     func write(to json: inout JSONWriter, includingValue: Bool) {
         json.member("zxid", zxid)
         json.member("type", kind.rawValue)
@@ -180,9 +180,9 @@ struct EventFilter: Sendable {
         paths.sorted().map { Interest($0, scope, kinds) }
     }
 
-    /// A fast check before `matches`: if it returns false, the client wants no event of this
-    /// change. The speed matters when one transaction deletes thousands of znodes, and a different
-    /// client waits for each of them.
+    /// A fast check before `matches`. If this check returns false, the client wants no event of
+    /// this change. The speed matters when one transaction deletes thousands of znodes, and each
+    /// znode has its own waiting client.
     func mayMatch(changeOf path: ZnodePath) -> Bool {
         fewPaths.isEmpty || fewPaths.contains { path.isAtOrBelow($0) }
     }

@@ -5,8 +5,9 @@ import Node
 /// or at the end of a transaction. Clients can use a cursor on every node, and do not have to
 /// understand its text.
 ///
-/// The text is `<zxid>.<position>.<history>`, with 16 hex digits, 1 to 9 decimal digits and 8 hex
-/// digits. The position `z` means the end of the transaction.
+/// The text is `<zxid>.<position>.<history>`. The zxid has 16 hex digits, the position has 1 to 9
+/// decimal digits, and the history's name has 8 hex digits. The position `z` means the end of the
+/// transaction.
 package struct EventCursor: Equatable, Sendable {
     package var zxid: Zxid
     /// How many events of the transaction `zxid` are before the cursor, including events that a

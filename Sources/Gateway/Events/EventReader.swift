@@ -43,9 +43,9 @@ struct EventReader: Sendable {
     var partsTransactions = false
 
     private static let mostTransactions = 1_000
-    /// A batch ends when its values have this total size, because the answer stays in memory until
-    /// the client has read it. `longestPiece` is for batches that can end within a transaction, and
-    /// `longestBatch` is for other batches.
+    /// A batch ends when its values have this total size. The size is limited because the answer
+    /// stays in memory until the client has read it. `longestPiece` is for batches that can end
+    /// within a transaction, and `longestBatch` is for other batches.
     private static let longestPiece = 256 << 10
     private static let longestBatch = 8 << 20
 

@@ -28,8 +28,8 @@ final class EventStream: Sendable {
         var wait: WaitService.ID?
         /// Whether the connection has taken the last piece and has room for the next one.
         var isDrained = false
-        /// Whether another thread is reading the next piece from the disk, or making it on the
-        /// queue `catchingUp`.
+        /// Whether another thread is preparing the next piece: it reads from the disk, or it makes
+        /// the piece on the queue `catchingUp`.
         var isReading = false
         /// Whether the stream waits for history that is missing on this node. Another member may
         /// send it.
@@ -37,9 +37,9 @@ final class EventStream: Sendable {
         /// The cursor at which the stream last waited for missing history. The stream does not wait
         /// a second time at the same cursor.
         var missing: EventCursor?
-        /// The value of `ChangeHistory.revocations` when the stream began, or when it last told the
-        /// client to read the current state. If the present value is higher, the client may have
-        /// got events that were wrong or never committed.
+        /// The value of `ChangeHistory.revocations` when the stream began, or when the stream last
+        /// told the client to read the current state. If the present value is higher, the client
+        /// may have got events that were wrong or never committed.
         var revocations: Int
         var isOver = false
         /// The size of a long piece that the client has not received yet. 0 if there is none.
@@ -257,8 +257,8 @@ final class EventStream: Sendable {
             var looks = 0
             while looks < EventStream.mostLooks, gateway.node.history.floor > cursor.after,
                 !self.state.withLock({ $0.isOver }),
-                // Check only every tenth time whether another member can still send the history,
-                // because this check has to parse the members' reports.
+                // Check whether another member can still send the history. Do this only every tenth
+                // time, because the check has to parse the members' reports.
                 looks % 10 > 0 || gateway.members.mayComplete(historyAfter: cursor.after),
                 (try? await Task.sleep(for: .milliseconds(100))) != nil
             {
@@ -314,7 +314,7 @@ final class EventStream: Sendable {
         return bytes
     }
 
-    /// Sends the present cursor to the client. A client without events would otherwise keep
+    /// Sends the present cursor to the client. Otherwise, a client that gets no events would keep
     /// an old cursor, which expires after some time.
     private func tellCursor(_ event: String, hasID: Bool = true, _ state: inout State) {
         state.told = state.cursor

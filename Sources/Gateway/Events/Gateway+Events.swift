@@ -43,8 +43,8 @@ extension Gateway {
     }
 
     /// Answers with a stream of Server-Sent Events. A browser's `EventSource` does not reconnect
-    /// after an error status. So the stream also opens if there is no quorum. If the client's
-    /// cursor cannot be used, the stream tells the client so in its first event.
+    /// after an error status. So the stream opens even if there is no quorum. If the client's
+    /// cursor cannot be used, the first event of the stream reports this.
     private func serverSentEvents(
         _ reader: EventReader, _ call: Call
     ) throws(Problem) -> HTTPResponse? {
@@ -113,7 +113,7 @@ extension Gateway {
                 throw Problem(.cursorDiverged)
             }
             try checkHistory(of: cursor)
-            // If this node does not know the name yet, the cursor keeps the one that it has.
+            // If this node does not know the history's name yet, keep the name in the cursor.
             if historyName != 0 { cursor.history = historyName }
             return cursor
         }
@@ -255,7 +255,7 @@ private final class EventPolling: Sendable {
         // Advance the cursor even if there are no events for the client. An old cursor expires when
         // the node deletes the events after it from its history.
         cursor.withLock { $0.advance(after: occasion) }
-        // Other requests wait for this thread. So it only finds out whether there are events, and
+        // Other requests wait for this thread. So only find out here whether there are events, and
         // how many. If there are many, the answer is made on another queue.
         var first = reader
         first.limit = Gateway.shortWorkZnodes
@@ -286,7 +286,8 @@ private final class EventPolling: Sendable {
             case .expired where isFromNow:
                 // While the request waited, this node received a leader's whole state, so it lacks
                 // the events after `start`. Do not redirect the client: its URL has no cursor, so
-                // another member would begin with later events. Send it the cursor instead.
+                // another member would begin with later events. Send the cursor to the client
+                // instead.
                 return .answer(answer(EventBatch(next: start, hasMore: true)))
             case .expired(let floor) where isFromOldest && floor > start.zxid:
                 cursor.withLock { $0.advance(through: floor) }

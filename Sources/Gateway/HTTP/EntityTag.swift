@@ -75,8 +75,8 @@ package struct EntityTag: Hashable, Sendable {
     /// Whether this is the tag of a znode's plain bytes.
     fileprivate var isRawForm: Bool { opaque.count == 16 && mzxid != nil }
 
-    /// Whether a client's copy with this tag is still up to date. `current` is the present state's
-    /// tag.
+    /// Whether a client's copy of a resource is still up to date. `self` is the tag of the copy,
+    /// and `current` is the tag of the present state.
     ///
     /// Two tags of the same form match if they are equal. So a copy in JSON is out of date after a
     /// change of the children or of the ACL. If one tag is for the plain bytes and the other one is

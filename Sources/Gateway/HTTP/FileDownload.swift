@@ -4,8 +4,8 @@ import Storage
 import Synchronization
 
 extension HTTPBodyStream {
-    /// Makes the pieces of bodies, so that the server's event loops do not wait for a disk or for
-    /// long work.
+    /// The queue on which the pieces of bodies are made, so that the HTTP threads do not wait for a
+    /// disk or for long work.
     private static let writing = DispatchQueue(label: "aviary.download", attributes: .concurrent)
     /// The approximate size of a piece. Only one piece of a body is in memory at a time.
     static let pieceBytes = 256 << 10

@@ -157,8 +157,9 @@ final class LongPoll: Sendable {
     }
 
     /// Ends the wait, because the client has stopped sending on the connection. The client may
-    /// still be able to receive, so it gets an answer with the present state. The client gets an
-    /// error instead if it takes long to make this answer, or if the wait has an `onLeave`.
+    /// still be able to receive, so it gets an answer with the present state. In two cases the
+    /// client gets an error instead: if it takes long to make this answer, and if `manner.onLeave`
+    /// is set.
     private func leave() {
         gateway.node.waits.perform {
             guard let onLeave = self.manner.onLeave else {
@@ -166,14 +167,14 @@ final class LongPoll: Sendable {
             }
             guard self.claim() else { return }
             onLeave()
-            // This method is also called when the server stops.
+            // The client may still be connected, because `leave` also runs when the server stops.
             self.gateway.fail(self.call, Problem(self.call.client.hasLeft ? .abandoned : .stopping))
         }
     }
 
-    /// Tries to answer. If there is no answer, asks `manner.next` for the changes to wait for now.
-    /// If these are not the same changes as before, registers them and tries again, because one of
-    /// them may already have happened.
+    /// Tries to answer. If there is no answer, `manner.next` tells which changes the request must
+    /// wait for now. If these changes are not the same as before, the method registers them. Then
+    /// it tries again, because one of them may already have happened.
     private func attemptAndFollow(_ occasion: Occasion) throws(Problem) -> Found? {
         if let found = try attempt(occasion) { return found }
         while let interests = manner.next?() {
@@ -269,9 +270,9 @@ extension Gateway {
         _ attempt: @escaping Attempt
     ) throws(Problem) -> HTTPResponse? {
         let occasion = call.wait == nil ? Occasion.deadline(quietThrough: nil) : .anything
-        // The client may have got its tag from a node that is ahead of this one. If so, do not
-        // answer with an older state, but first wait until this node is up to date. This is not
-        // needed for the cluster's state, which is not part of the tree and has no interests.
+        // The client may have got its tag from a node that is ahead of this one. The client must
+        // not get an older state, so first wait until this node is up to date. This is not needed
+        // for the cluster's state, which is not part of the tree (`interests` is then empty).
         let mayBeBehind =
             !isCurrent && call.wait != nil && !interests.isEmpty && node.standing.role != .looking
             && call.headers.contains("If-None-Match")
@@ -294,9 +295,9 @@ extension Gateway {
             }
             return nil
         }
-        // `next` returns the changes to wait for. They can depend on the first attempt, so call it
-        // only now. `begin` registers the request for these changes and then makes another attempt,
-        // so the request misses no change.
+        // `next` returns the changes to wait for. They can depend on the first attempt, so `next`
+        // must be called after this attempt. `begin` registers the request for these changes and
+        // then makes another attempt, so the request misses no change.
         let interests = manner.next?() ?? interests
         return try LongPoll(call, self, manner, attempt).begin(kind, interests)
     }

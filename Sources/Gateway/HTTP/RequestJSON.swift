@@ -32,7 +32,7 @@ extension JSONObject {
     }
 
     /// The value of a member that is true or false. If the object does not have this member, the
-    /// value is `missing`.
+    /// method returns the argument `default`.
     ///
     /// - Throws: `bad-request` if the member is not a boolean.
     func flag(_ name: StaticString, default missing: Bool = false) throws(Problem) -> Bool {

@@ -97,8 +97,8 @@ extension Gateway {
         }
     }
 
-    /// Reads the parameter `cursor`, which is the `next` of the previous page. Returns the newest
-    /// transaction that the new page can have.
+    /// Reads the parameter `cursor`, which is the value of `next` on the previous page. Returns the
+    /// newest transaction that the new page can have.
     private func historyCursor(_ text: String) throws(Problem) -> Zxid {
         guard let cursor = EventCursor(parsing: text), cursor.zxid > .zero else {
             throw Problem(.badParameter, "The cursor must be the next of another page.")
@@ -119,8 +119,9 @@ extension Gateway {
         return point
     }
 
-    /// Checks that a cursor belongs to the history of this ensemble. Accepts every cursor if one of
-    /// the two names, `cursor.history` or `historyName`, is not known (0).
+    /// Checks that a cursor belongs to the history of this ensemble. The check compares two names
+    /// of histories: `cursor.history` and `historyName`. If one of them is 0 (unknown), the cursor
+    /// is accepted.
     ///
     /// - Throws: `cursor-diverged` for a cursor with the name of another history.
     func checkHistory(of cursor: EventCursor) throws(Problem) {

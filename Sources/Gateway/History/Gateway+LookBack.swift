@@ -45,8 +45,9 @@ extension Gateway {
                 return self.fail(call, Problem(.zxidDiverged))
             }
             let deadline = ContinuousClock.now + self.options.requestTimeout
-            // Only this thread applies transactions. So none is applied between the next two lines,
-            // and `now` is the last transaction of `present`.
+            // This closure runs on the replica's thread, and no other thread applies transactions.
+            // So no transaction is applied between the next two lines, and `now` is the last
+            // transaction of `present`.
             let present = self.node.served.view()
             let now = self.node.history.last
             self.node.history.lookBack(
@@ -58,9 +59,10 @@ extension Gateway {
                 var moment = PastMoment(zxid: minimum, now: now, present: present)
                 if case .milliseconds(let time) = point {
                     moment.zxid = min(try reader.zxid(at: time), now)
-                    // No transaction up to `now` has a later time than `time`. So the state at
-                    // `time` may contain transactions that this node has not applied yet. Return
-                    // nil, so that the request first waits until this node is up to date.
+                    // If `moment.zxid` is `now`, this node has no transaction after `time`. The
+                    // state at `time` may then contain transactions that this node has not applied
+                    // yet. In this case return nil, so that the request first waits until this node
+                    // is up to date.
                     if moment.zxid == now, !isCurrent { return nil }
                 }
                 return try past(reader, moment)
@@ -71,8 +73,7 @@ extension Gateway {
                     switch result {
                     case .success(let found?):
                         return try answer(found)
-                    // The read has returned nil before its deadline, because this node may be
-                    // behind.
+                    // Before the deadline, nil means that this node may be behind.
                     case .success(nil) where ContinuousClock.now < deadline:
                         self.whenCurrent(call) {
                             self.lookBack(
@@ -120,8 +121,8 @@ extension Gateway {
         }
     }
 
-    /// Continues when this node has the history after a zxid, or when it knows whether another
-    /// member has it. A node that has just started does not know this yet.
+    /// Calls `proceed` when this node has the history after a zxid, or knows whether another member
+    /// has this history. A node that has just started does not know yet what the others have.
     func waitForHistory(
         after zxid: Zxid, _ call: Call,
         _ proceed: @escaping @Sendable (_ isHere: Bool) throws(Problem) -> HTTPResponse?
@@ -143,7 +144,7 @@ extension Gateway {
     ///   - gone: The error if no member has this history.
     /// - Returns: The answer.
     /// - Throws: `gone` if no member has this history. `node-behind` if a member may have it, but
-    ///   cannot be asked now. `uri-too-long` if the target is too long for a redirect.
+    ///   cannot be asked now. `uri-too-long` if the URL is too long for a redirect.
     func elsewhere(
         after zxid: Zxid, _ call: Call, adding parameter: String = "",
         else gone: @autoclosure () -> Problem

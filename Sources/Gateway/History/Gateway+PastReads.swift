@@ -33,8 +33,8 @@ extension Gateway {
         _ call: Call
     ) throws(Problem) -> HTTPResponse? {
         try readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
-            // Values can be large. So this closure copies the value only when it runs, and not
-            // while the request is still in the queue.
+            // Values can be large. So copy the znode's value only here, and not while the request
+            // is still in the queue.
             try PastAndPresent(path, reader, moment)
         } answer: { found throws(Problem) in
             let znode = try self.readable(found, path, call)

@@ -2,7 +2,8 @@ import JSON
 import ZnodeTree
 
 extension JSONWriter {
-    /// Writes a contender. `position` is the number of contenders that it has to wait for.
+    /// Writes a contender. `position` is the number of other contenders that this one has to wait
+    /// for.
     mutating func place(_ contender: Contention.Contender, _ position: Int) {
         member("token", utf8: contender.name)
         member("zxid", contender.czxid)

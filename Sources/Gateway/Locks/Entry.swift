@@ -19,12 +19,12 @@ struct Entry: Sendable {
     let call: Call
     let gateway: Gateway
     var attempts = 0
-    /// The entry that this request has created, with its first version, 0. Only set if the request
-    /// does not want to wait in the queue.
+    /// The entry that this request has created. The version in its stat is always 0, as at the
+    /// creation. Only set if the request does not want to wait in the queue.
     var made: Contention.Contender?
 
-    /// The client with all permissions. So this request can change the session's entry even if the
-    /// lock's ACL does not allow this.
+    /// The client, but with all permissions. With them, this request can change the session's entry
+    /// even if the lock's ACL forbids the change.
     private var caller: Caller { call.administrator }
 
     private static let mostAttempts = 16
@@ -87,7 +87,7 @@ struct Entry: Sendable {
         return nil
     }
 
-    /// Makes the answer with `next`. If the lock has many entries, this takes long, so `next` runs
+    /// Makes the answer with `next`. If the lock has many entries, `next` takes long. It then runs
     /// on the dispatch queue for long reads.
     private func proceed(_ next: @escaping AnswerMaker) {
         gateway.complete(call, aside: gateway.isCrowded(path), isBegun: true, next)
@@ -108,8 +108,8 @@ struct Entry: Sendable {
     /// gets status 409, so it must not get the lock later.
     ///
     /// The transaction also checks that `blocker`, an earlier entry, still exists. If not, the
-    /// session may hold the lock now, and must keep its entry. If this request has created the
-    /// session's entry, and another request has begun to use it since, the entry stays.
+    /// session may hold the lock now, and must keep its entry. The entry also stays if this request
+    /// has created it and another request now uses it too.
     private func leaveQueue(_ own: Contention.Contender, behind blocker: [UInt8]) {
         let entry = made?.name == own.name ? made ?? own : own
         let write = Write.transaction([
@@ -123,8 +123,9 @@ struct Entry: Sendable {
                 case .committed(let committed):
                     throw Problem(.held, path: path, zxid: committed.zxid)
                 case .refused(let refusal) where refusal.reason == .conditionFailed:
-                    // Another request has joined an earlier entry, perhaps one that the client has
-                    // broken off. That request would not delete the entry, so start again.
+                    // Another request has begun to use the session's entry. Perhaps the client has
+                    // already cancelled that request, which would then not delete the entry. So
+                    // start again, unless this request has created the entry.
                     if made == nil { return try again() }
                     giveUpOwnEntry()
                     throw Problem(.held, path: path, zxid: refusal.zxid)
@@ -139,19 +140,19 @@ struct Entry: Sendable {
         }
     }
 
-    /// Calls `withdraw` for the entry that this request has created, if there is one. Used before
-    /// the client gets an error: the client then does not know that it has an entry, so it must not
-    /// get the lock later.
+    /// Calls `withdraw` for the entry that this request has created, if there is one. Call this
+    /// method before the client gets an error. After an error, the client does not know that it has
+    /// an entry, so it must not get the lock later.
     private func giveUpOwnEntry() {
         if let made { withdraw(made.name) }
     }
 
     /// Lets this request use the entry of an earlier request.
     ///
-    /// For this, the method writes to the entry. Each write increases the version of the entry's
-    /// znode, so the version counts the requests that use the entry. If the client of the earlier
-    /// request disconnects, `withdraw` sees from the version that the entry is still needed. If
-    /// this request has a value, the write sets it as the value of the entry.
+    /// The method writes to the entry. Each write increases the version of the entry's znode, so
+    /// the version counts the requests that use the entry. If the client of the earlier request
+    /// disconnects, `withdraw` sees from the version that the entry is still needed. If this
+    /// request has a value, the write stores this value in the entry.
     private func join(_ own: Contention.Contender) throws(Problem) -> HTTPResponse? {
         // If the request has no value, the write contains the present value again. Check its
         // length, because a ZooKeeper client may have set a value that is too long.
@@ -237,9 +238,9 @@ struct Entry: Sendable {
     /// Ends this request's use of an entry, for example because the client has disconnected before
     /// it got the answer. The client then does not know that it has an entry.
     ///
-    /// Several requests can use the entry, also through other nodes. The versions of the entry's
-    /// znode count them: each `join` increases `version`, and each `withdraw` increases `aversion`.
-    /// The last `withdraw` deletes the entry.
+    /// Several requests can use the entry, even requests to other nodes. Two version numbers of the
+    /// entry's znode count these requests: each `join` increases `version`, and each `withdraw`
+    /// increases `aversion`. The last `withdraw` deletes the entry.
     private func withdraw(_ name: [UInt8]) {
         let entry = path.appending(name)
         let (stat, acl) = gateway.node.served.read { ($0.stat(of: entry), $0.acl(of: entry)) }
@@ -254,7 +255,7 @@ struct Entry: Sendable {
             case .committed, .unavailable(.stopping): break
             case .refused(let refusal):
                 switch refusal.reason {
-                // Another request has changed the entry since `stat` was read, perhaps through
+                // After `stat` was read, another request has changed the entry, perhaps through
                 // another node.
                 case .conditionFailed, .contended, .sessionMoved:
                     withdraw(name)
@@ -266,8 +267,8 @@ struct Entry: Sendable {
             case .unavailable: withdrawLater(name)
             case .unknown:
                 // This node does not know whether the write was applied. Try again only if the
-                // entry shows that the write was not applied. If this request were counted twice,
-                // another request could lose the entry.
+                // entry shows that the write was not applied. If `aversion` were increased twice
+                // for this request, the entry could be deleted while another request still uses it.
                 withdrawLater(name) { isLast || $0.aversion == stat.aversion }
             }
         }
@@ -277,7 +278,8 @@ struct Entry: Sendable {
         caller.mayWriteEntries = true
         caller.learnsLate = ended
         gateway.node.submit(write, caller, timeout: gateway.options.requestTimeout) { outcome in
-            // The replica calls `learnsLate` later, with the real outcome.
+            // If the outcome is unknown, the replica later calls `learnsLate` with the real
+            // outcome.
             if case .unknown = outcome { return }
             ended(outcome)
         }
@@ -346,9 +348,9 @@ struct Entry: Sendable {
         }
     }
 
-    /// Tells the client that it holds the lock, but first checks with a linearizable read that its
-    /// entry still exists. This is necessary after a wait: if this node has lost its connection to
-    /// the leader, the session may have ended, and another client may hold the lock.
+    /// Checks with a linearizable read that the client's entry still exists, then tells the client
+    /// that it holds the lock. The check is necessary after a wait: if this node has lost its
+    /// connection to the leader, the session may have ended, and another client may hold the lock.
     private func confirm(_ response: HTTPResponse, _ own: Contention.Contender) -> HTTPResponse? {
         let entry = path.appending(own.name)
         gateway.node.linearize(timeout: gateway.options.requestTimeout) { outcome in

@@ -39,9 +39,9 @@ extension Gateway {
             throw Problem(.badPath, "The last segment must be the token of an entry.")
         }
         try SystemPath.checkWritable(lock)
-        // If this node has the entry, delete it immediately, and not after a linearizable read.
-        // During such a read, the client could give up and request the lock again. The new request
-        // would use the same entry, and then lose it through this deletion.
+        // If this node has the entry, delete it immediately. Do not wait for a linearizable read:
+        // during this read, the client could stop waiting and request the lock again. The new
+        // request would use the same entry, and this deletion would then remove it.
         if exists(path) { return try remove(path, call) }
         whenCurrent(call) {
             self.complete(call) { () throws(Problem) in try self.remove(path, call) }
@@ -148,14 +148,15 @@ package enum ContentionKind: String, Sendable {
 ///
 /// The entry that was created first (with the lowest `czxid`) is first in the queue. The number at
 /// the end of a name does not determine the order, because a ZooKeeper client can create a znode
-/// with any number. Entries that one transaction created are sorted by their whole names.
+/// with any number. If one transaction has created several entries, they are sorted by their whole
+/// names.
 struct Contention: Sendable {
     struct Contender: Equatable, Sendable {
         var name: [UInt8]
         var isShared: Bool
         var stat: Stat
-        /// The value of the entry. Nil if the client that has sent the request is not allowed to
-        /// read it, or if the values of earlier contenders are already too long for one answer.
+        /// The value of the entry. Nil if the client that asks is not allowed to read the value.
+        /// Also nil if the values of earlier contenders are already too long for one answer.
         var data: [UInt8]?
         /// The transaction that created the entry. Later contenders have a higher zxid, so other
         /// systems can use this zxid as a fencing token.
@@ -290,7 +291,8 @@ extension Contention.Contender {
             name: name, isShared: isShared, stat: tree.stat(of: znode), data: tree.data(of: znode))
     }
 
-    /// Finds the entry of a session. If the session has several entries, finds the oldest one.
+    /// Finds the shared or the exclusive entry of a session, according to `isShared`. If the
+    /// session has several such entries, finds the oldest one.
     init?(of session: SessionID, isShared: Bool, at path: ZnodePath, in tree: DataTree) {
         guard let parent = tree.find(path) else { return nil }
         var own: [ZnodeID] = []

@@ -261,8 +261,8 @@ struct Histogram: Sendable {
     /// One counter for each bound, and one for durations above all bounds. Each duration increases
     /// only one counter.
     private(set) var counts = [Int](repeating: 0, count: bounds.count + 1)
-    /// The sum of all durations. An integer of nanoseconds could overflow after some days with
-    /// thousands of slow requests in progress.
+    /// The sum of all durations. It is not an integer of nanoseconds: if thousands of slow requests
+    /// were in progress all the time, such an integer could overflow after some days.
     private(set) var seconds = 0.0
     var count: Int { counts.reduce(0, +) }
 

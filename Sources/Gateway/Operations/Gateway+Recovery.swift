@@ -101,7 +101,7 @@ extension Gateway {
             guard let digest = try desk.fileFlag() else { return }
             let document = reportDocument()
             // Shortly after a start, the node does not know yet whether it is held. Keep the file
-            // until the node knows it.
+            // until this is known.
             if document == nil, !node.status.isSynchronized { return }
             try desk.removeFileFlag()
             guard let document else {
@@ -123,8 +123,8 @@ extension Gateway {
         }
     }
 
-    /// Orders the node to replace its data with the quorum's state, and restarts it. A second order
-    /// is refused.
+    /// Tells the node to replace its data with the quorum's state, then restarts the node. A second
+    /// call is refused.
     private func rebuild(_ document: ReportDocument, because reason: String) throws(Problem) {
         guard options.cluster.members.count != 1 else {
             throw Problem(.notHeld, "No other member has data that could replace this node's data.")
@@ -249,7 +249,7 @@ struct ReportDocument: Sendable {
 
     var tag: EntityTag { EntityTag(opaque: Array(digest.utf8)) }
 
-    /// Writes the members of the report. The caller begins and ends the JSON object.
+    /// Writes the JSON members of the report. The caller begins and ends the JSON object.
     func write(of node: PeerID, to json: inout JSONWriter) {
         let lost: LostTransactions? =
             if case .wouldLose(let lost) = report.hold { lost } else { nil }

@@ -93,7 +93,7 @@ extension Gateway {
 }
 
 extension CatalogEntry {
-    /// Writes the members of the entry. The caller begins and ends the JSON object.
+    /// Writes the JSON members of the entry. The caller begins and ends the JSON object.
     fileprivate func write(to json: inout JSONWriter) {
         json.member("zxid", zxid)
         json.member("bytes", sizeBytes)

@@ -78,8 +78,8 @@ extension Gateway {
         let id = call.sessionID
         try checkOwner(id, call)
         whenKnown(id, call) { _ in
-            // The answer lists the paths of all ephemerals. It is long if there are many paths, or
-            // a few very long ones.
+            // The answer lists the paths of all ephemerals. The answer is long if there are many
+            // paths, or a few very long ones.
             let isLong =
                 self.node.served.read { $0.ephemeralPathBytes(of: id) } > Self.shortWorkBytes
             self.complete(call, aside: isLong) { () throws(Problem) in
@@ -135,7 +135,7 @@ extension Gateway {
 }
 
 extension JSONWriter {
-    /// Writes the members of a session, with its ephemerals.
+    /// Writes the JSON members of a session, including its ephemerals.
     fileprivate mutating func session(_ id: SessionID, _ timeoutMs: Int32, in tree: DataTree) {
         member("id", id)
         member("timeoutMs", timeoutMs)
@@ -143,9 +143,9 @@ extension JSONWriter {
     }
 }
 
-/// Proves that a client owns a session. It contains the session's id, and a code that only members
-/// of the ensemble can make. As text, it is the id with 16 hex digits, a dot, and the code with 32
-/// hex digits.
+/// Proves that a client owns a session. A token contains the session's id, and a code that only
+/// members of the ensemble can make. The token's text is `<id>.<code>`. The id has 16 hex digits,
+/// and the code has 32.
 package struct SessionToken: Equatable, Sendable {
     package let id: SessionID
     /// The code, as hex digits.
@@ -220,8 +220,8 @@ extension Gateway {
 
     /// The session whose token is in the header `Aviary-Session`.
     ///
-    /// This method does not check that the session exists. Another node may have opened the session
-    /// a moment ago, so that this node does not know it yet.
+    /// This method does not check that the session exists. Perhaps another node has just opened the
+    /// session, and this node does not know it yet.
     ///
     /// - Returns: Nil if the header is missing.
     /// - Throws: `bad-session` for a malformed token, `session-expired` for a token that was made

@@ -48,8 +48,8 @@ extension Gateway {
         return HTTPResponse(status: 200, headers: headers, stream: stream)
     }
 
-    /// Tells the server how to receive the body of `PUT /v1/tree/{path}`: in a file, because the
-    /// body can be long.
+    /// Tells the server to write the body of `PUT /v1/tree/{path}` to a file, because the body can
+    /// be long.
     func uploadPolicy() throws(Problem) -> BodyPolicy {
         try checkServing()
         guard UploadFile.count < UploadFile.most else {
@@ -175,9 +175,9 @@ extension Gateway {
 }
 
 extension Call {
-    /// The entity tags in `If-Match`. Nil if the header is missing. A dry run shows the
-    /// differences, and its answer has an `ETag`. The client sends this tag to approve these
-    /// differences.
+    /// The entity tags in `If-Match`. Nil if the header is missing. The answer to a dry run shows
+    /// the differences between two trees, and has an `ETag`. To approve the differences, the client
+    /// sends this tag in `If-Match`.
     fileprivate func approvedDifferences(isDryRun: Bool) throws(Problem) -> [EntityTag]? {
         if isDryRun { try refuseConditions() }
         try refuseConditions(["If-None-Match"])

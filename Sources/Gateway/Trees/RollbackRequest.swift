@@ -13,7 +13,8 @@ struct RollbackRequest: Sendable {
     var limit: Int
 
     private static let largestLimit: Int64 = 10_000
-    /// The limit exists because comparing trees with very long paths needs too much memory.
+    /// The largest length of `path`, in bytes. Comparing trees with very long paths needs too much
+    /// memory.
     private static let longestPath = 8 << 10
 
     /// Parses the body.

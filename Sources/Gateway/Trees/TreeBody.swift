@@ -14,7 +14,8 @@ struct TreeBody {
     private var lineCount = 0
     /// The number of lines that were read, including empty ones.
     private var completeLines = 0
-    /// The number of lines that the first line announces. Nil if the first line has no such number.
+    /// The number of znodes in the body, according to the first line. Nil if the first line has no
+    /// such number.
     private var expectedCount: Int64?
 
     /// The length in bytes above which a line is refused. The largest value of a znode fits into
@@ -36,7 +37,7 @@ struct TreeBody {
     ) throws(Problem) -> DataTree {
         let file = try reading { () throws(StorageError) in try disk.open(path, .read) }
         let magic = try reading { () throws(StorageError) in try file.read(4, at: 0) }
-        // As with the served tree, a quarter of the memory is the limit.
+        // The tree may use a quarter of the memory. The served tree has the same limit.
         let mostBytes = disk.memoryBytes / 4
         if magic.elementsEqual("ZKSN".utf8) {
             let size = try reading { () throws(StorageError) in try file.size() }
@@ -150,7 +151,7 @@ struct TreeBody {
         switch try object.mode() ?? .persistent {
         case .persistent: return .persistent
         case .container: return .container
-        // The number of the session does not matter, because an import does not create ephemerals.
+        // The session id does not matter, because an import does not create ephemerals.
         case .ephemeral: return .ephemeral(SessionID(rawValue: 1))
         case .persistentWithTTL:
             guard case .integer(let ttl)? = object["ttlMs"], (1...DataTree.longestTTL).contains(ttl)

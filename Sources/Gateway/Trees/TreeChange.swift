@@ -9,9 +9,9 @@ import ZnodeTree
 /// Changes a subtree until it is the same as in another tree, for a rollback or an import.
 ///
 /// First compares the two trees, then applies the difference in one transaction (`isAtomic`) or in
-/// several ones. If another client changes the subtree after the comparison, the single transaction
-/// is refused. Of several transactions, only those are refused whose own znodes have changed. After
-/// a refusal, the trees are compared again.
+/// several ones. Another client may change the subtree after the comparison. With `isAtomic`, the
+/// transaction is then always refused. Without it, a transaction is refused only if one of its own
+/// znodes has changed. After a refusal, the trees are compared again.
 struct TreeChange: Sendable {
     let call: Call
     let gateway: Gateway
@@ -57,8 +57,9 @@ struct TreeChange: Sendable {
         }
     }
 
-    /// The largest number of failed attempts in a row. An attempt fails if its first transaction is
-    /// refused, because another client has changed the subtree after the comparison.
+    /// The largest number of failed attempts in a row. An attempt has failed if its first
+    /// transaction is refused. This happens when another client changes the subtree after the
+    /// comparison.
     private static let mostAttempts = 16
 
     /// Makes the change. A dry run only answers with the differences.
@@ -131,7 +132,7 @@ struct TreeChange: Sendable {
 
     /// Applies the difference.
     ///
-    /// - Returns: False if a transaction was refused, because something has changed after the
+    /// - Returns: False if a transaction was refused because something has changed after the
     ///   comparison.
     private func apply(
         _ plan: TreePlan, _ progress: inout Progress
@@ -162,7 +163,7 @@ struct TreeChange: Sendable {
 
     /// Submits one transaction of the change.
     ///
-    /// - Returns: The zxid. Nil if the transaction was refused, because something has changed after
+    /// - Returns: The zxid. Nil if the transaction was refused because something has changed after
     ///   the comparison.
     private func submit(_ write: Write) async throws(Problem) -> Zxid? {
         switch await gateway.submitted(write, call.administrator) {

@@ -79,7 +79,7 @@ struct TreePlan: Sendable {
     /// Whether all steps fit into one transaction, together with its header, digest and condition.
     var fits: Bool { bytes + difference.path.bytes.count + 256 <= juteMaximumLength }
 
-    /// All steps, on condition that nothing in the subtree has changed.
+    /// A batch with all steps. Its transaction fails if anything in the subtree has changed.
     var all: Batch {
         let steps = (0..<difference.stepCount).map { difference.step($0) }
         // If the top does not exist yet, the first step creates it. This step fails if another
@@ -102,7 +102,7 @@ struct TreePlan: Sendable {
     private static let batchBytes = 512 << 10
     private static let batchCount = 1_000
 
-    /// The next steps, each on condition that its znode has not changed.
+    /// A batch with the next steps. Its transaction fails if the znode of a step has changed.
     func batch(from start: Int) -> Batch {
         var batch = Batch()
         var bytes = 0

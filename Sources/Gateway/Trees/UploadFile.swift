@@ -65,8 +65,8 @@ final class UploadFile: HTTPBodyReceiver {
             }
         } catch {
             state.withLock { $0.failure = error }
-            // Remove the file now, because the client may send the rest of the body for a long
-            // time.
+            // Remove the file now, because the client may need a long time to send the rest of the
+            // body.
             remove()
         }
         let resume = state.withLock { state in
@@ -89,8 +89,8 @@ final class UploadFile: HTTPBodyReceiver {
 
     /// Waits until the file has the whole body and is synced to disk.
     ///
-    /// - Throws: The first error of the disk; `.notFound` for an empty body, because it has no
-    ///   file.
+    /// - Throws: The first error of the disk; `.notFound` for an empty body, because no file is
+    ///   created for it.
     func finish() async throws(StorageError) {
         try await queue.run { () throws(StorageError) in
             let (file, failure) = self.state.withLock { ($0.file.take(), $0.failure) }

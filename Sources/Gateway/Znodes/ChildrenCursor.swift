@@ -1,8 +1,8 @@
 import JSON
 import Jute
 
-/// Marks where the next page of a list of children begins. It contains the last name on the
-/// previous page, and the last transaction of the state that the previous page shows.
+/// Marks where the next page of a list of children begins. The cursor contains the last name on the
+/// previous page, and the zxid of the state from which that page was read.
 struct ChildrenCursor: Equatable, Sendable {
     var zxid: Zxid
     var name: [UInt8]

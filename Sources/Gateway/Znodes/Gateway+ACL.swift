@@ -54,10 +54,10 @@ extension Gateway {
     ///
     /// - Parameters:
     ///   - call: The request.
-    ///   - current: The znode's stat on this node. Of several tags, the one that matches this stat
-    ///     is used. If none matches, the first tag is used.
-    /// - Returns: The condition. If the client has sent tags, it contains the numbers of one tag:
-    ///   the version of the ACL (aversion) and the czxid.
+    ///   - current: The znode's stat on this node. If `If-Match` has several tags, the tag that
+    ///     matches this stat is used. If none matches, the first tag is used.
+    /// - Returns: The condition. If the client has sent tags, the condition contains the numbers of
+    ///   one tag: the version of the ACL (aversion) and the czxid.
     /// - Throws: `precondition-failed` if no tag can match; `bad-request` or `bad-parameter` for a
     ///   malformed condition.
     private func condition(_ call: Call, for current: Stat?) throws(Problem) -> Condition {

@@ -42,7 +42,8 @@ extension Gateway {
     }
 
     /// The answer with a page of children, which `page` writes. `state` is the state of the parent.
-    /// Only a page of plain names has an entity tag, so only then are the conditions checked.
+    /// The conditions are checked only if the page contains only names, because other pages have no
+    /// entity tag.
     func children(
         of path: ZnodePath, _ state: ZnodeState, _ request: ChildrenRequest,
         _ condition: ReadCondition, _ call: Call, zxid: Zxid, _ page: (inout JSONWriter) -> Void

@@ -49,8 +49,8 @@ extension Gateway {
         return response
     }
 
-    /// The problem of a transaction that was not applied. If one operation caused this, the problem
-    /// contains the results of all operations.
+    /// The problem of a transaction that was not applied. If one operation caused the failure, the
+    /// problem contains the results of all operations.
     private func problem(
         _ outcome: WriteOutcome, _ kinds: [TransactionRequest.Kind], _ steps: [TransactionStep],
         _ call: Call
@@ -203,7 +203,8 @@ struct TransactionRequest: Sendable {
             guard case .create(var create) = steps[index].operation else { continue }
             create.acl = try gateway.resolve(create.acl, call)
             steps[index].operation = .create(create)
-            // An identity can be much longer than the entry that it replaces.
+            // Check the size again: an identity can be much longer than the `auth` entry that it
+            // replaces.
             bytes += create.acl.sizeBytes
             try checkSize()
         }

@@ -37,7 +37,8 @@ extension Gateway {
             }
         }
         let interest = Interest(path, .node, until == .exists ? .created : .deleted)
-        // The czxid at the last attempt. Another czxid shows that the znode was deleted since.
+        // The znode's czxid at the last attempt. If the czxid is different now, the znode was
+        // deleted after that attempt.
         let seen = Mutex<Zxid?>(nil)
         return try readOrWait(call, "znode", [interest], isShort: isShort) {
             occasion throws(Problem) in
@@ -45,7 +46,7 @@ extension Gateway {
             let before = seen.withLock { exchange(&$0, with: czxid) } ?? czxid
             let isReached = until == .exists ? czxid != nil : czxid == nil || czxid != before
             // If `occasion` is `changed`, the change that the client waits for has happened. The
-            // wait is then over, even if another client has undone this change since.
+            // wait is then over, even if another client has already undone this change.
             if occasion == .anything, !isReached { return nil }
             return .answer(try self.znode(path, form, condition, call))
         }
@@ -104,7 +105,7 @@ extension Gateway {
             tag, condition, call, zxid: zxid, else: failedCondition(path, state, tag, zxid: zxid))
     }
 
-    /// Checks the conditions of a read, also for resources that are not znodes.
+    /// Checks the conditions of a read. This method also works for resources that are not znodes.
     func known(
         _ tag: EntityTag, _ condition: ReadCondition, _ call: Call, zxid: Zxid,
         else failure: @autoclosure () -> Problem = Problem(.preconditionFailed)

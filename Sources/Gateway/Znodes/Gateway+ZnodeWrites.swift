@@ -66,9 +66,8 @@ extension Gateway {
         return nil
     }
 
-    /// Sends a deletion if it fits into one transaction. To check this, the method lists all znodes
-    /// of the subtree. This takes long, so it runs on another queue and not on the replica's
-    /// thread.
+    /// Sends a deletion if it fits into one transaction. The check lists all znodes of the subtree,
+    /// which takes long. So the check runs on another queue, and not on the replica's thread.
     private func ifItFits(
         _ write: Write, _ call: Call, isCurrent: Bool = false,
         _ send: @escaping @Sendable () -> Void

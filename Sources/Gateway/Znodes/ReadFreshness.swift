@@ -35,8 +35,8 @@ extension Gateway {
     ///
     /// - Parameters:
     ///   - call: The request.
-    ///   - earliest: The read waits until this node has applied this transaction, because the
-    ///     client has already seen it.
+    ///   - earliest: A transaction that the client has already seen. The read waits until this node
+    ///     has applied it.
     ///   - isShort: Whether the read is quick enough for an HTTP thread or the replica's thread.
     ///   - read: Makes the answer from the served tree, or returns nil if the answer comes later.
     ///     Called on any thread.
@@ -78,7 +78,7 @@ extension Gateway {
         }
     }
 
-    /// Refuses a minimum that can never be reached.
+    /// Refuses a minimum zxid that this node can never reach.
     ///
     /// - Throws: `zxid-diverged` for a zxid that a recovery has discarded.
     private func checkCurrent(_ minimum: Zxid?) throws(Problem) {
@@ -105,14 +105,14 @@ extension Gateway {
         }
     }
 
-    /// Answers a request when a condition is true, or after the request timeout. Use it for
-    /// conditions that must be polled, because nothing reports when they become true.
+    /// Answers a request when a condition is true, or after the request timeout. This method polls
+    /// the condition. Use it if nothing reports when the condition becomes true.
     ///
     /// - Parameters:
     ///   - call: The request.
     ///   - condition: Checked every 50 ms.
-    ///   - proceed: Makes the answer, or returns nil if the answer comes later. After a timeout,
-    ///     the condition can still be false when this is called.
+    ///   - proceed: Makes the answer, or returns nil if the answer comes later. It is also called
+    ///     after the timeout, so the condition can still be false.
     func when(
         _ call: Call, _ condition: @escaping @Sendable () -> Bool, proceed: @escaping AnswerMaker
     ) {

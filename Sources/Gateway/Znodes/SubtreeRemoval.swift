@@ -18,8 +18,8 @@ struct SubtreeRemoval: Sendable {
 
     private static let largestStep = 1_000
     private static let largestStepBytes = 512 << 10
-    /// The largest number of transactions in a row that fail because other clients have changed the
-    /// subtree.
+    /// A *collision* is a transaction that fails because another client has changed the subtree.
+    /// The deletion stops after this many collisions in a row.
     private static let mostCollisions = 16
 
     func run() async throws(Problem) -> HTTPResponse {

@@ -10,7 +10,7 @@ extension Gateway {
     /// - Parameters:
     ///   - write: The write.
     ///   - call: The request.
-    ///   - caller: The client, if the write needs other rights than those of `call.caller`.
+    ///   - caller: Replaces `call.caller`, for a write that needs other permissions.
     ///   - answer: Makes the answer after the commit, on the replica's thread, or returns nil if
     ///     the answer comes later.
     func submit(

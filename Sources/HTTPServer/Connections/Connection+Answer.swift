@@ -20,7 +20,7 @@ extension Connection {
         return handle.queue(response, bodyFrom: self)
     }
 
-    /// The answer itself, or a refusal instead of it. There are three reasons for a refusal:
+    /// Returns the given answer, or a refusal instead of it. There are three reasons for a refusal:
     ///
     /// - The answer has `onUndelivered`, and the client has disconnected.
     /// - There is no memory for the answer.

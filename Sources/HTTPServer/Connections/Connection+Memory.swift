@@ -19,8 +19,9 @@ extension Connection {
     }
 
     /// Whether there is memory for the answer. Without a limit, clients could fill the memory by
-    /// not reading their answers. The answer to a write is always sent, because the client cannot
-    /// safely repeat the write. The exception is an answer that `isRepeatable`.
+    /// not reading their answers. The answer to a write is sent even above the limit, because the
+    /// client cannot safely repeat the write. If the answer has `isRepeatable` set, the request
+    /// counts as a read.
     func hasRoom(for response: HTTPResponse) -> Bool {
         let bytes = response.body.count
         guard bytes > Connection.reservedBodyBytes else { return true }
@@ -61,8 +62,8 @@ extension Connection {
     }
 
     /// Bodies of up to this size do not count for the limit `bodyMemoryBytes`. For bodies of up to
-    /// `reservedBodyBytes`, this limit is twice as high, so that large bodies leave memory for
-    /// small ones.
+    /// `reservedBodyBytes`, the limit is twice as high, so that small bodies are still accepted
+    /// when large ones have reached the limit.
     private static let uncountedBytes = 1 << 10
     private static let patience: UInt64 = 5_000_000_000
 }

@@ -4,15 +4,15 @@ internal import Synchronization
 
 /// Serves connections without libmicrohttpd while their requests wait for a long time.
 ///
-/// Whenever libmicrohttpd resumes a connection, it goes through all suspended ones. The answer to a
-/// write needs such a resume, so every waiting request would make all writes on this node slower.
-/// The library also keeps a pool of memory for each connection.
+/// Whenever libmicrohttpd resumes a connection, it goes through all suspended ones. Sending the
+/// answer to a write needs such a resume, so every waiting request would make all writes on this
+/// node slower. The library also keeps a pool of memory for each connection.
 ///
 /// Therefore a connection leaves the library when its request has waited for more than a second.
-/// Our code keeps the client's socket with a new descriptor. The library's descriptor is changed to
-/// refer to `deadSocket`, a socket that is not connected. So the library can close its descriptor,
-/// and the client stays connected. Our code sends the answer. Then the connection returns to the
-/// library for its next request.
+/// Our code creates a new descriptor for the client's socket. The library's descriptor is changed
+/// to refer to `deadSocket`, a socket that is not connected. So the library can close its
+/// descriptor, and the client stays connected. Our code sends the answer. Then the connection
+/// returns to the library for its next request.
 ///
 /// A connection can leave only if the library has read nothing after this request. The bytes of the
 /// next request are then still in the kernel, and the library reads them when the connection has
@@ -49,16 +49,17 @@ extension Connection {
         guard speaksVersion11, isWatched, !hasPeerFinished, !loop.isStopping else { return false }
         switch stage {
         case .handling: break
-        // A stream of known length must stay: libmicrohttpd has sent the length, and counts how
-        // much of the body is left.
+        // A stream of known length must stay in libmicrohttpd: the library has sent the length, and
+        // counts how much of the body is left.
         case .streaming(let stream): if stream.lengthBytes != nil { return false }
         case .idle, .readingHead, .receiving, .forwarding, .discarding, .answered: return false
         }
-        // If libmicrohttpd has read a part of the next request, the connection must stay. So the
-        // numbers of bytes are compared: each received byte must belong to this request or an
-        // earlier one, or still be in the kernel. The numbers also differ if bytes arrive between
-        // the two system calls, if the client has closed its sending side, or if a request had more
-        // bytes than its head and body, such as the sizes of chunks. The connection then stays too.
+        // If libmicrohttpd has read a part of the next request, the connection must stay in the
+        // library. So check that each received byte belongs to this request or an earlier one, or
+        // is still in the kernel. The check also fails in three other cases: bytes arrive between
+        // the two system calls; the client has closed its sending side; or a request had bytes
+        // outside its head and body, such as the sizes of chunks. In these cases, the connection
+        // stays too.
         let unread = CMicroHTTPDUnreadBytes(socket)
         return unread >= 0 && receivedByteCount(socket) == UInt64(consumedBytes) + UInt64(unread)
     }
@@ -106,7 +107,7 @@ extension Connection {
         sendOn()
     }
 
-    /// Sends until nothing is left or the client has to read first.
+    /// Sends until nothing is left or the socket is full.
     func sendOn() {
         guard isBusy, !isSuspended else { return }
         var pieces = 0
@@ -117,8 +118,8 @@ extension Connection {
             case .broken: return loop.drop(self)
             }
             if outbox.isLast { return endOutside() }
-            // After this many pieces, other connections may send too. The socket still has room, so
-            // the loop calls `sendOn` again in its next turn.
+            // After `piecesAtOnce` pieces, stop and let other connections send. The socket still
+            // has room, so the loop calls `sendOn` again in its next turn.
             if pieces == Connection.piecesAtOnce { return loop.hangups.awaitRoom(self, true) }
             pieces += 1
             guard fillOutbox() else { return }

@@ -98,8 +98,8 @@ extension Connection {
         }
     }
 
-    /// Closes the connection if its client is too slow. Called once a second, but not for a
-    /// connection that `isSettled`: the system reports when its client disconnects.
+    /// Closes the connection if its client is too slow. Called once a second, unless `isSettled` is
+    /// true. For a settled connection, the system reports when the client disconnects.
     func inspect() {
         if isSuspended {
             if !isWatched {

@@ -3,8 +3,8 @@ internal import Synchronization
 /// One client connection and the request on it.
 ///
 /// `@unchecked Sendable` is correct: the variables belong to the loop's thread, which also runs
-/// libmicrohttpd's callbacks. Other threads use only constants, `exchange`, `pause`, and
-/// `socket` while they hold the lock of `exchange`.
+/// libmicrohttpd's callbacks. Other threads use only constants, `exchange`, `pause` and `socket`.
+/// They use `socket` only while they hold the lock of `exchange`.
 final class Connection: @unchecked Sendable {
     /// The stage of the current request. For each request, libmicrohttpd calls in this order:
     ///
@@ -31,8 +31,8 @@ final class Connection: @unchecked Sendable {
     }
 
     let loop: EventLoop
-    /// The descriptor of the client's socket. It changes when the connection leaves libmicrohttpd,
-    /// while the lock of `exchange` is held.
+    /// The descriptor of the client's socket. It changes when the connection leaves libmicrohttpd.
+    /// The lock of `exchange` is held during this change.
     var socket: Int32
     /// libmicrohttpd's pointer to this connection. Nil while our code serves the client without the
     /// library; see `Connection+Outside.swift`. The library may still make callbacks with the old
@@ -54,7 +54,7 @@ final class Connection: @unchecked Sendable {
 
     /// Whether the system reports when the client disconnects.
     var isWatched = false
-    /// Whether the client has closed its sending side or the connection.
+    /// Whether the client has closed the connection, or only its sending side.
     var hasPeerFinished = false
     /// Whether nothing can be sent to the client any more.
     var isBroken = false
@@ -86,9 +86,9 @@ final class Connection: @unchecked Sendable {
     /// Whether `HangupPoller` calls `sendOn` when there is room to send.
     var awaitsRoom = false
 
-    /// The number of the present pause, in which the connection is suspended until the receiver of
-    /// the body has room. 0 if there is none. Both the receiver and `cancel` can end the pause, but
-    /// only the first one may resume the connection.
+    /// The number of the present pause; 0 if there is none. In a pause, the connection is suspended
+    /// until the receiver of the body has room. Both the receiver and `cancel` can end the pause.
+    /// Only the one that ends it first may resume the connection.
     private let pause = Atomic(0)
     private var lastPause = 0
     /// How many bytes of a stream our code still has to send without libmicrohttpd. Nil if the
@@ -122,9 +122,9 @@ extension Connection {
         if case .readingHead = stage, let handle { handle.hasHead } else { false }
     }
 
-    /// Refuses a request before libmicrohttpd does it. The library would send an HTML page, and its
-    /// version 0.9 would send the head of the answer twice. This method also ends the connection,
-    /// so the library cannot send its own answer.
+    /// Refuses a request before libmicrohttpd refuses it. The library would send an HTML page, and
+    /// its version 0.9 would send the head of the answer twice. This method also ends the
+    /// connection, so the library cannot send its own answer.
     func refuseHead(status: Int) {
         stage = .answered
         let refusal: HTTPRefusal = status == 413 ? .bodyTooLarge : .head
@@ -269,8 +269,8 @@ extension Connection {
         speaksVersion11 = raw.isVersion11
         endsConnection = raw.asksToClose
         consumedBytes += raw.sizeBytes
-        // After a refusal, the connection must be closed. libmicrohttpd does this itself, because
-        // it gets the answer before the body.
+        // After a refusal, the connection must be closed. libmicrohttpd closes it automatically,
+        // because the library gets the answer before it has read the body.
         let length: Int?
         do throws(HTTPRefusal) {
             length = try loop.gate.check(raw)

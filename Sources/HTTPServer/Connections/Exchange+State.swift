@@ -1,4 +1,5 @@
-/// The state of a connection's request. Any thread may use it, unlike the rest of the connection.
+/// The state of a connection's request. Any thread may use this state, but only the loop's thread
+/// may use the rest of the connection.
 ///
 /// In the stages `parked` and `drained`, the connection is suspended, and must be resumed exactly
 /// once. The stage changes a little before libmicrohttpd suspends the connection. But the resume

@@ -2,8 +2,8 @@
 /// the loop's clock.
 ///
 /// This is necessary because libmicrohttpd's own timeout starts again with every byte. The library
-/// also reports nothing before a request line is complete. Until then, our code looks at the number
-/// of bytes that the kernel has received.
+/// also reports nothing before a request line is complete. So until the line is complete, our code
+/// looks at the number of bytes that the kernel has received.
 struct Progress {
     private(set) var idleSince: UInt64
     /// Whether a request on this connection has already ended.

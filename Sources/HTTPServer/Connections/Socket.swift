@@ -96,9 +96,9 @@ func numericAddress(_ address: UnsafeRawPointer) -> String {
         ? String(string.dropFirst(mapped.count)) : string
 }
 
-/// Whether the peer has closed its sending side or the connection is broken. This function reads
-/// the TCP state. Reading from the socket would not help: perhaps the peer has sent another request
-/// before it closed its side.
+/// Whether the peer has closed its sending side, or whether the connection is broken. This function
+/// reads the TCP state. Reading from the socket might not show the end of the connection, because
+/// the peer may have sent another request before it closed its side.
 func isClosedByPeer(_ socket: Int32) -> Bool {
     let established: UInt8 = 1
     return tcpInformation(socket, at: 0, as: UInt8.self) != established
@@ -139,8 +139,8 @@ func duplicate(_ socket: Int32) -> Int32? {
 /// keep-alive probe. Nil if the socket is not a TCP connection.
 func silenceMilliseconds(_ socket: Int32) -> UInt32? {
     // `tcpi_last_data_recv` and `tcpi_last_ack_recv`, the twelfth and thirteenth of the fields of 4
-    // bytes. Data without a new acknowledgement change only the first field, so the smaller value
-    // counts.
+    // bytes. A packet with data but without a new acknowledgement changes only the first of the
+    // two. So the smaller value is used.
     tcpInformation(socket, at: 8 + 11 * 4, as: SIMD2<UInt32>.self)?.min()
 }
 
@@ -159,9 +159,9 @@ private func tcpInformation<Value: BitwiseCopyable>(
 /// Makes the kernel probe a silent peer every second, and close the connection if the peer does not
 /// answer for `timeout`.
 ///
-/// Use this only for connections that need it. The probes of many thousand connections would be
-/// sent at the same time. Some probes would be lost because network queues are full, and then
-/// working connections would be closed.
+/// Use this only for connections that need it. Otherwise the probes of many thousands of
+/// connections would be sent at the same time. Some probes would be lost because network queues are
+/// full, and then working connections would be closed.
 func probePeer(_ socket: Int32, timeout: Duration) {
     let seconds = Int32(clamping: timeout.components.seconds)
     setOption(socket, Int32(IPPROTO_TCP), TCP_KEEPIDLE, 1)

@@ -1,6 +1,6 @@
 import CDeflate
 
-/// Adler-32 of RFC 1950, the checksum of ZooKeeper's log records and snapshot seals.
+/// Adler-32 of RFC 1950, the checksum in ZooKeeper's log records and snapshots.
 package struct Adler32: StreamingChecksum, Equatable {
     package private(set) var value: UInt32 = 1
 

@@ -1,6 +1,6 @@
 import CDeflate
 
-/// CRC-32 with zlib's polynomial, used for the digest of a znode.
+/// CRC-32 with zlib's polynomial, used for the digest of a znode and for `Proposal.checksum`.
 ///
 /// - Source: docs/internals/files.md, "Digest of a tree".
 package struct CRC32: StreamingChecksum, Equatable {

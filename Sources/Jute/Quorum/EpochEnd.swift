@@ -13,7 +13,8 @@ package struct EpochEnd: Equatable, Sendable {
         self.beginning = beginning
     }
 
-    /// Whether both values can belong to the same epoch. Their last transactions may differ.
+    /// Whether this end and `other` can belong to the same epoch. Their last transactions may
+    /// differ.
     package func isSameEpoch(as other: EpochEnd) -> Bool {
         last.epoch == other.last.epoch
             && (beginning == other.beginning || beginning == 0 || other.beginning == 0)

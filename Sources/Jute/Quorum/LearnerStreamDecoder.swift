@@ -21,8 +21,8 @@ package struct LearnerStreamDecoder: Sendable {
 
     package enum Element: Equatable, Sendable {
         case packet(QuorumPacket)
-        /// The next bytes of a snapshot. The caller must look for the end of the snapshot, which is
-        /// the path `/` after the last znode, and then call `endSnapshot`.
+        /// The next bytes of a snapshot. A snapshot ends with the path `/`, after the last znode.
+        /// The caller must find this end, and then call `endSnapshot`.
         case snapshotBytes([UInt8])
         /// The end of the signature that follows a snapshot. The next elements are packets.
         case snapshotEnd
@@ -33,8 +33,8 @@ package struct LearnerStreamDecoder: Sendable {
 
     private enum Phase {
         case packets(PacketExtent)
-        /// The last call of `next` has returned `returned` bytes. They are still in `buffer`,
-        /// because the last ones may belong to the packets after the snapshot.
+        /// `returned` is the number of bytes in the last result of `next`. These bytes are still in
+        /// `buffer`, because some of them may belong to the packets after the snapshot.
         case snapshot(returned: Int)
         case signature
         case failed(JuteError)
@@ -125,8 +125,8 @@ package struct LearnerStreamDecoder: Sendable {
     }
 
     /// Removes the bytes that are not needed any more, if they are at least half of the buffer.
-    /// Each removal moves the remaining bytes. With this limit, each byte is moved at most once on
-    /// average.
+    /// Each removal moves the remaining bytes. Because at least half is removed, each byte is moved
+    /// at most once on average.
     private mutating func discardHandedOut() {
         if start == buffer.count {
             let isSmall = buffer.capacity <= LearnerStreamDecoder.keptCapacity
@@ -155,8 +155,8 @@ private struct PacketExtent {
         case end
     }
 
-    /// The number of bytes from the beginning of the packet to the end of the length field `field`.
-    /// When `field` is `.end`, it is the length of the packet.
+    /// The number of bytes from the beginning of the packet to the end of the next length field.
+    /// When `field` is `.end`, this is the length of the packet.
     private(set) var length = 16
     private var field = Field.head
     private var identityBytes = 0

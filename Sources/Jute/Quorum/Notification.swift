@@ -36,11 +36,11 @@ package struct Notification: Equatable, Sendable {
     /// Asks whether the receiver's log is empty, answers this question, or does both.
     ///
     /// A server asks this question if its disk is empty. A voter answers only if its log never had
-    /// a transaction. To answer, it sends the number of the question back.
+    /// a transaction. The answer contains the number of the question.
     package struct Emptiness: Equatable, Sendable {
         /// The random number of the sender's question; 0 if it does not ask.
         package var question: UInt64
-        /// The number of the receiver's question that this message answers; 0 if it answers none.
+        /// The number of the question that this message answers; 0 if it answers none.
         package var answer: UInt64
         /// The highest epoch that the sender has promised to follow.
         package var acceptedEpoch: Epoch
@@ -64,7 +64,8 @@ package struct Notification: Equatable, Sendable {
         /// The last zxid in the sender's log. If the sender has lost data: the last zxid that was
         /// ever in its log.
         package var zxid: Zxid
-        /// False if the sender has lost data, or if it was elected recently but got no quorum.
+        /// False if the sender has lost data. Also false if it asks the voters to prefer other
+        /// candidates, for example because it was elected recently but got no quorum.
         package var canLead: Bool
         /// The voters that the sender can reach, including itself.
         package var reachable: [PeerID]

@@ -1,4 +1,5 @@
-/// ZooKeeper's error numbers. Error transactions, the results of a multi and replies contain them.
+/// ZooKeeper's error numbers. They appear in error transactions, in replies, and in the results of
+/// a multi.
 ///
 /// - Source: docs/internals/semantics.md, "Error codes".
 package struct ErrorCode: RawRepresentable, Hashable, Sendable, Error {
@@ -12,7 +13,7 @@ package struct ErrorCode: RawRepresentable, Hashable, Sendable, Error {
     package static let ok = ErrorCode(rawValue: 0)
     package static let systemError = ErrorCode(rawValue: -1)
     /// The leader has no room for the write. ZooKeeper has no code for this case, so Aviary uses
-    /// `systemError` for it, and for nothing else.
+    /// `systemError`. Aviary uses this code for nothing else.
     package static let noSpace = systemError
     package static let runtimeInconsistency = ErrorCode(rawValue: -2)
     package static let marshallingError = ErrorCode(rawValue: -5)

@@ -148,8 +148,9 @@ extension Operation {
             writer.write(int: version)
         case .multi(let operations):
             for operation in operations {
-                // Some ZooKeeper leaders write create2 into their log, and older ZooKeeper servers
-                // then skip the rest of the transaction (ZOOKEEPER-4026). The bodies are the same.
+                // In a multi, create2 is sent as create, which has the same body. Otherwise some
+                // ZooKeeper leaders would write create2 into their log, and older ZooKeeper servers
+                // would skip the rest of the transaction (ZOOKEEPER-4026).
                 let code = operation.code == .create2 ? .create : operation.code
                 writer.writeMultiHeader(type: code.rawValue, done: false)
                 operation.writeBody(to: &writer)

@@ -1,5 +1,5 @@
-/// The body of a transaction. It contains new values, not differences, so the result is the same if
-/// it is applied twice.
+/// The body of a transaction. It contains new values, not differences. So applying it twice has the
+/// same result as applying it once.
 ///
 /// - Source: docs/internals/files.md, "Transaction bodies".
 package enum Txn: Equatable, Sendable {

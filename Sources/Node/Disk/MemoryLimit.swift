@@ -15,8 +15,8 @@ extension Disk {
             let name = fields[1].isEmpty ? "memory.max" : "memory.limit_in_bytes"
             limits += lines(of: "\(folder)/\(name)").compactMap { Int($0) }
             // The limits of all outer groups apply too, so all folders of the path are read. In a
-            // container, the first folder can be the folder of the process's own group. The other
-            // folders are then missing.
+            // container, the first folder can be the folder of the process's own group. The deeper
+            // folders of the path then do not exist.
             for part in fields[2].split(separator: "/") {
                 folder += "/\(part)"
                 limits += lines(of: "\(folder)/\(name)").compactMap { Int($0) }

@@ -29,7 +29,7 @@ final class NodeStorage {
     private var appendedBytes = 0
     /// Bytes of leaders' states that were received since the start.
     private var receivedBytes = 0
-    /// `appendedBytes` plus `receivedBytes` when the backlog was last computed.
+    /// The sum of `appendedBytes` and `receivedBytes` when `isBehind` last computed the backlog.
     private var lookedAt = 0
 
     init(
@@ -58,9 +58,9 @@ final class NodeStorage {
     ///
     /// If the log thread writes, two threads must be woken. The two wake-ups take about as long as
     /// the sync of one small transaction. But during a sync, the replica's thread can do nothing
-    /// else. So it does not write a large transaction, because the sync might take long. It does
-    /// not write several transactions either: under such a load, it must stay free for the next
-    /// ones.
+    /// else. So this thread does not write a large transaction, whose sync might take long. It does
+    /// not write several transactions either, because under such a load it must stay free for the
+    /// next transactions.
     var mayWriteAtOnce: Bool {
         unsent.count == 1 && unsent[0].payload.count <= NodeStorage.bytesAtOnce
     }
@@ -102,12 +102,13 @@ final class NodeStorage {
         return backlogBytes > NodeStorage.mostBacklog
     }
 
-    /// Whether the node can read from the leader again after `isBehind` was true. A part of the
-    /// backlog may remain, because the leader disconnects a node that reads nothing for too long.
+    /// Whether the node can read from the leader again after `isBehind` was true. The node does not
+    /// wait until the whole backlog is written, because the leader disconnects a node that reads
+    /// nothing for too long.
     var hasCaughtUp: Bool { backlogBytes < NodeStorage.mostBacklog / 4 * 3 }
 
     /// Whether a leader's disk is so slow that another server should lead. The other servers do not
-    /// wait for the leader's disk, so its backlog would fill the memory.
+    /// wait for the leader's disk, so the leader's backlog would fill its memory.
     var isFarBehind: Bool { backlogBytes > 4 * NodeStorage.mostBacklog }
 
     private static let mostBacklog = 32 << 20
@@ -199,7 +200,8 @@ final class NodeStorage {
         self.reception = reception
         let directory = directory
         snapshots.queue.async { [snapshots] in
-            // The state may need the room of earlier copies, and there will be a newer copy.
+            // Remove the files that earlier repairs have set aside. The received state may need
+            // their room, and newer files will be set aside when it is installed.
             snapshots.removeCopies()
             reception.write { writer throws(StorageError) in
                 writer = try directory.snapshots.begin(zxid)
@@ -239,8 +241,8 @@ final class NodeStorage {
             log.perform(
                 { open throws(StorageError) in
                     guard let writer = try reception.finish() else { return }
-                    // The received state can end before the replaced one, so this zxid can be lower
-                    // than before.
+                    // The received state can end before the replaced one, so the committed zxid can
+                    // become lower.
                     log.setCommitted(writer.zxid)
                     try directory.noteEpochEnds(ends.list)
                     try directory.install(
@@ -304,8 +306,9 @@ private final class Reception: Sendable {
     }
 }
 
-/// Keeps log readers after their use. If a learner then needs the next transactions, its reader
-/// continues. A new reader would have to read the log file from its beginning.
+/// Keeps log readers after they were used. If a learner then needs the next transactions, its
+/// reader continues where it stopped. A new reader would have to read the log file from its
+/// beginning.
 // Unchecked: used only on the queue that reads the log.
 private final class PausedReaders: @unchecked Sendable {
     private var readers: [LogReader] = []

@@ -11,8 +11,9 @@ final class RoomWatch: Sendable {
         /// Limits how often old files are removed while there is too little room.
         var purges = Throttle()
         var hasFailed = false
-        /// Set while the node has left the ensemble because of a full disk: the size of a leader's
-        /// state that did not fit (otherwise 0), and the earliest time when the node can come back.
+        /// Set while the node is out of the ensemble because of a full disk. `bytes` is the size of
+        /// a leader's state that did not fit, or 0. `until` is the earliest time when the node can
+        /// come back.
         var absence: (bytes: Int, until: ContinuousClock.Instant)?
         var isStopped = false
     }
@@ -20,8 +21,8 @@ final class RoomWatch: Sendable {
     private static let interval = DispatchTimeInterval.milliseconds(250)
     /// The shortest time for which a node stays out of the ensemble after its disk was full.
     private static let shortestAbsence = Duration.seconds(2)
-    /// How long the node waits, after the shortest absence, for enough room for a leader's state.
-    /// Then it comes back even without this room.
+    /// How long the node waits until the disk has room for a leader's state. This time begins after
+    /// `shortestAbsence`. When it is over, the node comes back even without this room.
     private static let longestWait = Duration.seconds(120)
     private static let betweenPurges = Duration.seconds(5)
 

@@ -75,7 +75,7 @@ final class SnapshotKeeper: Sendable {
 
     private func write(_ view: DataTree, _ ends: EpochEnds) throws(StorageError) {
         // If a bit has flipped in memory, the older snapshots and the log still have the right
-        // state. So they must not be replaced.
+        // state. So a snapshot of the damaged state must not replace them.
         guard view.recomputedDigest() == view.digest else {
             throw .refused("the state in memory is damaged")
         }
@@ -84,7 +84,7 @@ final class SnapshotKeeper: Sendable {
         let digest = SnapshotDigest(zxid: view.lastApplied, digest: view.digest)
         try writer.seal(digest: view.lastApplied > .zero ? digest : nil)
         // When a node starts from this snapshot, it does not replay the transactions before the
-        // snapshot. So the history must already have them on the disk.
+        // snapshot. So these transactions must already be in the history files.
         history.sync(through: view.lastApplied)
         try directory.noteEpochEnds(ends.list)
         let name = try writer.publish()

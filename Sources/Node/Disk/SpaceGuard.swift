@@ -3,8 +3,8 @@ package import Storage
 package import Zab
 
 /// Decides whether data may grow. Data must not grow if this node or the leader has too little room
-/// on its disk or in its memory, or if the voters with enough room are not a quorum. So a quorum
-/// always has room for the data that it accepts.
+/// on its disk or in its memory. Data must not grow either if the voters with enough room are not a
+/// quorum. So a quorum always has room for the data that it accepts.
 ///
 /// Writes that make data smaller are always accepted. No data are lost if a decision is wrong,
 /// because a node acknowledges only what it has written to its log.
@@ -28,8 +28,8 @@ package struct SpaceGuard {
     ///   - id: This node.
     ///   - quorum: The voters.
     ///   - room: The room on the disks; nil if no disk space is reserved.
-    ///   - memoryBytes: The memory that this process may use. The tree may need a quarter. The rest
-    ///     is for unused space between the znodes, for a second tree while the node receives a
+    ///   - memoryBytes: The memory that this process may use. The tree may use a quarter of it. The
+    ///     rest is for unused space between the znodes, for a second tree while the node receives a
     ///     leader's whole state, and for the history, logs, requests and answers.
     package init(
         _ id: PeerID, of quorum: QuorumVerifier, room: DiskRoom?, memoryBytes: Int = .max

@@ -19,10 +19,10 @@ final class Mailbox<Item: Sendable>: Sendable {
         }
     }
 
-    /// Called when the thread has ended. All entries are dropped, also later ones.
+    /// Called when the thread has ended. Drops all entries, including those that are put later.
     func close() {
-        // The entries are released after the lock, because this can release objects that use the
-        // mailbox.
+        // The entries are released outside the lock. Their release can release other objects, which
+        // may use the mailbox.
         _ = state.withLock { state in
             state.isClosed = true
             return exchange(&state.items, with: [])

@@ -39,7 +39,8 @@ extension NodeLoop {
             }
             return
         }
-        // Under a ZooKeeper leader, the root had to be open until the znodes below it existed.
+        // Under a ZooKeeper leader, `/aviary` had to be open to all clients until the znodes below
+        // it existed. Now it gets its final ACL.
         if let replica, !replica.status.isLedByAviary, replica.isRootOpen {
             submitOwn(.setACL(SystemPath.aviary, Replica.rootACL, .none))
         }

@@ -10,8 +10,8 @@ import Storage
 /// The node does not try the write again. After a failed write, the content of the file is unknown
 /// until the node reads it at its next start. Until this start, the node sends nothing to other
 /// servers, but still serves the state that it has applied. If the disk was full, the node restarts
-/// when there is room. If the disk has failed, the process ends a few seconds later. In this time,
-/// the other members can read the reason.
+/// when there is room. If the disk has failed, the process ends a few seconds later. In these
+/// seconds, the other members can read the reason in this node's status.
 extension NodeLoop {
     /// How long the process continues after its disk has failed. In this time, the other members
     /// poll this node several times.
@@ -46,8 +46,7 @@ extension NodeLoop {
             eventLoop.scheduleTask(in: Self.reportingTime) { exitProcess("\(reason): \(error)") }
             guard wasHere else { return publishStatus(now) }
         }
-        // The rest is done after this call, because the replica may still be performing its
-        // effects.
+        // `finishLeaving` runs later, because the replica may still be performing its effects.
         eventLoop.execute { [bound] in bound.value.finishLeaving() }
     }
 

@@ -55,8 +55,8 @@ extension NodeLoop {
         connection.onPacket = { [unowned self] packet in
             let now = now
             heardFromLeader = now
-            // The answer to a PING lists the sessions that clients have used. Some of these uses
-            // may still wait in the mailbox, so the mailbox is emptied first.
+            // The answer to a PING lists the sessions that clients have used. Jobs that renew
+            // sessions may still wait in the mailbox, so all jobs are run first.
             if packet.kind == .ping { drainMailbox() }
             replica?.step(.fromLeader(packet), now: now)
         }
@@ -130,8 +130,8 @@ extension NodeLoop {
             }, to: learner)
     }
 
-    /// If the memory of this leader is damaged, the learner refuses its state. Then this node
-    /// restarts, because its disk has the right state.
+    /// Checks whether the state that this leader sends is damaged in memory. The learner would
+    /// refuse such a state. So this node restarts, because its disk has the right state.
     private func checkMemory(of view: DataTree) {
         DispatchQueue.global(qos: .utility).async { [desk] in
             if view.recomputedDigest() == view.digest { return }

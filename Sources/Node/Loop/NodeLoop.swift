@@ -23,8 +23,8 @@ final class NodeLoop {
     /// Why the node is held when it starts; nil if it is not held.
     private let initialHold: Hold?
     var spaceGuard: SpaceGuard
-    /// Since when this node is unfit to lead, or when it last gave up the leadership for this
-    /// reason. See `leaveLeadershipIfUnfit`.
+    /// The time when this node became unfit to lead, or when it last gave up the leadership because
+    /// it was unfit. See `leaveLeadershipIfUnfit`.
     private var unfitSince: Milliseconds?
     /// How long a leader that is unfit to lead waits before it gives up the leadership.
     private var patienceIfUnfit = NodeLoop.shortestPatience
@@ -113,7 +113,8 @@ final class NodeLoop {
         }
         writeQueue = WriteQueue(history, voters: settings.ensemble.voters.count)
         // A ZooKeeper follower that has received a state reads nothing until it has written its own
-        // snapshot. Meanwhile, the next transactions wait here.
+        // snapshot. Meanwhile, the next transactions wait in the listener, so its limit must be
+        // high.
         listener = QuorumListener(
             eventLoop: shared.eventLoop, logger: logger,
             outboundLimit: max(64 << 20, memoryBytes / 16))
@@ -175,8 +176,9 @@ final class NodeLoop {
         }
     }
 
-    /// Lets another server lead if this leader has had too little room, or a disk that is much too
-    /// slow, for some seconds. In this time, the members tell each other whose disks are full.
+    /// Lets another server lead if this leader has too little room, or if its disk is much too
+    /// slow. The leader first waits some seconds, so that the members can tell each other whose
+    /// disks are full.
     private func leaveLeadershipIfUnfit(_ now: Milliseconds) {
         let isSlow = storage.isFarBehind
         guard let replica, isSlow || spaceGuard.isFullHere else {
@@ -194,8 +196,8 @@ final class NodeLoop {
                 ? settings.ensemble.quorum.isQuorum(followers)
                 : spaceGuard.prefersOtherLeader(among: followers)
         else { return }
-        // Perhaps this server is elected again, because only its history is complete. So each time,
-        // it waits twice as long before it gives up the leadership.
+        // This server may be elected again, if only its history is complete. So the next time, it
+        // waits twice as long before it gives up the leadership.
         unfitSince = now
         patienceIfUnfit *= 2
         let reason =
@@ -342,8 +344,8 @@ final class NodeLoop {
         election.start { [self] result in
             if case .failure(let error) = result { return fail(error) }
             guard let address = settings.quorumListenAddress else { return begin() }
-            // Only a leader needs the quorum port. But if the port cannot be opened, the server
-            // would be elected and end again and again. So the port is tried before the election.
+            // Only a leader needs the quorum port. But if the port cannot be opened, the process
+            // would end each time this server is elected. So the port is tried before the election.
             listener.start(on: address) { [self] result in
                 listener.suspend()
                 if case .failure(let error) = result { return fail(error) }

@@ -7,16 +7,16 @@ import Zab
 /// Delays writes of this node's clients in two cases.
 ///
 /// - Too much of the history is not on the disk yet. Then writes wait, for a limited time.
-/// - Large writes with too much data are in progress. Then further large writes wait. Without this
-///   limit, a slow network could not transfer the data in time: all writes would exceed their
-///   deadlines, and members would close their connections.
+/// - The large writes in progress have too much data together. Then further large writes wait.
+///   Without this limit, a slow network could not transfer the data in time: all writes would
+///   exceed their deadlines, and members would close their connections.
 ///
 /// Used only on the replica's thread.
 final class WriteQueue {
     private struct Waiting {
-        /// When the write stops waiting, and is submitted if possible.
+        /// The time when the write is submitted if possible, even if the history is still behind.
         var latest: Milliseconds
-        /// When the write is refused if it still cannot be submitted.
+        /// The time when the write is refused, if it still cannot be submitted.
         var end: Milliseconds
         var proceed: (_ hasRoom: Bool) -> Void
     }
@@ -31,7 +31,7 @@ final class WriteQueue {
     private static let largeWrite = 64 << 10
     /// The limit for data in progress, for all voters together.
     private static let mostBytes = 8 << 20
-    /// How long a small write waits for the history.
+    /// How long a small write usually waits while too much of the history is not on the disk.
     private static let longestSmallDelay: Milliseconds = 250
 
     /// - Parameters:
@@ -73,7 +73,8 @@ final class WriteQueue {
         var waiting = Waiting(latest: latest, end: latest, proceed: proceed)
         if WriteQueue.isLarge(write) { return large.append(waiting) }
         // Usually, a small write waits only for a short time, because large writes of other clients
-        // can keep the history busy all the time. It waits longer if the history would be lost.
+        // can keep the history busy all the time. The write waits longer if a part of the history
+        // would otherwise be lost.
         waiting.latest = min(latest, monotonicMillis() + WriteQueue.longestSmallDelay)
         small.append(waiting)
     }

@@ -15,8 +15,8 @@ package enum Alarm: String, CaseIterable, Sendable {
     case slowDisk = "slow-disk"
     /// A short time ago, the node's wall clock was changed by more than a second.
     case clockJump = "clock-jump"
-    /// The node's wall clock differs by more than a second from at least half of all members'
-    /// clocks.
+    /// The node's wall clock differs by more than a second from the clocks of at least half of the
+    /// members.
     case clockSkew = "clock-skew"
     /// The node is excluded from the ensemble until an administrator decides.
     case held

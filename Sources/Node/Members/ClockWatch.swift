@@ -1,7 +1,7 @@
 /// Compares the wall clock with a steady clock, and with the wall clocks of the other members.
 ///
-/// No guarantee depends on the wall clock. But the times of transactions, searches in the history
-/// by time, and the deletion of znodes with a TTL depend on it.
+/// No guarantee depends on the wall clock. But a node uses it to give each transaction a time, to
+/// search the history by time, and to delete znodes with a TTL.
 package struct ClockWatch: Sendable {
     /// Only differences that are larger than this are reported.
     static let tolerance = Duration.seconds(1)
@@ -36,8 +36,8 @@ package struct ClockWatch: Sendable {
     /// of all clocks, it counts as wrong. If there are only two members, perhaps the other clock is
     /// the wrong one.
     ///
-    /// - Parameter offsets: How far each other member's clock is ahead of this clock, at least;
-    ///   negative if it is behind. See `DatedReport.clockOffset`.
+    /// - Parameter offsets: For each other member, the least time by which its clock is ahead of
+    ///   this clock; negative if its clock is behind. See `DatedReport.clockOffset`.
     /// - Returns: Whether this clock has just become skewed.
     mutating func compare(_ offsets: [Duration]) -> Bool {
         let far = offsets.count { $0 > ClockWatch.tolerance || $0 < .zero - ClockWatch.tolerance }

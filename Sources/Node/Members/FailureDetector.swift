@@ -58,7 +58,7 @@ package struct PeerHealth: Equatable, Sendable {
 package struct FailureDetector: Sendable {
     private struct Memory {
         var health = PeerHealth()
-        /// Since when the member reports that it receives nothing from this node.
+        /// The time when the member began to report that it receives nothing from this node.
         var deafSince: ContinuousClock.Instant?
         var disconnectedSince: ContinuousClock.Instant?
         var failedAt: ContinuousClock.Instant?
@@ -159,8 +159,8 @@ package struct FailureDetector: Sendable {
         // counts as failed.
         if silence >= patience * 3 / 4 {
             let heard = found.heardAt ?? beginning
-            // If another member has heard the silent member much later than this node, the silent
-            // member still runs. A small difference shows nothing, because the members poll at
+            // The silent member still runs if another member has heard it much more recently than
+            // this node has. A small difference shows nothing, because the members poll at
             // different moments.
             func isLater(_ time: ContinuousClock.Instant?) -> Bool {
                 time.map { $0 - heard > patience / 3 } ?? false

@@ -18,7 +18,8 @@ final class LastKnown: Sendable {
     var addresses: [PeerID: String] { state.withLock { $0.addresses } }
 
     /// - Parameter addresses: The addresses that are published now.
-    /// - Returns: These addresses, and the last known addresses of members that publish none now.
+    /// - Returns: These addresses, and the last known address of each member that publishes no
+    ///   address now.
     func merge(_ addresses: [PeerID: String]) -> [PeerID: String] {
         state.withLock { state in
             state.addresses.merge(addresses) { _, new in new }

@@ -46,8 +46,8 @@ extension Members {
             }
         }
         if let own = reports[peer], own.isFresh, let told = own.report.peers[node.id] {
-            // Shortly after this node's start, perhaps the member has not heard this node yet, or
-            // still reports it as gone. Neither shows that messages to the member are lost.
+            // If this node has just started, the member may not have heard it yet, or may still
+            // report it as gone. These two cases do not show that messages to the member are lost.
             evidence.isDeaf =
                 !told.isUp && told.failure != nil && told.failure != PeerFailure.gone.rawValue
         }
@@ -80,8 +80,8 @@ extension Members {
         }
     }
 
-    /// Writes the health of the other members, as `peers` of `/v1/node`. A member uses the lists of
-    /// all others to find out whether a silent member still runs.
+    /// Writes the health of the other members, as `peers` of `/v1/node`. Each member uses the
+    /// `peers` of all other members to find out whether a silent member still runs.
     package func writeHealth(to json: inout JSONWriter) {
         let reports = datedReports
         let now = ContinuousClock.now
@@ -142,9 +142,9 @@ package struct DatedReport {
     package var receivedAt: ContinuousClock.Instant
     package var isFresh: Bool
 
-    /// How far the member's clock is ahead of this node's clock, at least; negative if it is
-    /// behind. The exact difference is unknown, because the member read its clock at some moment
-    /// between request and answer.
+    /// The least time by which the member's clock is ahead of this node's clock; negative if the
+    /// member's clock is behind. The exact difference is unknown, because the member read its clock
+    /// at some moment between request and answer.
     var clockOffset: Duration? {
         guard isFresh, let time = report.time, let asked = poll.askedAtWallClock,
             let answered = poll.receivedAtWallClock, answered >= asked

@@ -11,7 +11,7 @@ extension Members {
     /// The largest answer in bytes. A member ends a piece after 4 MiB, but the last record of the
     /// piece can be much longer.
     private static let longestPiece = 300 << 20
-    /// The largest number of runs of `completeHistory` that are skipped after a failure.
+    /// After a failure, `completeHistory` usually does nothing for at most this many calls.
     private static let longestPause = 60
 
     package static func message(_ place: HistoryPlace, _ through: Zxid) -> [UInt8] {
@@ -20,7 +20,8 @@ extension Members {
     }
 
     /// Fetches missing history from the member whose history begins earliest. This function is
-    /// called every second. After each failure, it does nothing for twice as many calls as before.
+    /// called every second. After a failure, it pauses for some calls. Each further failure doubles
+    /// the pause.
     func completeHistory() async {
         guard node.standing.hasServed, let hole = node.history.hole,
             let source = sources(through: hole.through).min(by: { $0.floor < $1.floor }),
@@ -35,7 +36,8 @@ extension Members {
             hole, from: source.address, reachingBackTo: source.floor)
         historyPause.withLock { pause in
             pause.length = hasFailed ? min(Members.longestPause, max(1, 2 * pause.length)) : 0
-            // Nearly all of the history may have been sent in vain.
+            // The history did not fit on the disk. Each attempt may transfer nearly all of it
+            // before it fails, so the next attempt waits for an hour.
             if hasFailed, node.history.lacksRoom { pause.length = 3_600 }
             pause.left = pause.length
         }
@@ -98,8 +100,8 @@ extension Members {
     }
 
     /// Whether another member could have the history after a zxid. True if a member has reported
-    /// within the last minute that it has this history, or if this node has started within the last
-    /// minute and has not polled all members yet.
+    /// within the last minute that it has this history. Also true in the first minute after this
+    /// node's start, until it has polled all members.
     package func mayBeElsewhere(historyAfter zxid: Zxid) -> Bool {
         let reports = poller.reports
         let recently = ContinuousClock.now - Members.longestSilence

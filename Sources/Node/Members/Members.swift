@@ -55,8 +55,8 @@ package final class Members: Sendable {
     package let scrubs = Atomic(0)
     let lastKnown = LastKnown()
     let startedAt = ContinuousClock.now
-    /// How many runs of `completeHistory` are skipped after the last failure, and how many of them
-    /// are left.
+    /// The pause of `completeHistory` after its last failure: how many calls do nothing, and how
+    /// many of these calls are left.
     let historyPause = Mutex<(length: Int, left: Int)>((0, 0))
     let parsedReports = Mutex<[PeerID: ParsedReport]>([:])
     private let tasks = PeriodicTasks()
@@ -166,8 +166,9 @@ extension Members {
         }
     }
 
-    /// Computes the digest of the whole state again, and compares it with the digest that every
-    /// write updates. Only this comparison finds damaged memory in znodes that are never written.
+    /// Computes the digest of the whole state again, and compares it with the stored digest, which
+    /// is updated at every write. Only this comparison finds damaged memory in znodes that are
+    /// never written.
     func scrub() async {
         let view = node.served.view()
         let isIntact = await Task.detached(priority: .utility) {

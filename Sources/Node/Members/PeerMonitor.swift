@@ -28,7 +28,8 @@ package final class PeerMonitor: Sendable {
     /// - Parameters:
     ///   - evidence: What is known about each of the other members.
     ///   - status: This node's status.
-    ///   - offsets: How far each other member's clock is ahead of this node's clock, at least.
+    ///   - offsets: For each other member, the least time by which its clock is ahead of this
+    ///     node's clock.
     /// - Returns: A line for each change since the last call, and the members whose connections
     ///   were lost since the last call.
     func look(

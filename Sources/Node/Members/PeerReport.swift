@@ -16,7 +16,7 @@ package struct PeerReport: Equatable, Sendable {
     package var digests: [Zxid: UInt64] = [:]
     /// What the member reports about other members.
     package var peers: [PeerID: Peer] = [:]
-    /// The time of the member's wall clock, since 1970.
+    /// The member's wall clock, as the time since 1970.
     package var time: Duration?
     package var disk: DiskSpace?
 
@@ -84,8 +84,8 @@ package struct PeerReport: Equatable, Sendable {
     }
 }
 
-/// What a member publishes about itself in `/aviary/nodes/<id>`, an ephemeral znode of its own
-/// session.
+/// What a member publishes about itself in `/aviary/nodes/<id>`. This znode is an ephemeral of the
+/// member's own session.
 package struct NodeAnnouncement: Equatable, Sendable {
     /// `host:port`.
     package var http: String

@@ -10,7 +10,8 @@ package struct Timers<Value: Sendable>: Sendable {
     }
 
     private let tickMs: Int64
-    /// The values, first by the tick of their deadline, then by the number of their timer.
+    /// The values. The outer key is the tick of the deadline, and the inner key is the number of
+    /// the timer.
     private var pending: [Int64: [Int: Value]] = [:]
     private var current: Int64
     private var nextNumber = 0

@@ -34,8 +34,8 @@ package struct WaitTable: Sendable {
         }
     }
 
-    /// Each group has the waits with the same path and scope, and the kinds of changes that they
-    /// wait for.
+    /// A group contains all waits with the same path and scope. For each wait, it stores the kinds
+    /// of changes that it waits for.
     private var groups: [[ID: Interest.Kinds]] = []
     /// The indices of empty groups, which can be used again.
     private var free: [Int] = []
@@ -99,7 +99,7 @@ package struct WaitTable: Sendable {
         }
     }
 
-    /// The waits that `changes` concern: each wait once, in the order in which they were added.
+    /// The waits that match one of the changes. Each wait is listed once, the oldest first.
     package func take(_ changes: [Change]) -> [ID] {
         guard !waits.isEmpty else { return [] }
         var found = Found()
@@ -109,14 +109,14 @@ package struct WaitTable: Sendable {
         return found.waits.sorted { $0.number < $1.number }
     }
 
-    /// The waits that the changes of one transaction concern. Thousands of changes can match the
-    /// same large group, so a group is searched only once for each kind of change.
+    /// The waits that match the changes of one transaction. Thousands of changes can match the same
+    /// large group, so a group is searched only once for each kind of change.
     private struct Found {
         var waits: Set<ID> = []
         /// The kinds of changes for which each group was searched.
         var done: [Int: Interest.Kinds] = [:]
-        /// For each path, the kinds of changes for which the subtrees that contain it were
-        /// searched.
+        /// For each parent path: the kinds of changes that were already searched for in all
+        /// subtrees that contain this path.
         var subtrees: [ZnodePath: Interest.Kinds] = [:]
     }
 

@@ -12,7 +12,8 @@ package final class PeerPoller: Sendable {
         package var body: [UInt8]?
         /// When the last answer arrived.
         package var receivedAt: ContinuousClock.Instant?
-        /// When the last answer was requested and when it arrived, by the wall clock, since 1970.
+        /// When the last answer was requested, and when it arrived. Both are wall clock times since
+        /// 1970.
         package var askedAtWallClock: Duration?
         package var receivedAtWallClock: Duration?
         /// Whether the latest attempt brought an answer.

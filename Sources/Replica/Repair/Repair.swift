@@ -20,7 +20,8 @@ package struct Repair: Sendable {
     package enum Action: Equatable, Sendable {
         /// Replace the state with the leader's state. A leader gives up its role first.
         case takeLeadersState(reason: String)
-        /// Restart with the state on the disk. It is right, because damaged memory is never saved.
+        /// Restart with the state on the disk. This state is right, because a state that is damaged
+        /// in memory is never saved.
         case restart(reason: String)
     }
 
@@ -55,7 +56,7 @@ package struct Repair: Sendable {
         verdict = DigestVerdict(
             own: own, others: others.mapValues(\.digests), id: id, quorum: quorum)
         guard now >= pausesUntil else { return nil }
-        // If the others are no quorum without this member, it must not give up its state. There
+        // This member must not give up its state if the other members alone are not a quorum. There
         // would be no leader, and a wrong state is better than no leader.
         let isDispensable = quorum.isQuorum(Set(others.filter(\.value.isSynchronized).keys))
         let action: Action

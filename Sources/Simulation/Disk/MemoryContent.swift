@@ -71,7 +71,7 @@ struct MemoryContent: Sendable {
         unsynced = []
     }
 
-    /// Cuts the power. Of the bytes that were not synced, a random part is kept.
+    /// Cuts the power. Only a random part of the unsynced bytes is kept.
     mutating func crash(using generator: inout some RandomNumberGenerator) {
         // Sorted, because the order of a set differs from run to run.
         for number in unsynced.sorted() {

@@ -24,7 +24,7 @@ package final class MemoryDisk: Disk {
         set { state.withLock { $0.syncsUntilFailure = newValue } }
     }
 
-    /// The reason in the error of a failed sync.
+    /// The reason that the error reports when the sync of a file fails.
     package var syncFailure: DiskError.Reason {
         get { state.withLock { $0.syncFailure } }
         set { state.withLock { $0.syncFailure = newValue } }
@@ -58,8 +58,8 @@ package final class MemoryDisk: Disk {
         set { state.withLock { $0.time = newValue } }
     }
 
-    /// Cuts the power and turns it on again. Of the data that were not synced, a random part is
-    /// kept. Open files and locks become invalid.
+    /// Cuts the power and turns it on again. Only a random part of the unsynced data is kept. Open
+    /// files and locks become invalid.
     package func crash(using generator: inout some RandomNumberGenerator) {
         state.withLock { $0.crash(using: &generator) }
     }

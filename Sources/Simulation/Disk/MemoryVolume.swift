@@ -167,7 +167,7 @@ struct MemoryVolume: Sendable {
         try checkDirectory(path, .syncDirectory)
         try countChange(.syncDirectory, path)
         let changes = unsyncedChanges.filter { $0.touches(path) }
-        // If the sync fails, the next one does not repeat these changes.
+        // If this sync fails, a later sync does not make these changes durable either.
         unsyncedChanges.removeAll { $0.touches(path) }
         if takeFailure() {
             throw .disk(DiskError(.inputOutput, .syncDirectory, path))

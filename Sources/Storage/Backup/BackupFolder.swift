@@ -55,7 +55,7 @@ package struct BackupFolder: Sendable {
         return try disk.exists(file)
     }
 
-    /// The content of the snapshot's `.sha256` file, in the format of `sha256sum`.
+    /// The manifest: the content of the snapshot's `.sha256` file, in the format of `sha256sum`.
     private func manifest(of entry: CatalogEntry) -> [UInt8] {
         Array("\(entry.sha256.hexadecimal)  \(SnapshotName(entry.zxid).fileName)\n".utf8)
     }
@@ -63,7 +63,7 @@ package struct BackupFolder: Sendable {
     private static let manifestSuffix = ".sha256"
 
     /// Sets the backups of another ensemble aside, so that they are never replaced or removed. They
-    /// may be all that is left of that ensemble. Durable on return.
+    /// may be the only remaining data of that ensemble. Durable on return.
     ///
     /// - Parameter ensemble: The name of the ensemble to which the next backups belong; nil if it
     ///   has no name yet.
@@ -122,7 +122,7 @@ package struct BackupFolder: Sendable {
         unnamed.fileName += FileNames.temporarySuffix
         try SnapshotStore(on: disk, in: path).verify(unnamed)
         // An earlier ensemble may have had another snapshot with this zxid. This old file does not
-        // match the new manifest, so it is removed first.
+        // match the new manifest (the `.sha256` file), so it is removed first.
         if names.contains(name.fileName) {
             try disk.remove(path + "/" + name.fileName)
             try disk.syncDirectory(path)

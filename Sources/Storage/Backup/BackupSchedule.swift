@@ -3,9 +3,9 @@ package import Jute
 package import Logging
 import Synchronization
 
-/// Takes backups at a regular interval, which continues after a restart of the node.
+/// Takes backups at a regular interval. The schedule continues after a restart of the node.
 ///
-/// After a failed backup, the next attempt follows after the interval, or after a restart.
+/// If a backup fails, the next attempt is made one interval later, or after a restart.
 package final class BackupSchedule: Sendable {
     /// The state of the backups, for metrics and alarms.
     package struct Status: Equatable, Sendable {
@@ -13,7 +13,7 @@ package final class BackupSchedule: Sendable {
         package var failed = 0
         /// Whether the last backup has failed, or the current one takes longer than the interval.
         package var isFailing = false
-        /// When the current operation began, such as a backup; nil if there is none.
+        /// The start time of the current operation, such as a backup; nil if there is none.
         fileprivate var busySince: ContinuousClock.Instant?
         package var sizeBytes = 0
         /// The time of the last successful backup, in milliseconds since 1970; 0 if none is known.

@@ -38,13 +38,14 @@ extension DataDirectory {
         return found.values.sorted { $0.number < $1.number }
     }
 
-    /// Makes room: deletes the files that automatic repairs have set aside. Does nothing before the
-    /// last repair is complete. Call this only on the thread that purges.
+    /// Frees disk space: deletes the files that automatic repairs have set aside. Does nothing as
+    /// long as a known loss is not repaired. Call this only on the thread that purges.
     ///
     /// - Throws: `.disk`.
     package func removeCopies() throws(StorageError) {
         guard try knownLoss() == nil else { return }
-        // The log's thread may be setting files aside for a TRUNC at this moment.
+        // The newest detachment of a TRUNC is kept, because the log thread may be moving files into
+        // it at this moment.
         try disk.removeCopies(in: folders) { $0 == .truncation }
     }
 }

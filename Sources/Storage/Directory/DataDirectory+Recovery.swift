@@ -14,8 +14,8 @@ package struct RecoveredState: Equatable, Sendable {
     package var contiguousFrom: Zxid
     /// The damage that was found, in the order of reading.
     package var damage: [StorageError]
-    /// Transactions that this node may have acknowledged and then lost. This start or an earlier
-    /// one has found the loss.
+    /// Transactions that this node may have acknowledged and then lost. The loss was found at this
+    /// start or at an earlier one.
     package var loss: Loss?
 }
 
@@ -25,14 +25,14 @@ extension DataDirectory {
     /// Removes incomplete records from the end of the log, and moves damaged files to
     /// `aviary-detached`. If data were lost, the method records this in `aviary.loss` before it
     /// repairs anything. It changes nothing if the directory is open for reading only, or if
-    /// `openingLoss` is set. If a log is open for writing, call its `roll` first.
+    /// `openingLoss` is set. If a log is open for writing, call `roll` on it first.
     ///
     /// - Parameters:
     ///   - beginSnapshot: Called before each attempt to read a snapshot. It must discard what an
     ///     earlier attempt has read. Called with nil if there is no snapshot, or all snapshots are
     ///     damaged.
-    ///   - body: Called with the next bytes of the snapshot. Returns nil until the body ends, and
-    ///     then how many of these bytes belong to the body.
+    ///   - body: Called with the next bytes of the snapshot. Returns nil if it needs more bytes. At
+    ///     the end of the body, returns how many of the given bytes belong to the body.
     ///   - record: Called for each transaction after the snapshot, in order. The last transactions
     ///     are perhaps not committed.
     /// - Returns: The state of the disk.
@@ -88,8 +88,9 @@ extension DataDirectory {
             on: disk, in: logPath, after: state, preallocationBytes: preallocationBytes)
     }
 
-    /// Removes the records of a loss and of a start without data. Called when a synchronization has
-    /// replaced the lost transactions, and the result is durable.
+    /// Removes the files `aviary.loss` and `aviary.empty`, which record a loss and a start without
+    /// data. Called when a synchronization has replaced the lost transactions, and the result is
+    /// durable.
     ///
     /// - Throws: `.disk`.
     package func clearLoss() throws(StorageError) {

@@ -1,9 +1,9 @@
 import Jute
 
 // Restored data begin a new history. An administrator copies them to the folder of the snapshots.
-// If the logs have a separate folder, that folder still has the logs and the identity of the old
-// history. The first start with restored data sets these files aside. Each step can be repeated. So
-// if a start is interrupted, the next start continues the work.
+// If the logs have a separate folder, that folder still has the old history's logs and identity.
+// The first start with restored data sets these files aside. Each step can be repeated. So if a
+// start is interrupted, the next start continues the work.
 
 extension Disk {
     /// Sets the old logs aside at the first start with restored data.
@@ -12,7 +12,8 @@ extension Disk {
     func finishRestoration(_ snapshotPath: String, _ logPath: String) throws(StorageError) {
         let path = snapshotPath + "/" + FileNames.restored
         guard let marker = try content(of: path) else { return }
-        // Without this check, the members would start an ensemble with an empty tree.
+        // Restored data must contain a snapshot. Otherwise the members would start an ensemble with
+        // an empty tree.
         guard try names(in: snapshotPath).contains(where: FileNames.isSnapshot) else {
             throw .layout(
                 "\(snapshotPath) has restored data without a snapshot: the restore was not finished"

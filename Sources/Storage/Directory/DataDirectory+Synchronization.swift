@@ -38,8 +38,8 @@ extension DataDirectory {
     /// - Parameters:
     ///   - writer: The snapshot, with its whole body.
     ///   - digest: The digest of the tree at the snapshot's zxid.
-    ///   - losesTransactions: Whether the old data have committed transactions that the snapshot
-    ///     does not contain.
+    ///   - losesTransactions: Whether the old data contain committed transactions that are missing
+    ///     in the snapshot.
     ///   - log: The log. All records queued for it must have been written. After the call, the next
     ///     transaction in the log is the one that follows the snapshot's zxid.
     /// - Throws: `.disk`, `.dead`.

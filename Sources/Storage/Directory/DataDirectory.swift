@@ -17,8 +17,8 @@ package final class DataDirectory: Sendable {
         /// How much space to reserve on each disk for the time when the disk is full; 0 for no
         /// reserve.
         package var reserveBytes = 0
-        /// Whether other voters have the data too. Then a damaged log is cut even if there is no
-        /// room for a copy of it.
+        /// Whether other voters have the data too. If so, a damaged log is cut even if the disk has
+        /// no space for a copy of the log.
         package var isReplicated = false
 
         package init(dataDirectory: String, logDirectory: String? = nil) {
@@ -60,8 +60,9 @@ package final class DataDirectory: Sendable {
     let folders: [String]
     package let initializePath: String
     let logDirectory: String
-    /// The loss that was found when the directory was opened: `.unknown` if the identity is damaged
-    /// or missing in one of the folders, and so files may be missing too; otherwise nil.
+    /// The loss that was found when the directory was opened: `.unknown` or nil. It is `.unknown`
+    /// if the identity is damaged or missing in one of the folders, and other files may be missing
+    /// too.
     package let openingLoss: Loss?
     /// The identity that replaces a damaged or missing one. It is saved when a leader's state
     /// replaces the data.
@@ -144,8 +145,8 @@ package final class DataDirectory: Sendable {
         for folder in folders { names += try disk.names(in: folder) }
         let isUsed = DataDirectory.isUsed(names)
         isFresh = !isOurs && !isUsed
-        // If a single folder still has its data, only the identity is damaged. No other file is
-        // missing.
+        // If logs and snapshots share one folder, and this folder still has its data, then only the
+        // identity is damaged. No other file is missing.
         let isWhole = identity != nil || (folders.count == 1 && isUsed)
         openingLoss = isOurs && !isWhole ? .unknown : nil
     }
@@ -200,8 +201,9 @@ package final class DataDirectory: Sendable {
             .map { Set($0.split(separator: ",").compactMap { PeerID($0) }) }
     }
 
-    /// Saves the voters. Durable on return. Not called if this member has become the only voter,
-    /// but has data from other members: a single saved voter means that all data are its own.
+    /// Saves the voters. Durable on return. If only one voter is saved, this means that none of the
+    /// data came from other members. So the method is not called if this member has become the only
+    /// voter but has data from other members.
     ///
     /// - Throws: `.disk`.
     package func setVoters(_ voters: Set<PeerID>) throws(StorageError) {
@@ -219,8 +221,9 @@ package final class DataDirectory: Sendable {
     package func epochEnds(through zxid: Zxid) throws(StorageError) -> [EpochEnd] {
         let text = try disk.value("ends", in: snapshotPath + "/" + FileNames.epochEnds)
         let ends = text?.split(separator: ",").compactMap { EpochEnd(parsing: $0) } ?? []
-        // Aviary writes `aviary.ends` before the snapshot. If the snapshot has a higher zxid than
-        // this file, ZooKeeper has written the snapshot, and the result is not known.
+        // Aviary writes `aviary.ends` before the snapshot. If the snapshot's zxid is higher than
+        // the last zxid in this file, ZooKeeper has written the snapshot. In this case, the ends of
+        // the epochs are not known.
         guard let last = ends.last, last.last >= zxid else { return [] }
         let beginning = ends.first { $0.last.epoch == zxid.epoch }?.beginning ?? 0
         return ends.filter { $0.last.epoch < zxid.epoch }
@@ -300,7 +303,8 @@ extension Disk {
                 """)
         }
         // If the copies of the epochs were moved to the logs by mistake, the identity was moved
-        // too. So they count as misplaced only if the folder of the snapshots has no identity.
+        // too. So the copies count as misplaced only if the folder of the snapshots has no
+        // identity.
         let hasIdentity = try exists(snapshots + "/" + FileNames.identity)
         if let name = try names(in: logs).first(where: {
             FileNames.isSnapshot($0) || (!hasIdentity && FileNames.epochCopies.contains($0))
@@ -313,8 +317,8 @@ extension Disk {
         }
     }
 
-    /// The separate folder that the logs had at the last start. Nil if they had none, or if they
-    /// still have a separate folder.
+    /// The separate folder that the logs had at the last start. Nil if the logs had no separate
+    /// folder, or if they still have one.
     func missingLogFolder(_ folders: [String]) throws(StorageError) -> String? {
         guard folders.count == 1 else { return nil }
         return try content(of: folders[0] + "/" + FileNames.logFolder)

@@ -18,8 +18,8 @@ package struct EpochStore: Sendable {
     private let disk: any Disk
     private let directory: String
 
-    /// Reads the epochs, and repairs files that differ after a crash, or after ZooKeeper has used
-    /// the directory.
+    /// Reads the epochs, and repairs the files if they differ. They may differ after a crash, or
+    /// after ZooKeeper has used the directory.
     ///
     /// - Parameters:
     ///   - disk: The disk of the directory.
@@ -113,9 +113,9 @@ package struct EpochStore: Sendable {
         try disk.write(Array(String(epoch).utf8), as: name, in: directory)
     }
 
-    /// Writes both copies of the epochs. This is always done before ZooKeeper's file is written. So
-    /// if ZooKeeper's file has a higher epoch than the copies, ZooKeeper has raised the epoch, or
-    /// the file is damaged.
+    /// Writes both copies of the epochs. When an epoch is raised, the copies are written before
+    /// ZooKeeper's file. So if ZooKeeper's file has a higher epoch than the copies, ZooKeeper has
+    /// raised the epoch, or the file is damaged.
     private func writeCopies(accepted: Epoch, current: Epoch) throws(StorageError) {
         let text = ChecksummedText(["accepted": "\(accepted)", "current": "\(current)"])
         for name in FileNames.epochCopies {
@@ -146,8 +146,9 @@ struct EpochFiles {
         }
     }
 
-    /// If the accepted epoch is higher than the other known epochs by more than this, its file must
-    /// be damaged. A leader would refuse a member with such an epoch (`Leader.longestEpochJump`).
+    /// The largest plausible difference between the accepted epoch and the other known epochs. If
+    /// the accepted epoch is even higher, its file is damaged. A leader would refuse a member with
+    /// such an epoch (`Leader.longestEpochJump`).
     private static let longestRise: Epoch = 1 << 16
 
     /// Whether the epoch in the file `acceptedEpoch` is so high that the file must be damaged.
@@ -181,7 +182,8 @@ struct EpochFiles {
 
     var highestCurrent: Epoch? { ([current] + copies.map(\.current)).compactMap { $0 }.max() }
 
-    /// A contradiction that is only possible if a file is damaged or older than the others.
+    /// Describes a contradiction in the epochs; nil if there is none. A contradiction is only
+    /// possible if a file is damaged, or older than the other files.
     ///
     /// ZooKeeper's files have no checksum. An accepted epoch that is a little too high does no
     /// harm. But with a current epoch that is too high, a member could win elections against

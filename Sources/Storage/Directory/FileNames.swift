@@ -4,8 +4,8 @@ package import Jute
 ///
 /// - Source: docs/internals/files.md, "Names" and "Files of Aviary".
 package enum FileNames {
-    /// The folder in `dataDir` and in `dataLogDir` that contains the files below, except
-    /// `initialize` and `myid`.
+    /// The folder in `dataDir` and in `dataLogDir` that contains the files that are listed here,
+    /// except `initialize` and `myid`.
     package static let version = "version-2"
     package static let setAside = "aviary-detached"
     package static let lock = "aviary.lock"
@@ -23,8 +23,8 @@ package enum FileNames {
     package static let voters = "aviary.voters"
     /// Contains the name of the newest log file. So a start notices if this log file is missing.
     package static let begun = "aviary.begun"
-    /// Exists in restored data until a node starts with them. If the logs have a separate folder,
-    /// this start moves the file there.
+    /// Marks restored data. The first start with these data removes the file, or moves it to the
+    /// folder of the logs if that folder is separate.
     package static let restored = "aviary.restored"
     /// Contains the path of `dataLogDir`. Exists in the folder of the snapshots if the logs have a
     /// separate folder.

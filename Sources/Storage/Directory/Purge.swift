@@ -5,7 +5,8 @@ package struct RetentionPolicy: Equatable, Sendable {
     /// The setting `autopurge.snapRetainCount`: how many snapshots to keep. Values below 3 count as
     /// 3.
     package var snapshots = 3
-    /// The setting `autopurge.purgeInterval`: the least time between two purges; nil for no purges.
+    /// The setting `autopurge.purgeInterval`: the shortest time between two purges; nil for no
+    /// purges.
     package var interval: Duration? = .zero
     /// The setting `history.retention.time`: files that are older than this can be removed.
     package var historyTime: Duration = .seconds(7 * 24 * 3600)

@@ -6,10 +6,11 @@ package enum DetachmentCause: String, CaseIterable, Codable, Sendable {
     case truncation
     /// A leader's state has replaced the files.
     case receivedState = "received-state"
-    /// A leader's state has replaced the files. The files have committed transactions that this
-    /// state does not contain.
+    /// A leader's state has replaced the files. The files contain committed transactions that are
+    /// missing in this state.
     case lostTransactions = "lost-transactions"
-    /// The member ran alone and had no znodes of clients. Then it became a member of an ensemble.
+    /// The member ran alone, and its tree had no znodes that clients had created. Then it became a
+    /// member of an ensemble.
     case unused
     /// An administrator has decided to replace the files with the quorum's state.
     case adoptedQuorum = "adopted-quorum"
@@ -71,8 +72,8 @@ struct SetAside {
         try disk.rename(directory + "/" + name, to: folder + "/" + name)
     }
 
-    /// Copies a file that is about to be shortened. Preallocated zeros need no room in the copy. If
-    /// the rest does not fit on the disk, no part of the copy stays.
+    /// Copies a file before it is shortened. Preallocated zeros use no disk space in the copy. If
+    /// the disk has too little space for the copy, the incomplete copy is removed.
     func copy(_ name: String) throws(StorageError) {
         guard try disk.exists(directory + "/" + name) else { return }
         try makeFolder()

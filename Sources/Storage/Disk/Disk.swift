@@ -9,8 +9,8 @@ package protocol Disk: AnyObject, Sendable {
     /// directories and files.
     func makeDirectory(_ path: String) throws(StorageError)
 
-    /// Removes the permissions of other users from a directory. Earlier versions of Aviary let
-    /// other users read the directory. A directory that belongs to another user is not changed.
+    /// Removes the permissions of other users from a directory. Earlier versions of Aviary allowed
+    /// other users to read the directory. A directory that belongs to another user is not changed.
     func restrictToOwner(_ directory: String) throws(StorageError)
 
     /// The names in a directory, sorted, without `.` and `..`.

@@ -87,8 +87,8 @@ package final class DiskReserve: Sendable {
 /// A disk with reserves. When the disk is full, a write uses the reserve of its folder. The write
 /// fails only when this reserve is used up.
 ///
-/// If a sync fails because the disk is full, it is not repeated: it is unknown which data the sync
-/// has written.
+/// If a sync fails because the disk is full, the sync is not repeated: it is unknown which data the
+/// sync has written.
 final class ReservedDisk: Disk {
     private let disk: any Disk
     private let reserves: [DiskReserve]

@@ -2,8 +2,9 @@ import Synchronization
 
 /// Tells whether the disks of log and snapshots have enough space for data to grow.
 ///
-/// Reports too little space while some space is still free. So writes that are in progress, and
-/// writes that make the data smaller, still succeed without the reserve.
+/// It reports a lack of space early, before the disk is completely full. So two kinds of writes
+/// still succeed without the reserve: writes that are in progress, and writes that make the data
+/// smaller.
 package final class DiskRoom: Sendable {
     package let reserves: [DiskReserve]
     private let disk: any Disk
@@ -43,8 +44,8 @@ package final class DiskRoom: Sendable {
         return isLow
     }
 
-    /// Whether a file of this size fits on each disk, and leaves so much free space that `update`
-    /// still finds enough.
+    /// Whether each disk would still have enough free space (see `update`) after a file of this
+    /// size was written to it.
     ///
     /// - Parameter bytes: The size.
     /// - Returns: False if one of the disks has too little space.

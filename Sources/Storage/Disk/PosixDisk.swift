@@ -104,8 +104,8 @@ package final class PosixDisk: Disk {
         return Int(clamping: UInt64(figures.f_bavail) &* UInt64(figures.f_frsize))
     }
 
-    /// The size of the file system of a folder. If the folder does not exist, its nearest existing
-    /// parent folder counts.
+    /// The size of the file system of a folder. If the folder does not exist, the nearest parent
+    /// folder that exists is used.
     package func totalBytes(in directory: String) throws(StorageError) -> Int {
         var directory = directory
         while try !isDirectory(directory), directory != "/", directory != "." {

@@ -18,7 +18,7 @@ extension ChangeHistory {
         complete: @escaping @Sendable ([UInt8]?) -> Void
     ) {
         // The piece is copied from the files, record by record, because a single transaction may be
-        // too large for the memory. So `write` first writes all transactions to the files.
+        // too large for the memory. So all transactions must first be written to the files.
         writer.async {
             self.write()
             self.reader.async { complete(self.piece(after: place, through: limit)) }

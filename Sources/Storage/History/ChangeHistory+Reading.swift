@@ -89,8 +89,9 @@ extension ChangeHistory {
         return content
     }
 
-    /// Handles an error when a file was read. If the file is missing or damaged, only the history
-    /// after this file stays available. Other errors, such as too many open files, change nothing.
+    /// Handles an error that occurred while a file was being read. If the file is missing or
+    /// damaged, only the history after this file stays available. Other errors, such as too many
+    /// open files, change nothing.
     ///
     /// - Returns: The floor of the history after the error.
     @discardableResult

@@ -18,7 +18,7 @@ package final class ChangeHistory: Sendable {
     package enum Excerpt: Sendable {
         /// All transactions after the requested zxid, up to and including `through`.
         case transactions([HistoricTransaction], through: Zxid)
-        /// The transactions are no longer in memory. `older` reads them from the disk.
+        /// The transactions are no longer in memory. The method `older` reads them from the disk.
         case onDisk
         /// The transactions are no longer in the history.
         case gone(floor: Zxid)
@@ -34,7 +34,7 @@ package final class ChangeHistory: Sendable {
     let reader = DispatchQueue(label: "aviary.history.read", qos: .userInitiated)
     /// Runs long reads.
     let longReader = DispatchQueue(label: "aviary.history.read.long", qos: .utility)
-    /// Runs long reads of administrators, such as rollbacks.
+    /// Runs long reads that administrators have requested, for example for a rollback.
     let urgentReader = DispatchQueue(label: "aviary.history.read.urgent", qos: .userInitiated)
     /// Like `reader`, but for event streams, so that they do not wait for reads of earlier states.
     let feeder = DispatchQueue(label: "aviary.history.feed", qos: .userInitiated)
@@ -162,9 +162,9 @@ package final class ChangeHistory: Sendable {
         writer.async { self.write() }
     }
 
-    /// If the window is too large, removes the oldest transactions that are already on the disk. If
-    /// the disk is too slow for too long, also discards transactions that are not on the disk, so
-    /// that the node does not need too much memory.
+    /// If the window (the history in memory) is too large, removes its oldest transactions that are
+    /// already on the disk. If too many transactions are waiting to be written, also discards some
+    /// of these, to limit the node's memory.
     private func trim(_ state: inout State) {
         let longestQueue = (state.hasFailed ? 4 : 16) * windowLimit
         while state.windowSize.total > windowLimit, state.window.count > 1 {
@@ -302,7 +302,8 @@ package final class ChangeHistory: Sendable {
     package func sync(through zxid: Zxid) {
         writer.sync {
             write()
-            // `files.sync` marks the files as complete. After a failed write, they are incomplete.
+            // `files.sync` marks the files as complete. So it must not be called after a failed
+            // write, when they are incomplete.
             if state.withLock({ $0.isClosed || $0.restartsAt != nil }) { return }
             do throws(StorageError) {
                 try files.sync(through: zxid)

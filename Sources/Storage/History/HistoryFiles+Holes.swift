@@ -1,7 +1,7 @@
 package import Jute
 
-// Pieces of missing history from another member are stored in separate files until all pieces have
-// arrived.
+// Another member sends the missing history in pieces. These are stored in separate files until all
+// pieces have arrived.
 
 extension HistoryFiles {
     /// Compares the last transaction before the hole with another member's transaction that has the
@@ -9,8 +9,9 @@ extension HistoryFiles {
     /// and are removed.
     ///
     /// - Parameter bytes: The other member's transaction.
-    /// - Returns: Whether the transactions are the same. Nil if `bytes` cannot be read, for example
-    ///   because the other member has a newer version, or if the files were removed meanwhile.
+    /// - Returns: Whether the transactions are the same. Nil if the files were removed meanwhile.
+    ///   Also nil if `bytes` cannot be read, for example because the other member runs a newer
+    ///   version.
     /// - Throws: `.disk`.
     func confirmOlder(with bytes: [UInt8]) throws(StorageError) -> Bool? {
         guard let known = older else { return nil }
@@ -37,8 +38,8 @@ extension HistoryFiles {
     /// the free space for its log.
     ///
     /// - Parameter bytes: The size of the piece.
-    /// - Returns: False if the free space would fall below 1 GiB, and below a quarter of what was
-    ///   free before the first piece.
+    /// - Returns: False if the free space would fall below a limit. The limit is a quarter of the
+    ///   space that was free before the first piece, but at most 1 GiB.
     /// - Throws: `.disk`.
     func hasRoom(for bytes: Int) throws(StorageError) -> Bool {
         let free = try disk.freeBytes(in: folder)
@@ -96,8 +97,8 @@ extension HistoryFiles {
         for segment in exchange(&fetched, with: []) { try disk.removeIfPresent(segment.path) }
     }
 
-    /// Adds the pieces to the history. If the pieces fill the whole hole and the files before the
-    /// hole are confirmed, these files become part of the history again.
+    /// Adds the pieces to the history. The files before the hole become part of the history again
+    /// if they are confirmed and the pieces fill the hole completely.
     func adoptFetched() throws(StorageError) {
         let pieces = exchange(&fetched, with: [])
         try removeAllFiles(but: segments + (older?.segments ?? []))
@@ -123,8 +124,8 @@ extension HistoryFiles {
 /// transaction.
 package struct HistoryPlace: Equatable, Sendable {
     package var zxid: Zxid
-    /// If the position is within the next transaction, the number of its changes that follow;
-    /// otherwise 0.
+    /// If the position is within the next transaction, the number of this transaction's changes
+    /// after the position; otherwise 0.
     package var remaining: Int
 
     package init(zxid: Zxid, remaining: Int = 0) {

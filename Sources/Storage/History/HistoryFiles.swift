@@ -6,8 +6,8 @@ import Synchronization
 /// has files that will fill the hole.
 ///
 /// No acknowledgement depends on these files, so they are written without a sync. After a crash, a
-/// start removes incomplete records, and gets the missing transactions from the log. This works
-/// because the files are synced before a snapshot replaces the log.
+/// start removes incomplete records, and gets the missing transactions from the log. The log still
+/// has these transactions, because the files are synced before a snapshot replaces the log.
 ///
 /// Only one thread may use this object at a time.
 package final class HistoryFiles {
@@ -30,9 +30,9 @@ package final class HistoryFiles {
         var isDoubtful = false
     }
     var fetched: [HistorySegment] = []
-    /// See `hasRoom`.
+    /// How many bytes must stay free on the disk while a hole is filled. See `hasRoom`.
     var leastFree = 0
-    /// The last file of `fetched`, if it ends within a transaction.
+    /// The last file of `fetched`, if it ends in the middle of a transaction.
     var fetching: (file: any DiskFile, walk: HistoryWalk)?
     /// The index of the file that grows.
     private(set) var growing = GrowingIndex()
@@ -133,7 +133,8 @@ package final class HistoryFiles {
         try disk.removeIfPresent(segment.indexPath)
     }
 
-    /// Describes the end of consecutive files before a hole; nil if they have no transaction.
+    /// Finds out where the history in `segments` ends; nil if these files have no transaction.
+    /// `segments` are consecutive files before a hole.
     private func end(
         of segments: [HistorySegment], isConfirmed: Bool
     ) throws(StorageError) -> OlderHistory? {
@@ -165,9 +166,9 @@ package final class HistoryFiles {
         try disk.write(owner.bytes, as: "owner", in: folder)
     }
 
-    /// The file `last`, and the earlier files back to the nearest hole. Files that begin before
-    /// `doubt` may belong to another history, and are not in the result. The files in the result
-    /// are removed from `rest`.
+    /// Returns the file `last`, and all files between `last` and the nearest hole before it. Files
+    /// that begin before `doubt` may belong to another history, and are not in the result. The
+    /// files in the result are removed from `rest`.
     private func chain(
         endingWith last: HistorySegment, _ rest: inout ArraySlice<HistorySegment>,
         from doubt: Zxid?
@@ -210,8 +211,8 @@ package final class HistoryFiles {
 
     // MARK: Writing
 
-    /// Why the next transaction perhaps does not continue the history in the files. The cases are
-    /// sorted, with the most serious one last.
+    /// Why there may be a hole between the history in the files and the next transaction. The cases
+    /// are sorted, with the most serious one last.
     enum RestartCause: Comparable, Sendable {
         /// A write has failed, or transactions were discarded before they were written.
         case notWritten
@@ -226,7 +227,8 @@ package final class HistoryFiles {
     ///
     /// - Parameters:
     ///   - zxid: The next transaction follows this zxid.
-    ///   - cause: Decides whether the earlier history is continued, kept before a hole, or removed.
+    ///   - cause: Decides what happens to the earlier history: it is continued, or it is kept with
+    ///     a hole after it, or it is removed.
     /// - Returns: Whether the earlier history is continued without a hole.
     /// - Throws: `.disk`.
     func restart(at zxid: Zxid, _ cause: RestartCause) throws(StorageError) -> Bool {
@@ -349,7 +351,7 @@ package final class HistoryFiles {
         try write(HistoryRecord.mark(last))
         try file?.sync()
         guard let segment = segments.last else { return }
-        // If this fails, the index is built again when it is needed.
+        // If the index cannot be written, it is built again when it is needed.
         try? segment.write(growing.content.withLock { $0 }, size: size, on: disk)
     }
 

@@ -6,7 +6,8 @@ extension HistoricTransaction {
     ///
     /// The history of a transaction may be much larger than the transaction, because it includes
     /// deleted data and the ACLs of all changed znodes. So it may need several records. Each record
-    /// has some of the changes, and the total number of changes in this record and the later ones.
+    /// has some of the changes. It also has a count: how many changes are in this record and the
+    /// later records together.
     func forEachPart(_ body: ([UInt8]) throws(StorageError) -> Void) throws(StorageError) {
         var lists = ACLsWritten()
         var written = 0
@@ -17,7 +18,7 @@ extension HistoricTransaction {
             payload.write(long: time)
             payload.write(session: session)
             payload.write(int: operation.rawValue)
-            // The number fits into an Int32, because a transaction has at most 2 MiB.
+            // The number of changes fits into an Int32, because a transaction has at most 2 MiB.
             payload.write(int: Int32(changes.count - written))
             while written < changes.count, payload.bytes.count < HistoryRecord.partBytes {
                 changes[written].write(to: &payload, &lists)

@@ -2,7 +2,7 @@ package import Jute
 package import ZnodeTree
 
 extension HistoryReader {
-    /// A copy of the tree in which a subtree has an earlier state.
+    /// Returns a copy of the tree. In this copy, one subtree has an earlier state.
     ///
     /// - Parameters:
     ///   - path: The root of the subtree. Changes outside of the subtree are not undone.

@@ -14,8 +14,9 @@ extension PastZnode {
     }
 }
 
-/// These functions find earlier states of znodes. If a znode was changed later, the first later
-/// change contains the earlier state. Otherwise the earlier state is the present state.
+/// These functions find earlier states of znodes. If a znode was changed after the requested zxid,
+/// the first of these changes contains the requested state. Otherwise the requested state is the
+/// same as the present state.
 extension HistoryReader {
     /// An earlier state of a znode.
     ///
@@ -124,8 +125,8 @@ extension HistoryReader {
         }
         for index in children.indices {
             let name = children[index].name
-            // Reads the present data only if they are also the earlier data. Otherwise, they may be
-            // much larger than `dataLimit`.
+            // Reads the present data only if they have not changed after `zxid`. Changed data may
+            // be much larger than `dataLimit`.
             children[index].znode.data =
                 replaced[name] ?? tree.find(path.appending(name)).flatMap { tree.data(of: $0) }
         }

@@ -19,15 +19,15 @@ extension ChangeHistory {
     /// Reads the history on a background thread.
     ///
     /// It is not known in advance how long a read takes. So each read begins on the queue for short
-    /// reads. If it is not short, it stops there and starts again on a queue for long reads. So a
-    /// short read waits at most `shortRead` for each read that is queued before it. Long reads of
-    /// administrators wait only for each other.
+    /// reads. If the read takes longer than `shortRead`, it stops, and starts again on a queue for
+    /// long reads. So each read delays the short reads after it by at most `shortRead`. Long reads
+    /// of administrators wait only for each other.
     ///
     /// - Parameters:
     ///   - isUrgent: Whether an administrator has requested the read. If so, the read does not wait
     ///     for long reads of other clients.
     ///   - hasLeft: Whether the client has disconnected. If so, the read does not begin, or stops.
-    ///     After the first true, `hasLeft` must always return true.
+    ///     After `hasLeft` has returned true once, it must always return true.
     ///   - body: Reads the history. It may be called twice.
     ///   - complete: Called on the same thread as `body`, with its result, or with `.interrupted`
     ///     if `hasLeft` has returned true.
@@ -47,7 +47,7 @@ extension ChangeHistory {
         }
     }
 
-    /// A read that takes longer than this is long.
+    /// A read that takes longer than this counts as a long read.
     private static let shortRead = Duration.milliseconds(50)
 
     private func read<Answer>(
@@ -87,7 +87,8 @@ extension ChangeHistory {
 /// Only the body of `lookBack` may use it.
 package struct HistoryReader {
     let history: ChangeHistory
-    /// Whether the read must stop before its end. After the first true, the answer is always true.
+    /// Whether the read must stop before its end. After it has returned true once, it always
+    /// returns true.
     let mustStop: @Sendable () -> Bool
 
     private static let pieceLimit = 512
@@ -202,8 +203,8 @@ package struct HistoryReader {
 
     // MARK: Time
 
-    /// The transaction directly before the first transaction whose time is later than `time`. The
-    /// times of transactions are not always in order.
+    /// Finds the first transaction whose time is later than `time`, and returns the transaction
+    /// before it. The times of transactions are not always in order.
     ///
     /// - Parameter time: Milliseconds since 1970.
     /// - Returns: The zxid. For a time in the future, the last transaction of the history.
@@ -257,7 +258,7 @@ package struct HistoryReader {
         var end: Zxid
     }
 
-    /// The file with the next transactions after a zxid, if they are no longer in memory.
+    /// The file with the next transactions after a zxid. Used when they are no longer in memory.
     private func file(after zxid: Zxid) throws(HistoryGone) -> File {
         let (base, floor) = history.state.withLock { ($0.base, $0.floor) }
         let listing = history.listing.withLock { $0 }

@@ -16,7 +16,8 @@ enum HistoryRecord {
     /// The beginning of a payload.
     struct Head {
         var zxid: Zxid
-        /// How many changes this record and the transaction's later records have; 0 for a mark.
+        /// The number of changes in this record and in the transaction's later records; 0 for a
+        /// mark.
         var remaining = 0
 
         /// Nil if the record has an unknown tag. Throws an error if it is too short.
@@ -57,7 +58,8 @@ enum HistoryRecord {
     }
 }
 
-/// Reads records one after the other, with little more than one record in memory.
+/// Reads records one after the other. Keeps only one record, or a small part of the file, in
+/// memory.
 struct RecordScanner {
     private let file: any DiskFile
     /// The offset at which reading ends.

@@ -4,8 +4,9 @@ import Jute
 /// or transaction.
 ///
 /// The file has a header of 16 bytes (`AVHI`, the number of the format, the base zxid), then
-/// records: parts of transactions, and marks that the history is complete up to a zxid. A finished
-/// file ends with a mark, whose zxid is the base of the next file.
+/// records. A record is a part of a transaction, or a mark. A mark says that the history is
+/// complete up to a zxid. A finished file ends with a mark, whose zxid is the base of the next
+/// file.
 package struct HistorySegment: Sendable {
     /// The file has the transactions after this zxid.
     let base: Zxid

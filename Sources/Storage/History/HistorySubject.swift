@@ -6,13 +6,13 @@ package struct HistorySubject: Equatable, Sendable {
     package enum Scope: Sendable {
         /// Changes of the znode itself.
         case node
-        /// The changes of `node`, and the creation and deletion of children. These are all changes
-        /// that affect the znode's stat.
+        /// The changes of the scope `node`, and the creation and deletion of children. These are
+        /// all changes that affect the znode's stat.
         case attributes
         /// Changes of the znode's direct children.
         case children
-        /// The changes of `children`, and the creation and deletion of grandchildren. These are all
-        /// changes that affect the stats of the direct children.
+        /// The changes of the scope `children`, and the creation and deletion of grandchildren.
+        /// These are all changes that affect the stats of the direct children.
         case childAttributes
         /// Changes of the znode and of everything below it.
         case subtree
@@ -55,9 +55,9 @@ package struct HistorySubject: Equatable, Sendable {
 
 // MARK: - Keys of the index
 
-/// A key of the index. Each znode has two keys: its path for its own changes, and its path with a
-/// zero byte for created and deleted children. In the order of keys, the two keys of a znode come
-/// first. The keys of all znodes below it come later, in one range.
+/// A key of the index. Each znode has two keys. The key for its own changes is its path. The key
+/// for created and deleted children is its path followed by a zero byte. When keys are sorted,
+/// these two keys come before the keys of all znodes below this znode, which form one range.
 struct HistoryKey: Hashable, Comparable, Sendable {
     let bytes: [UInt8]
 
@@ -109,7 +109,7 @@ struct HistoryKey: Hashable, Comparable, Sendable {
         private let prefix: [UInt8]
         /// All smaller keys were already visited, or do not belong to the subject.
         private(set) var lower: HistoryKey
-        /// This key and all larger keys do not belong to the subject.
+        /// All keys of the subject are smaller than this key.
         let upper: HistoryKey
 
         init(_ subject: HistorySubject) {

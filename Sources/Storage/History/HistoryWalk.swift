@@ -16,7 +16,7 @@ struct HistoryWalk {
     private(set) var last: Zxid
     /// The offset after the last complete transaction or mark.
     private(set) var validBytes: Int
-    /// The offset of the transaction that the last part belongs to.
+    /// The offset of the transaction whose part was read last.
     private(set) var transactionOffset: Int
     private var isBroken = false
 
@@ -155,8 +155,8 @@ extension HistorySegment {
         return content
     }
 
-    /// Visits the changes of a transaction that concern a subject, record by record, because a
-    /// transaction with deleted data may be very large.
+    /// Visits those changes of a transaction that concern a subject. Reads one record at a time,
+    /// because a transaction with deleted data may be very large.
     ///
     /// - Parameters:
     ///   - subject: Changes that do not concern this subject are left out.

@@ -78,8 +78,8 @@ extension DataDirectory {
         }
     }
 
-    /// Adds to `tornTails` what the next start will cut off from the ends of files. Ignores ends
-    /// that have only zeros, because these are preallocated space.
+    /// Finds the ends of files that the next start will cut off, and adds them to `tornTails`.
+    /// Ignores ends that have only zeros, because these are preallocated space.
     private func note(
         _ repairs: [LogRecovery.Repair], besides damage: LogDamage?, in audit: inout LogAudit
     ) throws(StorageError) {

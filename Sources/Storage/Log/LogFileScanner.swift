@@ -2,8 +2,8 @@ import Jute
 
 /// Reads the records of one log file. `end` tells where the valid records end, and why.
 ///
-/// The scanner does not decide whether the end of the records is damage or only an incomplete
-/// write. This depends on how much of the file was synced.
+/// The scanner does not decide whether an unreadable record is damaged or was only incompletely
+/// written. The answer depends on how much of the file was synced.
 struct LogFileScanner {
     /// Where and why the records end.
     struct End: Equatable {

@@ -14,8 +14,9 @@ extension Disk {
     }
 }
 
-/// The marker file `aviary.begun` names the newest log file. So a start notices when this log file
-/// was deleted. Without the marker, the older logs and the snapshot would look complete.
+/// The marker file `aviary.begun` contains the name of the newest log file. So a starting node
+/// notices if this log file was deleted. Without the marker, the older logs and the snapshot would
+/// look complete.
 extension Disk {
     /// Writes the name of the newest log file into the marker. On return, both the log file's entry
     /// in the folder and the marker are durable.
@@ -28,15 +29,15 @@ extension Disk {
     }
 
     /// Removes the marker. Durable on return. Called before the log files are removed on purpose,
-    /// so that no start reports them as lost.
+    /// so that a later start does not report them as lost.
     func expectNoLog(in directory: String) throws(StorageError) {
         try removeIfPresent(directory + "/" + FileNames.begun)
         try syncDirectory(directory)
     }
 
-    /// The log file that the marker names. If no log file has this name or a higher one, the newest
-    /// log file is missing. Nil if there is no marker. `.zero` if the marker is damaged, or if an
-    /// earlier version of Aviary has written a marker without a name.
+    /// The log file whose name is in the marker. If no log file has this name or a higher one, the
+    /// newest log file is missing. Nil if there is no marker. `.zero` if the marker is damaged, or
+    /// if an earlier version of Aviary has written a marker without a name.
     func expectedLog(in directory: String) throws(StorageError) -> Zxid? {
         try content(of: directory + "/" + FileNames.begun).map {
             ChecksummedText($0)?["newest"].flatMap(FileNames.log(named:)) ?? .zero

@@ -11,8 +11,8 @@ package struct LogReader {
     private var files: ArraySlice<Zxid>
     private var scanner: LogFileScanner?
     /// The last transaction before the current file, from the file's sidecar. It shows whether
-    /// transactions are missing before the file. The file's first zxid does not show this at the
-    /// beginning of a new epoch.
+    /// transactions are missing before the file. If the file begins a new epoch, its first zxid
+    /// cannot show such a gap.
     private var precedingFile = Zxid.zero
 
     /// - Parameters:

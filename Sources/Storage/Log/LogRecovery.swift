@@ -1,7 +1,8 @@
 import Jute
 
-/// Reads the log when the node starts. Distinguishes damage from writes that a crash has
-/// interrupted, and decides which repairs are needed. The caller makes the repairs.
+/// Reads the log when the node starts. Decides whether unreadable records are damaged, or were
+/// being written during a crash. Also decides which repairs are needed. The caller makes the
+/// repairs.
 ///
 /// - Source: docs/internals/storage.md, "Torn or rotten";
 ///   docs/internals/files.md, "Where a log ends".
@@ -50,7 +51,8 @@ struct LogRecovery {
     private let sidecars: [Zxid]
     /// The newest log that ZooKeeper has written; nil if there is none.
     private let lastForeign: Zxid?
-    /// The newest log file, if it is missing.
+    /// The log file whose name is in the marker `aviary.begun`, if this file and all newer log
+    /// files are missing; otherwise nil.
     private let missing: Zxid?
 
     init(on disk: any Disk, in directory: String) throws(StorageError) {
@@ -83,8 +85,8 @@ struct LogRecovery {
     ///   - record: Called for each valid record after the snapshot, in order, up to the first
     ///     damage.
     /// - Returns: The result.
-    /// - Throws: `.damagedLog` for a damaged file that ZooKeeper has written, because it is unknown
-    ///   which transactions were acknowledged. `.disk`, and the errors of `record`.
+    /// - Throws: `.damagedLog` if a file that ZooKeeper has written is damaged: such a file does
+    ///   not show which transactions were acknowledged. `.disk`, and the errors of `record`.
     func run(
         from base: Zxid, _ record: (LoggedRecord) throws(StorageError) -> Void
     ) throws(StorageError) -> Outcome {
@@ -282,8 +284,8 @@ struct LogRecovery {
         throw .damagedLog(LogDamage(path: path, offset: end.offset, problem: problem))
     }
 
-    /// Handles sidecars without a log. Either a crash has interrupted the removal of log and
-    /// sidecar, or the log was lost.
+    /// Handles sidecars without a log. Either the node crashed while it was removing both files, or
+    /// the log was lost.
     private func judgeOrphans(into outcome: inout Outcome) throws(StorageError) {
         for name in sidecars where !logs.contains(name) {
             let watermark = try disk.sidecar(of: name, in: directory)?.watermark

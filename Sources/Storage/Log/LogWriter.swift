@@ -56,7 +56,7 @@ package final class LogWriter: Sendable {
     /// Locked during a write: by the log thread, or by the caller of `writeAtOnce` while the log
     /// thread sleeps.
     private let log: Mutex<TransactionLog>
-    /// Whether the last sync took at most `quickSync`.
+    /// Whether the last sync took no longer than `quickSync`.
     private let wasSyncQuick = Atomic(false)
     private let committed = Atomic(Int64.min)
     private let parker = Parker()
@@ -68,11 +68,11 @@ package final class LogWriter: Sendable {
     /// The approximate limit for the size of a batch. A record is acknowledged only when its whole
     /// batch is synced, so a batch must not be too large.
     private static let batchBytes = 4 << 20
-    /// The log must be idle for this time before the sidecar is synced.
+    /// The sidecar is synced when the log has been idle for this time.
     private static let idleMilliseconds = 20
     /// If the log is never idle, the sidecar is synced after this many batches.
     private static let batchesBetweenFlushes = 16
-    /// `writeAtOnce` writes only if the last sync took at most this time.
+    /// `writeAtOnce` writes only if the last sync took no longer than this.
     private static let quickSync = Duration.milliseconds(1)
 
     /// - Parameters:
@@ -172,8 +172,8 @@ package final class LogWriter: Sendable {
     /// Writes everything that is queued, and ends the thread. Later records are ignored. Must not
     /// be called on the log thread.
     ///
-    /// Must be called for every log writer. Otherwise, the log thread does not end, and keeps this
-    /// object and the log in memory.
+    /// Must be called for every log writer. Otherwise, the log thread runs forever, and this object
+    /// and the log stay in memory.
     package func stop() {
         let thread = thread.withLock { $0.take() }
         precondition(thread?.isCurrent != true, "the log thread cannot wait for its own end")
@@ -182,7 +182,7 @@ package final class LogWriter: Sendable {
         thread?.join()
     }
 
-    /// The error that has ended the log.
+    /// The error that made the log fail; nil if the log has not failed.
     package var failure: StorageError? { mailbox.withLock { $0.failure } }
 
     /// Whether the current sync has already taken longer than `slowSync`, or a slow sync has ended

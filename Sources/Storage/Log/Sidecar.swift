@@ -80,9 +80,8 @@ enum Sidecar {
         return checksum.value
     }
 
-    /// The initial value for the checksums of a log's records. The checksum of the first record
-    /// continues this value. The checksum of each further record continues the checksum of the
-    /// record before it.
+    /// The initial value for the checksum of a log's first record. For each further record, the
+    /// initial value is the checksum of the record before it.
     static func chainStart(log: Zxid) -> UInt32 {
         var checksum = CRC32C()
         checksum.update(bigEndian: log.rawValue)

@@ -4,8 +4,9 @@ extension TransactionLog {
     /// Removes all transactions after `zxid` from the log. Durable on return.
     ///
     /// The watermarks of the sidecars are lowered first. So a crash during the truncation may leave
-    /// records after a watermark, but this is no damage. If the records were removed first, a crash
-    /// could leave a watermark after the last record, and the next start would report lost records.
+    /// records after a watermark, but such records do not count as damage. If the records were
+    /// removed first, a crash could leave a watermark after the last record, and the next start
+    /// would report lost records.
     ///
     /// - Parameter zxid: The last transaction to keep.
     /// - Returns: The last transaction that is left, or the last transaction before the log if no

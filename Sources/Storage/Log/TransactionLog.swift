@@ -43,7 +43,7 @@ package struct TransactionLog: ~Copyable, Sendable {
         /// The size of the file with preallocated space.
         var size: Int
         var chain: UInt32
-        /// The zxid in the file's name; nil when this name is durable.
+        /// The zxid in the name of a new file. It is set to nil as soon as this name is durable.
         var newName: Zxid?
     }
 
@@ -180,9 +180,9 @@ package struct TransactionLog: ~Copyable, Sendable {
     private mutating func create(_ name: Zxid) throws(StorageError) {
         let path = directory + "/" + FileNames.log(name)
         if try disk.exists(path) {
-            // This file has no valid record: otherwise the log would already have the transaction
-            // `name`. The marker `aviary.begun` may name this file. The marker is removed first, so
-            // that no start reports the file as lost.
+            // The existing file has no valid record: otherwise the log would already have the
+            // transaction `name`. The marker `aviary.begun` may contain this file's name. The
+            // marker is removed first, so that a later start does not report the file as lost.
             try disk.expectNoLog(in: directory)
             try disk.setAside([FileNames.log(name)], of: directory, because: .truncation)
         }

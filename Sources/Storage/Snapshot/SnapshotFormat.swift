@@ -10,7 +10,8 @@ package enum SnapshotFormat {
     ]
     /// The end of the body and of each seal: the string "/".
     static let end: [UInt8] = [0, 0, 0, 1, 0x2F]
-    /// A seal has the Adler-32 of everything before the seal, as a long, and then `end`.
+    /// A seal consists of a checksum (8 bytes) and the bytes of `end`. The checksum is the Adler-32
+    /// of everything before the seal.
     static let sealSize = 13
     static let digestSize = 20
     /// Since ZooKeeper 3.9, a snapshot also has the last processed zxid.

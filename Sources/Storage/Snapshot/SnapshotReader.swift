@@ -30,8 +30,8 @@ struct SnapshotReader {
 
     /// Reads the rest of the file, after the header.
     ///
-    /// - Parameter consume: Called with the next bytes. Returns nil until the body ends, and then
-    ///   how many of these bytes belong to the body.
+    /// - Parameter consume: Called with the next bytes. Returns nil if it needs more bytes. At the
+    ///   end of the body, returns how many of the given bytes belong to the body.
     /// - Returns: The summary.
     /// - Throws: `.damagedSnapshot`, `.disk`.
     mutating func read(
@@ -61,8 +61,8 @@ struct SnapshotReader {
     /// - Returns: The summary.
     /// - Throws: `.damagedSnapshot`, `.disk`.
     mutating func verify() throws(StorageError) -> SnapshotSummary {
-        // `two` is the offset of the first seal if the file has two seals, and `three` if it has
-        // three.
+        // The first seal is at the offset `two` if the file has two seals, and at the offset
+        // `three` if it has three seals.
         let two = size - 2 * SnapshotFormat.sealSize - SnapshotFormat.digestSize
         let three = two - SnapshotFormat.sealSize - SnapshotFormat.lastZxidSize
         for sealStart in [three, two] where sealStart >= SnapshotFormat.header.count {

@@ -79,7 +79,8 @@ package struct SnapshotStore: Sendable {
         guard name.compression == .none else { return nil }
         let file = try disk.open(path(of: name), .read)
         let size = try file.size()
-        // `two` is the offset of the digest if the file has two seals, and `three` if it has three.
+        // The digest is at the offset `two` if the file has two seals, and at the offset `three` if
+        // it has three seals.
         let two = size - SnapshotFormat.sealSize - SnapshotFormat.digestSize
         let three = two - SnapshotFormat.sealSize - SnapshotFormat.lastZxidSize
         for start in [two, three] where start > SnapshotFormat.header.count {

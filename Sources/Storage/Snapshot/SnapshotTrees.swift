@@ -42,8 +42,8 @@ struct TreeReader {
         loader = SnapshotLoader(options: options, sizeBytes: sizeBytes)
     }
 
-    /// Reads the next bytes. Returns nil until the body ends, and then how many of these bytes
-    /// belong to the body.
+    /// Reads the next bytes. Returns nil if more bytes are needed. At the end of the body, returns
+    /// how many of the given bytes belong to the body.
     mutating func consume(_ bytes: UnsafeRawBufferPointer) throws -> Int? {
         guard case .complete(let unused)? = try loader?.consume(bytes) else { return nil }
         tree = try loader.take()?.finish(lastApplied: name.zxid)

@@ -19,7 +19,8 @@ package struct SnapshotWriter: ~Copyable, Sendable {
     private var keepsFile = false
 
     private static let pieceSize = 256 << 10
-    /// The file is synced after this many bytes, so that no single sync delays the log for long.
+    /// The file is synced after this many bytes, so that each sync is short and delays the log only
+    /// a little.
     private static let bytesBetweenSyncs = 16 << 20
 
     init(_ zxid: Zxid, on disk: any Disk, in directory: String) throws(StorageError) {
@@ -33,7 +34,7 @@ package struct SnapshotWriter: ~Copyable, Sendable {
     }
 
     deinit {
-        // If this fails, the next start removes the file.
+        // If the file cannot be removed now, the next start removes it.
         if !keepsFile { try? disk.removeIfPresent(temporaryPath) }
     }
 

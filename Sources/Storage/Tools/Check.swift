@@ -144,13 +144,13 @@ package struct Check: Codable, Equatable, Sendable {
         return audit
     }
 
-    /// The problem if a snapshot's znodes do not match the digest in its file; otherwise nil. Also
-    /// nil if the snapshot may contain effects of later transactions.
+    /// Returns a problem if a snapshot's znodes do not match the digest in its file; otherwise nil.
+    /// Also returns nil if the snapshot may contain effects of later transactions.
     static func digestProblem(of loaded: LoadedSnapshot, at path: String) -> Problem? {
         let name = loaded.summary.name
         guard let digest = loaded.summary.digest, digest.zxid == name.zxid,
-            // If there was no transaction yet, ZooKeeper writes this digest. It does not match the
-            // znodes.
+            // If there was no transaction yet, ZooKeeper writes the digest 0, which does not match
+            // the znodes.
             digest != SnapshotDigest(zxid: .zero, digest: 0)
         else { return nil }
         let computed = loaded.tree.recomputedDigest()

@@ -58,8 +58,8 @@ package struct Inspection: Codable, Equatable, Sendable {
     package var snapshots: [Snapshot] = []
     /// All log files, the oldest first.
     package var logs: [Log] = []
-    /// This member may have lost acknowledged transactions up to this zxid. `unknown` if the last
-    /// lost transaction is not known.
+    /// The zxid up to which acknowledged transactions may be lost on this member. `unknown` if the
+    /// last lost transaction is not known.
     package var loss: String?
     /// Files that exist only in special states, such as after a loss.
     package var markers: [String] = []

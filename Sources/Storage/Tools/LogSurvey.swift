@@ -123,7 +123,7 @@ struct LogSurvey {
         return last
     }
 
-    /// The error when the requested state may need damaged records.
+    /// The error to throw if the requested state may depend on damaged records.
     private func hidden(by damage: LogDamage) -> StorageError {
         .refused("\(damage): the transactions after this point are unknown")
     }

@@ -24,7 +24,7 @@ struct Replay {
     struct Doubt {
         var tree: DataTree
         var problem: Check.Problem
-        /// How many further transactions may show that the snapshot is valid.
+        /// How many more transactions are applied to find out whether the snapshot is valid.
         var patience = 100
     }
 
@@ -41,8 +41,8 @@ struct Replay {
         expected.sort { $0.digest.zxid < $1.digest.zxid }
     }
 
-    /// Applies a transaction to the tree of each doubtful snapshot. If the result has the digest in
-    /// the log, the snapshot is valid, and is removed from `doubtful`.
+    /// Applies a transaction to the tree of each doubtful snapshot. If the tree's new digest equals
+    /// the digest in the log, the snapshot is valid, and is removed from `doubtful`.
     private mutating func clear(by record: TxnRecord) {
         let zxid = record.header.zxid
         for index in doubtful.indices.reversed()

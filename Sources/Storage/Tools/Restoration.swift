@@ -8,10 +8,11 @@ import ZnodeTree
 /// snapshot and the later transactions in the log, up to this zxid. It includes the sessions and
 /// ephemerals of that time. The sessions expire if their clients do not renew them.
 ///
-/// The new directory has no log and no identity, and starts a new ensemble. The epoch of its state
-/// and the epochs in its epoch files are above all epochs that the old ensemble may have used after
-/// the source was written. The directory also records which ensemble is replaced. If a member of the
-/// old ensemble starts again, it is excluded as soon as it learns that the new ensemble exists.
+/// The new directory has no log and no identity, and starts a new ensemble. Its state and its epoch
+/// files get a new epoch. This epoch is higher than any epoch that the old ensemble may have used,
+/// even after the source was written. The directory also records which ensemble is replaced. If a
+/// member of the old ensemble starts again, it is excluded as soon as it learns that the new
+/// ensemble exists.
 package struct Restoration: Sendable {
     let tree: DataTree
     /// The last transaction in the tree.
@@ -25,13 +26,13 @@ package struct Restoration: Sendable {
     package let epoch: Epoch
     private let source: DataSource
 
-    /// The epoch of the new ensemble: the seconds since 2020. So a later restore has a higher epoch,
-    /// also if its source is older. A few random seconds are added, because two restores in the same
-    /// second would use the same zxids for different values.
+    /// The epoch of the new ensemble: the number of seconds since 2020. So a later restore has a
+    /// higher epoch, even if its source is older. A small random number is added. Otherwise, two
+    /// restores in the same second would use the same zxids for different values.
     ///
     /// - Parameters:
-    ///   - known: The highest epoch in the source. If the clock is wrong, and this epoch is higher
-    ///     than the seconds, the new epoch is at least 2^20 above it.
+    ///   - known: The highest epoch in the source. If the clock is wrong, `known` may be higher
+    ///     than the number of seconds. In this case, the new epoch is at least `known` + 2^20.
     ///   - now: The time, in seconds since 1970.
     /// - Returns: The new epoch.
     private static func epoch(above known: Epoch, at now: Int64) -> Epoch {
@@ -124,7 +125,8 @@ package struct Restoration: Sendable {
         _ name: SnapshotName, _ directory: DataDirectory, _ history: LogSurvey, _ target: Zxid
     ) throws(StorageError) -> DataTree? {
         let loaded = try directory.snapshots.load(name)
-        // Only the log shows how far an old snapshot of ZooKeeper may reach.
+        // A snapshot of an old ZooKeeper version has no digest. Only the log shows which later
+        // transactions may have effects in such a snapshot.
         guard loaded.summary.upperBound != nil || history.hasLog else {
             throw .refused(
                 """
@@ -135,8 +137,8 @@ package struct Restoration: Sendable {
         let bound = loaded.summary.upperBound ?? max(history.last, name.zxid)
         guard bound <= target else { return nil }
         // A snapshot of ZooKeeper may have a part of the next transaction's effects. The tree is
-        // right again only after the whole next transaction was applied. So such a snapshot cannot
-        // be used to restore its own zxid.
+        // right again only after the whole next transaction was applied. So the state at the
+        // snapshot's own zxid cannot be restored from such a snapshot.
         if bound == target, let digest = loaded.summary.digest, digest.zxid > .zero,
             loaded.tree.recomputedDigest() != digest.digest, name.zxid == target
         {

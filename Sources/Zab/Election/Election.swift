@@ -11,8 +11,8 @@ struct Election: Sendable {
         var state: Notification.State
 
         /// Whether two servers have the same vote. After an election, servers with the same leader
-        /// may report different zxids and rounds (ZOOKEEPER-1805, -1818). So for them, only the
-        /// leader and the epoch are compared.
+        /// may report different zxids and rounds (ZOOKEEPER-1805, -1818). So if neither server
+        /// looks for a leader, only the leader and the epoch are compared.
         func agrees(with other: Statement) -> Bool {
             if state != .looking, other.state != .looking {
                 return vote.leader == other.vote.leader
@@ -43,7 +43,8 @@ struct Election: Sendable {
     /// Voters that are disconnected. The election does not wait for their votes.
     private var absent: Set<PeerID>
     /// What each reachable voter says about itself: the end of its history, and which voters it can
-    /// reach. Includes this server, but no ZooKeeper servers, because they do not send this.
+    /// reach. This server is included. ZooKeeper servers are not, because they do not send a
+    /// standing.
     var standings: [PeerID: Notification.Standing] = [:]
     /// If the election is not decided by this time, some voters probably cannot reach each other.
     /// From then on, this server looks for a candidate that a quorum can reach.
@@ -135,8 +136,8 @@ struct Election: Sendable {
             return
         }
         if initialVote.zxid == .untrusted {
-            // This server cannot rely on its own history. So it votes only for candidates that have
-            // everything that it has acknowledged.
+            // This server cannot rely on its own history. So it votes for a candidate only if the
+            // candidate has everything that this server has acknowledged.
             guard mayBeSupported(statement.vote) else {
                 // If the sender votes for this server, the sender must learn that this server
                 // cannot lead. So this server votes for itself. The zxid `untrusted` in this vote
@@ -166,8 +167,8 @@ struct Election: Sendable {
         choose(among: [initialVote, statement.vote], now)
         // With its vote, a server also sends a list of the voters that it receives messages from.
         // When the first vote of its candidate arrives in this round, this server sends its own
-        // vote again, with the new list. If the election takes long and this server itself is the
-        // candidate, it also sends its vote again after the first vote of every voter.
+        // vote again, with the new list. If the election takes long and this server votes for
+        // itself, it does the same when the first vote of any voter arrives.
         if received[sender] == nil,
             sender == proposal.leader || (proposal.leader == id && now >= patienceEnds)
         {
@@ -179,10 +180,10 @@ struct Election: Sendable {
 
     /// Votes for one of these candidates if it is better than the present one.
     ///
-    /// Perhaps most servers cannot reach the candidate with the newest history, but get votes for
-    /// it from other servers. They would elect this candidate again and again. So if the election
-    /// takes long, this server ignores `votes`, and votes for the best candidate that a quorum can
-    /// follow, if there is one.
+    /// Perhaps most servers cannot reach the candidate with the newest history. But other servers
+    /// send them votes for this candidate, so they would elect this candidate again and again. So
+    /// if the election takes long, this server ignores `votes`, and votes for the best candidate
+    /// that a quorum can follow, if there is one.
     private mutating func choose(among votes: [Vote], _ now: Milliseconds) {
         if now >= patienceEnds, let vote = bestReachableCandidate,
             initialVote.zxid != .untrusted || mayBeSupported(vote)
@@ -206,7 +207,7 @@ struct Election: Sendable {
         return vote.beats(proposal, in: quorum)
     }
 
-    /// The best candidate that a quorum can follow. A server can follow a candidate if both can
+    /// The best candidate that a quorum can follow. A server can follow a candidate if the two can
     /// reach each other, and if the server is not ahead of the candidate.
     private var bestReachableCandidate: Vote? {
         var best: Vote?
@@ -251,7 +252,7 @@ struct Election: Sendable {
         }
         outOfElection[sender] = statement
         // Perhaps this server can reach the leader, but not the leader's followers. So after some
-        // time, the leader's own message is enough.
+        // time, it is enough if the leader itself says that it leads.
         let trustsLeader =
             now >= patienceEnds + timing.leaderPatience && statement.state == .leading
             && statement.vote.leader == sender && promisesCount
@@ -280,8 +281,9 @@ struct Election: Sendable {
 
     /// Whether this server is allowed to follow a leader that has no quorum without this server.
     ///
-    /// False if this server does not know what it has lost. It may have forgotten a promise to a
-    /// newer leader, and could give an older leader a quorum again.
+    /// False if this server does not know what it has lost. Such a server may have forgotten its
+    /// promise to a newer leader. If it then followed an older leader, the older leader could get a
+    /// quorum again.
     private var promisesCount: Bool {
         initialVote.zxid != .untrusted || leastSupported != nil
     }

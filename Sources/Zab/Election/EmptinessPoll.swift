@@ -1,6 +1,6 @@
 import Jute
 
-/// Asks every other voter whether its log is empty too, during one election.
+/// A question to all other voters during one election: are their logs empty too?
 ///
 /// If a server's disk is empty, the server is new, or it has lost everything. If no voter has ever
 /// logged a transaction, this server has certainly not acknowledged any. An answer counts only if

@@ -20,9 +20,9 @@ package struct Vote: Equatable, Sendable {
 
     /// The epoch in the vote of a server with an empty disk, as in ZooKeeper.
     static let emptyEpoch: Epoch = -1
-    /// The epoch in the vote of a server that may have lost something. It differs from
-    /// `emptyEpoch`, because servers may elect a leader if all their disks are empty, but not if
-    /// they have all lost something.
+    /// The epoch in the vote of a server that may have lost something. It differs from `emptyEpoch`
+    /// for this reason: if all disks are empty, the servers may elect a leader. If all servers have
+    /// lost something, they must not.
     static let lostEpoch: Epoch = -2
 
     /// Whether this vote is better than `other`. The higher epoch wins, then the higher zxid, then

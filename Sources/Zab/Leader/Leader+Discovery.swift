@@ -48,8 +48,8 @@ extension Leader {
             highestAcceptedEpoch = max(highestAcceptedEpoch, accepted)
             return
         }
-        // Server `id` cannot follow a leader with a lower epoch than it has promised. So this
-        // leader steps down, and after a new election the epoch is higher.
+        // If server `id` has promised a higher epoch, it cannot follow this leader. So this leader
+        // gives up its role. After a new election, the epoch is higher.
         guard accepted <= epoch else {
             throw RoleEnded("server \(id) has promised epoch \(accepted)")
         }
@@ -57,9 +57,9 @@ extension Leader {
 
     /// A zxid has 32 bits for its epoch. One of them is the sign.
     private static let endOfEpochs = Epoch(Int32.max)
-    /// A learner is rejected if it has promised an epoch that is higher than this server's by more
-    /// than this number. Each election uses only one epoch, so a real member never reaches this
-    /// limit. Without this limit, a foreign server could use up all epochs with one message.
+    /// A learner is rejected if its acceptedEpoch is higher than this server's acceptedEpoch plus
+    /// this number. Each election uses only one epoch, so a real member never reaches this limit.
+    /// Without this limit, a foreign server could use up all epochs with one message.
     static let longestEpochJump: Epoch = 1 << 16
 
     mutating func promise(
@@ -79,10 +79,10 @@ extension Leader {
             guard end <= initialEnd else {
                 return close(connection, "it is ahead of this leader", &state)
             }
-            // If no leader has used the learner's restored data yet, they must be the same as this
-            // leader's. Otherwise, perhaps the learner had newer transactions, lost its disk, and
-            // got the restored data again. This leader may lack these transactions, so it must not
-            // use the promise.
+            // If the learner has restored data that no leader has used yet, its history must end
+            // where this leader's history ends. The reason: perhaps the learner once had newer
+            // transactions, lost its disk, and got the restored data again. This leader may lack
+            // some of these transactions, so it must not count the learner's promise.
             guard end == initialEnd || !state.isUntriedRestoration(end) else {
                 return close(connection, "its restored data are older than this leader's", &state)
             }

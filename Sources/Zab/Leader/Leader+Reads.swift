@@ -6,10 +6,10 @@ extension Leader {
     /// SYNC arrived.
     ///
     /// An Aviary learner gets the answer after a quorum has confirmed the leader. A ZooKeeper
-    /// server needs the answers to its SYNCs and the commits of its writes in the order of its
-    /// requests. Otherwise it stops (`CommitProcessor`). So it gets the answer as from a ZooKeeper
-    /// leader: without asking a quorum, when all transactions that were proposed before the SYNC
-    /// are committed.
+    /// server must get the answers to its SYNCs and the commits of its writes in the order of its
+    /// requests. Otherwise it stops (`CommitProcessor`). So for such a server, this leader behaves
+    /// like a ZooKeeper leader: it does not ask a quorum. It answers as soon as all transactions
+    /// that were proposed before the SYNC are committed.
     mutating func sync(_ connection: LearnerConnection, _ state: inout PeerState) {
         if followers[connection]?.isOriginal != true {
             beginRead(.learner(connection), &state)

@@ -25,9 +25,9 @@ extension Leader {
         }
     }
 
-    /// Learners get this leader's history up to this zxid, and treat it as committed. While the
-    /// leader is being established, this is the end of its log. Afterwards, it is the last
-    /// committed transaction.
+    /// Learners get this leader's history up to this zxid, and treat it as committed. Until the
+    /// leader is established, this zxid is the end of its log. Afterwards, it is the zxid of the
+    /// last committed transaction.
     private func committed(_ state: PeerState) -> Zxid {
         isEstablished ? state.history.lastCommitted : initialEnd.zxid
     }
@@ -43,8 +43,8 @@ extension Leader {
         sendBatch(after: sent, connection, epoch, &state)
     }
 
-    /// Sends the next transactions that a learner lacks. After the last batch, the learner gets new
-    /// proposals when they are made.
+    /// Sends the next transactions that a learner lacks. After the last batch, the leader sends
+    /// each new proposal to the learner immediately.
     private mutating func sendBatch(
         after sent: Zxid, _ connection: LearnerConnection, _ epoch: Epoch, _ state: inout PeerState
     ) {
@@ -93,8 +93,8 @@ extension Leader {
         }
     }
 
-    /// Queues the last packets of a learner's synchronization. From then on, the learner gets new
-    /// proposals and commits when they are made, so it misses none.
+    /// Queues the last packets of a learner's synchronization. From then on, the leader sends each
+    /// new proposal and each new COMMIT immediately, so the learner misses none.
     ///
     /// NEWLEADER comes before all uncommitted proposals: between NEWLEADER and UPTODATE, a Java
     /// 3.8 follower cannot handle the commit of an earlier proposal (ZOOKEEPER-4394).
@@ -115,8 +115,8 @@ extension Leader {
                 connection))
         followers[connection]?.synchronizedThrough = committed
         followers[connection]?.stage = .synchronizing
-        // After a SNAP, the learner replaces the state on its disk. This needs many syncs, and the
-        // disk may be slow. So the learner gets more time.
+        // After a SNAP, the learner replaces the state on its disk. This needs many syncs of files,
+        // and the disk may be slow. So the learner gets more time.
         followers[connection]?.deadline = state.now + 3 * state.timing.initPeriod
         guard followers[connection]?.observes == false, isEstablished else { return }
         for entry in state.history.uncommitted {

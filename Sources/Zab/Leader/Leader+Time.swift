@@ -5,8 +5,9 @@ extension Leader {
     /// Additional data that make LEADERINFO and the regular PINGs larger than a full packet of the
     /// network, even with jumbo frames. Learners send these data back.
     ///
-    /// The reason: a network can drop large packets only. If all regular messages were small, the
-    /// leader would keep its quorum, but no large write could ever reach it.
+    /// The reason: a faulty network may drop large packets and still deliver small ones. If all
+    /// regular messages were small, the leader would keep its quorum, but no large write could ever
+    /// reach this quorum.
     static let filler = [Identity(scheme: "", id: String(repeating: "x", count: 9_000))]
 
     mutating func tick(_ state: inout PeerState) throws(RoleEnded) {
@@ -34,7 +35,7 @@ extension Leader {
 
     /// Ends the leadership if a transaction is not committed in time. The reason: a quorum may
     /// connect again and again, but receive no transaction, for example because the leader's
-    /// network is too slow for a large one. Another leader may have a better network.
+    /// network is too slow for a large transaction. Another leader may have a better network.
     private mutating func checkCommits(_ state: PeerState) throws(RoleEnded) {
         let oldest = state.history.firstUncommitted?.zxid ?? .zero
         if oldest == .zero || oldest != pending {
@@ -60,9 +61,9 @@ extension Leader {
     /// Whether to close the connection to a learner, for one of two reasons. Called before every
     /// regular PING.
     ///
-    /// - Proposals wait for a follower, but it has acknowledged none of them for too long.
+    /// - A follower has unacknowledged proposals, and has acknowledged nothing for too long.
     /// - The answers to PINGs are missing for too long. On a slow network, PINGs can wait behind
-    ///   large proposals, and without the answers, no session can expire.
+    ///   large proposals. While the answers are missing, no session can expire.
     private mutating func isOverdue(_ connection: LearnerConnection, _ state: PeerState) -> Bool {
         guard let follower = followers[connection], follower.stage == .active else { return false }
         if state.now - follower.reportedAt > state.timing.initPeriod { return true }

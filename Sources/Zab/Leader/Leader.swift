@@ -29,8 +29,8 @@ struct Leader: Sendable {
             /// batches contain the transactions that were committed while the state was sent.
             /// Everything up to `sent` is already queued.
             case loading(sent: Zxid)
-            /// Everything up to NEWLEADER is queued. New proposals and commits follow when they are
-            /// made.
+            /// Everything up to NEWLEADER is queued. Each new proposal and each new COMMIT is sent
+            /// immediately.
             case synchronizing
             /// NEWLEADER acknowledged.
             case acknowledged
@@ -50,20 +50,20 @@ struct Leader: Sendable {
         /// The follower has everything up to this zxid on disk.
         var acknowledged = Zxid.zero
         /// The value of `acknowledged` at the time `progressedAt`; nil before the first check. If
-        /// proposals wait, the follower must acknowledge the next one within a time limit after
-        /// `progressedAt`.
+        /// there are unacknowledged proposals, the follower must acknowledge the next one within a
+        /// time limit after `progressedAt`.
         var acknowledgedBefore: Zxid?
         var progressedAt: Milliseconds = 0
         /// Number of PINGs since UPTODATE. A learner does not answer earlier PINGs.
         var pingsSent = 0
         var pingsAnswered = 0
         /// In its answers to PINGs, the learner reports which sessions its clients have used. The
-        /// leader knows of every use before this time.
+        /// reports of this learner are complete up to this time.
         var reportedAt: Milliseconds = 0
         /// The PING whose answer will advance `reportedAt`, and when it was sent.
         var nextReport: (number: Int, sentAt: Milliseconds)?
 
-        /// Whether new proposals and commits are sent to the learner when they are made.
+        /// Whether each new proposal and each new COMMIT is sent to the learner immediately.
         var isForwarding: Bool {
             switch stage {
             case .synchronizing, .acknowledged, .active: true
@@ -158,9 +158,9 @@ struct Leader: Sendable {
     }
 
     /// Called when a learner disconnects. Remembers how long ago the learner last reported the
-    /// sessions that its clients use, see `Peer.takeSilence`. Not called if the leader disconnects
-    /// a silent learner: as in ZooKeeper, sessions that were used only through this learner can
-    /// then expire.
+    /// sessions that its clients use, see `Peer.takeSilence`. This method is not called if the
+    /// leader disconnects a silent learner. Sessions that were used only through that learner can
+    /// then expire, as in ZooKeeper.
     func noteSilence(of connection: LearnerConnection, _ state: inout PeerState) {
         guard let follower = followers[connection], follower.stage == .active else { return }
         state.silence = max(state.silence, state.now - follower.reportedAt)
@@ -218,8 +218,8 @@ struct Leader: Sendable {
 
     // MARK: Progress
 
-    /// Does everything that has become possible: chooses the epoch, enters it, and brings the
-    /// followers up to date.
+    /// Does everything that has become possible: chooses the epoch, saves it as currentEpoch, and
+    /// brings the followers up to date.
     mutating func advance(_ state: inout PeerState) throws(RoleEnded) {
         if case .discovery = phase, state.ensemble.quorum.isQuorum(introduced) {
             let epoch = highestAcceptedEpoch + 1
@@ -263,8 +263,8 @@ struct Leader: Sendable {
         }
     }
 
-    /// The voters that have on disk the whole history with which this leader began. This server is
-    /// one of them if its own disk has this history.
+    /// The voters whose disks contain the whole initial history of this leader. This server is one
+    /// of them if its own disk contains this history.
     private func newLeaderAcknowledgements(_ state: PeerState) -> Set<PeerID> {
         var acknowledged: Set<PeerID> = state.history.durable >= initialEnd.zxid ? [state.id] : []
         for follower in followers.values where follower.stage == .acknowledged {

@@ -22,8 +22,8 @@ enum SyncPlan: Equatable {
     ///   - last: The learner's last logged zxid.
     ///   - told: The data of the learner's ACKEPOCH.
     ///   - history: The leader's history.
-    ///   - committed: The end of the history that learners get. While the leader is being
-    ///     established, this is the end of its log. Afterwards, it is the last committed zxid.
+    ///   - committed: The end of the history that learners get. Until the leader is established,
+    ///     this is the end of its log. Afterwards, it is the last committed zxid.
     /// - Returns: The plan.
     /// - Source: docs/internals/quorum-protocol.md, "DIFF, TRUNC or SNAP".
     static func choose(
@@ -48,8 +48,8 @@ enum SyncPlan: Equatable {
         }
         // The learner's last transaction is not in this history. An epoch has no gaps, so the next
         // transaction in this history is of a later epoch. In this case, ZooKeeper sends the whole
-        // state. A TRUNC with transactions after it would leave a gap in a Java learner's memory.
-        // If this learner became leader later, it would send its history with the gap
+        // state. A TRUNC that is followed by transactions would leave a gap in a Java learner's
+        // memory. If this learner became leader later, it would send its history with the gap
         // (ZOOKEEPER-4925).
         return .snap
     }

@@ -83,8 +83,8 @@ extension Learner {
     }
 
     mutating func logged(_ state: inout PeerState) throws(RoleEnded) {
-        // Before UPTODATE, transactions are applied only to a received state. Clients do not read
-        // this state yet.
+        // Before UPTODATE, transactions are applied only to a state that was received with SNAP.
+        // Clients do not read this state yet.
         if hasSnapshot, statusPhase == .synchronization { deliverCommitted(&state) }
         switch phase {
         case .synchronization(_, .persisting):

@@ -15,8 +15,9 @@ extension Learner {
         guard epoch >= (observes ? state.currentEpoch : state.acceptedEpoch) else {
             let reason = "leader's epoch \(epoch) is older than \(state.acceptedEpoch)"
             if isLedByAviary { throw RoleEnded(reason) }
-            // An Aviary leader steps down for this reason, but a ZooKeeper leader stays. So wait
-            // before the next election, which will find the same leader.
+            // If a voter has promised a higher epoch, an Aviary leader gives up its role, but a
+            // ZooKeeper leader does not. The next election will find the same leader, so wait
+            // before this election.
             refusal = RoleEnded("\(reason): restart ZooKeeper server \(leader) to get a new epoch")
             state.perform(.disconnectFromLeader)
             phase = .connecting(retryAt: nil)
@@ -78,9 +79,10 @@ extension Learner {
             guard !state.needsSnapshot, packet.zxid >= state.history.knownCommitted,
                 state.history.reaches(packet.zxid)
             else {
-                // Either the leader lacks a transaction that is committed here, or this log lacks
-                // the transaction after which it must be cut. When the leader sends its whole
-                // state, `checkLoss` finds out how much this server would lose.
+                // Either this server needs the whole state anyway, or the leader lacks a
+                // transaction that is committed here, or this log lacks the transaction
+                // `packet.zxid`. When the leader sends its whole state, `checkLoss` finds out how
+                // much this server would lose.
                 return try askForSnapshot(
                     "TRUNC to \(packet.zxid), where this log cannot be cut", &state)
             }
@@ -112,14 +114,15 @@ extension Learner {
         let ends = state.history.ends
         var last = state.history.knownCommitted
         if case .mayHaveLost(let bound?) = state.integrity {
-            // Later transactions come from an interrupted SNAP. A ZooKeeper leader's state also
-            // contains the uncommitted end of its log.
+            // Transactions after the bound come from an interrupted SNAP. They may be uncommitted,
+            // because a ZooKeeper leader's state also contains the uncommitted end of its log.
             last = min(last, bound.zxid)
         }
         let common: Zxid
         if let leaderEnds {
-            // If there is no common epoch, perhaps the leader has forgotten its oldest epochs. This
-            // server is then only far behind, and loses nothing. Otherwise it loses everything.
+            // If there is no common epoch, there are two cases. If the leader has forgotten its
+            // oldest epochs, this server is only far behind, and loses nothing. Otherwise this
+            // server loses everything.
             let hasForgotten =
                 leaderEnds.first?.epoch ?? 0 > ends.first?.epoch ?? 0
             common = ends.common(with: leaderEnds) ?? (hasForgotten ? last : .zero)
@@ -138,8 +141,8 @@ extension Learner {
         throw RoleEnded("following this leader would lose \(count) committed transactions")
     }
 
-    /// Connects to the leader again and asks for its whole state, because its DIFF or TRUNC does
-    /// not fit this server's log.
+    /// Connects to the leader again and asks for its whole state, because the leader's DIFF or
+    /// TRUNC does not fit this server's log.
     ///
     /// A new election would not help. This leader has already counted this server's promise. A new
     /// leader would not count the promise of a server that asks for the whole state, and might then

@@ -49,8 +49,8 @@ extension Learner {
         return Proposal(zxid: packet.zxid, payload: Array(data.dropFirst(8)))
     }
 
-    /// Checks a proposal before it is logged. A server ends when it must apply a transaction that
-    /// it cannot read.
+    /// Checks a proposal before it is logged. The reason: if a server has to apply an unreadable
+    /// transaction, its process ends.
     private func check(_ proposal: Proposal, _ checksum: [Identity]) throws(RoleEnded) {
         if !checksum.isEmpty {
             guard checksum == proposal.checksum else {
@@ -102,8 +102,10 @@ extension Learner {
         guard case .synchronization(let epoch, .persisting(let last)) = phase,
             state.history.durable >= last
         else { return }
-        // If this server crashed with the new epoch and its old bound, it could support no
-        // candidate. But a server without a bound may have forgotten its epoch, and needs it first.
+        // The order matters if this server crashes between the next steps. A server with a bound
+        // first trusts its history: with the new epoch and the old bound, it could vote for no
+        // candidate. A server without a bound first saves the epoch, because it may have forgotten
+        // its old epoch.
         if state.bound != nil { state.trustHistory() }
         state.enter(epoch)
         state.needsSnapshot = false
@@ -142,10 +144,10 @@ extension Learner {
     /// Called when the leader's state has arrived completely. This state immediately replaces this
     /// server's history, so that newer transactions can be appended to the log.
     ///
-    /// The leader may fail before this server acknowledges NEWLEADER. If it fails, perhaps too few
-    /// servers have the committed transactions that this server had. So this server saves the end
-    /// of its former history as a bound: it votes only for candidates that have everything up to
-    /// this bound.
+    /// The leader may fail before this server acknowledges NEWLEADER. In that case, perhaps too few
+    /// servers still have the committed transactions of this server's former history. So this
+    /// server saves the end of its former history as a bound: it votes only for candidates that
+    /// have everything up to this bound.
     mutating func snapshotReceived(_ state: inout PeerState) throws(RoleEnded) {
         guard case .synchronization(let epoch, .receivingSnapshot(let zxid)) = phase else { return }
         phase = .synchronization(epoch, .installingSnapshot(zxid))
@@ -153,8 +155,8 @@ extension Learner {
         if state.integrity == .trusted, state.history.lastLogged > .zero {
             state.giveUpHistory(through: state.history.durable)
         }
-        // Perhaps this server stopped relying on its history earlier, because of its ensemble's
-        // name. This was not saved at that time, so it is saved now.
+        // Save the bound even if it was set earlier. `takeOverName` sets a bound, but does not save
+        // it.
         if case .mayHaveLost(let bound?) = state.integrity {
             state.perform(.saveLoss(through: bound.zxid))
         }

@@ -154,9 +154,9 @@ struct Learner: Sendable {
     }
 
     /// Called when this server stops following the leader. If it was receiving the leader's whole
-    /// state, it discards this state. If the state may already be on the disk, but clients do not
-    /// read it yet, this server restarts. So memory and disk agree again (rule 5 in
-    /// quorum-protocol.md).
+    /// state, it discards this state. This server restarts if the leader's state may already be on
+    /// the disk while clients still read the old state. After the restart, memory and disk agree
+    /// again (rule 5 in quorum-protocol.md).
     mutating func leave(_ state: inout PeerState) {
         state.perform(.disconnectFromLeader)
         switch phase {
@@ -165,8 +165,8 @@ struct Learner: Sendable {
         case .synchronization(_, .installingSnapshot):
             state.perform(.restart(reason: "the leader was lost while its state was taken over"))
         case .synchronization where hasSnapshot:
-            // This server may have applied transactions after the leader's state that were never
-            // committed.
+            // This server may have applied further transactions to the leader's state. Perhaps they
+            // were never committed.
             state.perform(.restart(reason: "the leader was lost before its state could be served"))
         case .connecting, .discovery, .choosing, .synchronization, .broadcast:
             break

@@ -47,7 +47,7 @@ struct IPAddress: Equatable, Sendable {
     }
 
     /// Reads eight groups of up to four hexadecimal digits, separated by colons. Two colons in a
-    /// row replace missing groups.
+    /// row stand for one or more groups that are zero.
     private static func version6(_ text: Slice<UnsafeBufferPointer<UInt8>>) -> UInt128? {
         // `inet_pton` would also accept an IPv4 address at the end, as in `::1.2.3.4`.
         guard text.allSatisfy({ $0 == UInt8(ascii: ":") || hexValue($0) != nil }) else {

@@ -1,7 +1,7 @@
 package import Jute
 
-/// Evaluates each ACL only once for a client, because an ACL may have many entries, and thousands
-/// of znodes may share it.
+/// Checks the permissions of one client, and evaluates each ACL only once. This saves time, because
+/// an ACL may have many entries, and thousands of znodes may share it.
 package struct RememberedAccess: Sendable {
     private struct Question: Hashable, Sendable {
         /// The address of the ACL's array.

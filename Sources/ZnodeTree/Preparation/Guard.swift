@@ -1,16 +1,17 @@
 import Jute
 
 /// A condition that ZooKeeper does not have. It is sent as a check with version -1 and the path
-/// `/aviary/guard/<field>/<zxid>/<path>`. The condition is true if this field of the znode
-/// `/<path>` has this zxid. With `unchanged` instead of a field, it is true if no transaction after
-/// this zxid has created, changed or deleted anything at or below `/<path>`.
+/// `/aviary/guard/<field>/<zxid>/<path>`. The condition is true if the field `<field>` in the stat
+/// of the znode `/<path>` is equal to `<zxid>`. If `<field>` is `unchanged`, the condition is true
+/// if no transaction after `<zxid>` has created, changed or deleted anything at or below `/<path>`.
 ///
 /// An Aviary leader turns this condition into an ordinary version check of `/<path>`. A setACL
-/// cannot be in a multi with a check. So the path of the setACL itself has this form, and the
-/// leader turns it into a setACL of `/<path>`.
+/// cannot be in a multi with a check. So a setACL with a guard has the guard's path as its own
+/// path, and the leader turns it into a setACL of `/<path>`.
 ///
 /// A ZooKeeper leader does not know guards. It finds no znode with this path, and refuses the
-/// write. To keep this true, an Aviary leader never creates a znode with such a path.
+/// write. An Aviary leader never creates a znode with such a path, so that a ZooKeeper leader
+/// always refuses guards.
 struct Guard: Equatable {
     enum Field: String {
         case mzxid, czxid, pzxid, unchanged
@@ -28,8 +29,8 @@ struct Guard: Equatable {
         path.isAtOrBelow(SystemPath.guards)
     }
 
-    /// Whether an operation is a guard with `unchanged`. Checking it can take milliseconds, so a
-    /// multi may have only one.
+    /// Whether an operation is a guard with `unchanged`. Checking such a guard can take
+    /// milliseconds, so a multi may have only one.
     static func needsHistory(_ operation: Operation) -> Bool {
         if case .check(let path, _) = operation {
             path.isAtOrBelow(unchanged)

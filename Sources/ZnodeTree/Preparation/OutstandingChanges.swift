@@ -36,8 +36,8 @@ struct OutstandingChanges: Sendable {
     /// The sessions that outstanding transactions open or close.
     private var sessions: [SessionID: (zxid: Zxid, isOpen: Bool)] = [:]
     private var ephemerals: [SessionID: Ephemerals] = [:]
-    /// All recent changes in their order. The first `forgotten` ones are already in the tree. They
-    /// are kept for a while, because `isUnchanged` needs them.
+    /// All recent changes in their order. The oldest ones are already in the tree; `forgotten` is
+    /// their number. They are kept for a while, because `isUnchanged` needs them.
     private var history: [Step] = []
     private var forgotten = 0
     /// Every change after this zxid is in `history`; nil before the first request.
@@ -123,7 +123,7 @@ struct OutstandingChanges: Sendable {
 
     /// Whether nothing at or below a path was created, changed or deleted after `zxid`. Outstanding
     /// changes count too. The result is also false if `zxid` is so old that the answer is unknown.
-    /// Changes at or below `/aviary` and `/zookeeper` do not count for `/`.
+    /// If `path` is `/`, changes at or below `/aviary` and `/zookeeper` are ignored.
     func isUnchanged(_ path: ZnodePath, since zxid: Zxid) -> Bool {
         guard let historyBase, historyBase <= zxid else { return false }
         let top = ZnodePath(bytes: Array(Self.canonical(path.bytes[...])))
@@ -225,7 +225,7 @@ struct OutstandingChanges: Sendable {
 }
 
 extension SpeculativeZnode {
-    /// The session that owns it, if it is an ephemeral.
+    /// The session that owns the znode, if the znode is an ephemeral.
     fileprivate var session: SessionID? {
         isEphemeral ? SessionID(rawValue: stat.ephemeralOwner) : nil
     }

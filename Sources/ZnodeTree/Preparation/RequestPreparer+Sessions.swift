@@ -11,8 +11,8 @@ extension RequestPreparer {
         return .createSession(timeoutMs: timeoutMs)
     }
 
-    /// Prepares a closeSession, which also deletes the ephemerals of the session. It is not refused
-    /// if the session does not exist.
+    /// Prepares a closeSession, which also deletes the ephemerals of the session. A closeSession is
+    /// accepted even if the session does not exist.
     ///
     /// - Source: docs/internals/semantics.md, "Ephemerals".
     mutating func closeSession(_ request: Request, _ tree: DataTree) -> Txn {

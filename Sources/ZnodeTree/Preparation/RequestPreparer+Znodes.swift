@@ -233,9 +233,9 @@ extension RequestPreparer {
 
     // MARK: Room
 
-    /// Refuses a write if the tree is nearly full. If a quorum had logged a transaction that does
-    /// not fit into the tree, every member would crash at each start. Writes below `/aviary` are
-    /// still accepted, because they are small and members need them.
+    /// Refuses a write if the tree is nearly full. Otherwise a quorum could log a transaction that
+    /// does not fit into the tree, and every member would then crash at each start. Writes below
+    /// `/aviary` are still accepted, because they are small and members need them.
     private func requireRoom(for path: ZnodePath, in tree: DataTree) throws(ErrorCode) {
         if tree.store.isNearlyFull, !path.isAtOrBelow(SystemPath.aviary) { throw .noSpace }
     }

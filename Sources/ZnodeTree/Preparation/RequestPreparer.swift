@@ -17,8 +17,8 @@ package struct RequestPreparer: Sendable {
         package var cxid: Int32
         /// The identities of the client's connection, including its `ip`.
         package var identities: [Identity]
-        /// The operation. An error becomes an error transaction with this code. The caller uses
-        /// this for errors that it has found itself, such as a session that has moved.
+        /// The operation, or an error that the caller has already found, such as a session that has
+        /// moved. An error becomes an error transaction with the same code.
         package var operation: Result<Operation, ErrorCode>
         /// Whether the request comes from the leader itself: to delete a container, to end an
         /// expired session, or to write its own znodes. If so, neither a session nor permissions
@@ -48,9 +48,9 @@ package struct RequestPreparer: Sendable {
     /// Remembers which ACLs give permissions to the client of the current request. The request is
     /// identified by `zxid`.
     private var accessOf: (zxid: Zxid, access: RememberedAccess)?
-    /// Limits the counting for new quotas. Each count moves this time forward by ten times the
-    /// duration of the count. When this time is more than a second in the future, new counts are
-    /// refused.
+    /// A time that limits how often znodes are counted for new quotas. Each count moves it forward
+    /// by ten times the estimated duration of the count. While it is more than a second in the
+    /// future, new quotas are refused.
     private var countingPaidUntil: Int64 = 0
 
     /// Where the search for the number of a new sequential znode begins. The key is the path
@@ -58,8 +58,8 @@ package struct RequestPreparer: Sendable {
     /// `parent` is the czxid of the parent.
     ///
     /// If a request is refused after its search, the parent's cversion does not change. Without
-    /// this table, the next request would search the same numbers again. If the parent now has
-    /// another czxid, it was deleted and created again, and the entry is ignored.
+    /// this table, the next request would search the same numbers again. An entry is ignored if the
+    /// parent now has another czxid, because the parent was then deleted and created again.
     package internal(set) var takenNumbers: [ZnodePath: (below: Int32, parent: Int64)] = [:]
 
     static let longestSearch: Int32 = 16
@@ -164,8 +164,9 @@ package struct RequestPreparer: Sendable {
                 txns += Array(repeating: .error(.runtimeInconsistency), count: rest)
                 return .multi(txns)
             }
-            // An `auth` entry becomes the client's identities, which can be much longer. So stop
-            // before the transaction needs much memory.
+            // In an ACL, an `auth` entry is replaced by the client's identities, which can be much
+            // longer. So check the size after each operation, before the transaction needs much
+            // memory.
             if case .create(let create)? = txns.last { aclBytes += create.acl.sizeBytes }
             guard aclBytes <= juteMaximumLength else { throw .marshallingError }
         }
@@ -173,11 +174,12 @@ package struct RequestPreparer: Sendable {
     }
 
     /// Refuses a new quota if counting has used too much time. When a `zookeeper_stats` is created,
-    /// every member counts the znodes in the subtree of the quota, maybe millions. At most a tenth
-    /// of the time may be used for this.
+    /// every member counts the znodes in the subtree of the quota, maybe millions. A member may
+    /// spend at most a tenth of its time on this counting.
     mutating func countQuota(_ request: Request, _ tree: DataTree) throws(ErrorCode) {
         let now = request.time
-        // Ignore `countingPaidUntil` if it is far in the future. The clock was set back.
+        // Ignore `countingPaidUntil` if it is far in the future, which means that the clock was set
+        // back.
         let paidUntil = countingPaidUntil > now + 60_000 ? now : max(countingPaidUntil, now)
         guard paidUntil <= now + 1_000 else { throw .throttledOp }
         countingPaidUntil =
@@ -205,8 +207,8 @@ package struct RequestPreparer: Sendable {
 }
 
 extension Operation {
-    /// The operation in the form for a multi. ZooKeeper 3.8.0 cannot apply a create2 in a multi, so
-    /// it becomes a create, which has the same body.
+    /// The operation in the form for a multi. A create2 becomes a create, which has the same body,
+    /// because ZooKeeper 3.8.0 cannot apply a create2 in a multi.
     fileprivate var inMulti: Operation {
         guard case .create(var create) = self, create.code == .create2 else { return self }
         create.code = .create

@@ -47,7 +47,7 @@ package struct SessionTracker: Sendable {
         insert(session, at: expiry(deadline))
     }
 
-    /// Renews a session. If the session already expires later, its expiry does not change.
+    /// Renews a session. A renewal never makes the session expire earlier.
     ///
     /// - Parameters:
     ///   - session: The session that was used.
@@ -62,9 +62,10 @@ package struct SessionTracker: Sendable {
         return true
     }
 
-    /// Renews all sessions, because reports about their use may have been lost. A session is
-    /// renewed in this way only once, until its client uses it again. Otherwise, if one connection
-    /// breaks again and again, the session of a client that is gone would never expire.
+    /// Renews all sessions, because reports about their use may have been lost. A session that was
+    /// renewed in this way is skipped until its client uses it again. Otherwise, if the connection
+    /// to one learner broke again and again, the session of a client that is gone would never
+    /// expire.
     package mutating func giveGrace(now: Int64) {
         for (session, entry) in tracked where !entry.isClosing && !entry.hadGrace {
             touch(session, timeoutMs: entry.timeoutMs, now: now)
@@ -73,8 +74,8 @@ package struct SessionTracker: Sendable {
     }
 
     /// Returns the sessions that have expired, and marks them as closing. Each session is returned
-    /// only once. This must be called several times a second, because a longer gap counts as a
-    /// pause of the process.
+    /// only once. This method must be called several times a second, because a long time between
+    /// two calls counts as a pause of the process.
     ///
     /// - Parameters:
     ///   - now: The present time.
@@ -83,8 +84,8 @@ package struct SessionTracker: Sendable {
     ///     contact with its client.
     /// - Returns: The ids of the expired sessions, ascending.
     package mutating func expired(now: Int64, reportedAt: Int64 = .max) -> [SessionID] {
-        // If this process was paused, it has not read the renewals from that time yet. So every
-        // session expires later.
+        // If this process was paused, it has not yet read the renewals that arrived during the
+        // pause. So the length of the pause is added to every session's deadline.
         if let lookedAt, now - lookedAt > max(tickMs / 2, 500) { postpone(by: now - lookedAt) }
         lookedAt = now
         let latest = min(now, reportedAt)
@@ -96,8 +97,8 @@ package struct SessionTracker: Sendable {
         return sessions
     }
 
-    /// Adds exactly the time of a pause to every session. With more, repeated pauses would keep the
-    /// session of a client that is gone.
+    /// Adds exactly the length of a pause to the deadline of every session. If more time were
+    /// added, repeated pauses would keep the session of a client that is gone alive.
     private mutating func postpone(by pause: Int64) {
         for (session, entry) in tracked where !entry.isClosing {
             move(session, from: entry.deadline, to: entry.deadline + pause)

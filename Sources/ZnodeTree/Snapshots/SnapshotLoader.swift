@@ -15,7 +15,7 @@ package enum SnapshotError: Error, Equatable, Sendable {
     case ephemeralParent(ZnodePath)
     /// The bytes ended too early.
     case incomplete
-    /// Bytes after an error or after the end.
+    /// The loader got more bytes after an error or after the end of the snapshot.
     case notExpectingMore
 }
 
@@ -215,9 +215,9 @@ package struct SnapshotLoader: Sendable {
 
     /// Finds the number that an ACL of the snapshot has in the tree.
     ///
-    /// ZooKeeper writes all ACLs to the snapshot before the znodes. If a transaction then gives a
-    /// znode a new ACL, the snapshot does not contain this ACL. Until the log is applied, the znode
-    /// has an ACL that allows nothing.
+    /// ZooKeeper writes all ACLs to the snapshot before the znodes. If a transaction gives a znode
+    /// a new ACL between these two steps, the snapshot does not contain this ACL. Until the log is
+    /// applied, the znode has an ACL that allows nothing.
     private mutating func aclNumber(_ id: Int64) -> UInt32 {
         if let known = aclNumbers[id] { return known }
         let number = tree.acls.retain([ACL([], .anyone)])

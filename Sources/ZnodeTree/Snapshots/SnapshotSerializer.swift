@@ -76,8 +76,8 @@ package struct SnapshotSerializer: Sendable {
         return writer.bytes
     }
 
-    /// Adds the root of a treap to `pending`, then its left child, and so on down to the first
-    /// znode. A treap is a search tree of siblings.
+    /// Adds the root of a treap to `pending`, then its left child, and so on down to the znode with
+    /// the smallest name. A treap is a search tree of siblings.
     private mutating func pushFirst(of treap: UInt32, parentPathLength: Int) {
         var number = treap
         while number != ZnodeRecord.none {

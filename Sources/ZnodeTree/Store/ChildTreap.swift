@@ -1,6 +1,6 @@
-/// The children of a znode in the order of their names. They form a treap, a search tree that
-/// random priorities keep balanced. Its links are in the children's records, and the priorities are
-/// the hashes of the children's paths.
+/// The children of a znode in the order of their names. They form a treap: a search tree that is
+/// kept balanced by random priorities. Its links are in the children's records, and the priorities
+/// are the hashes of the children's paths.
 ///
 /// Adding, removing and finding a child take logarithmic time. So it is fast to read a page of
 /// children from the middle of a million siblings.
@@ -106,8 +106,8 @@ extension ZnodeStore {
 
     /// Walks through children in the order of their names.
     struct ChildCursor {
-        /// A stack. The next child is on top. The others are its ancestors in the treap, but only
-        /// those with larger names.
+        /// A stack. The next child is on top. Below it are those of its ancestors in the treap that
+        /// have larger names.
         private var pending: [UInt32] = []
 
         /// Begins with the first child whose name is larger than `name`. If `name` is nil, begins

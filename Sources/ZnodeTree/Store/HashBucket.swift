@@ -64,8 +64,8 @@ final class HashBucket: @unchecked Sendable {
         count += 1
     }
 
-    /// Removes an entry, which leaves a gap. A search ends at the first gap, so entries that the
-    /// search would no longer find are moved into the gap.
+    /// Removes an entry. A search ends at the first empty place. So if the new empty place would
+    /// hide a later entry from a search, that entry is moved into it.
     func remove(_ number: UInt32, hash: UInt32, hashOf: (UInt32) -> UInt32) {
         let mask = capacity - 1
         var hole = home(of: hash)

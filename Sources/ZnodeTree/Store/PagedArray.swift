@@ -1,11 +1,11 @@
-/// An array in pages of 14 KiB with copy-on-write by page.
+/// An array that is stored in pages of 14 KiB. Each page is copied separately (copy-on-write).
 ///
 /// Copying the array only increases a reference count. After that, a write copies only the page
 /// that it changes. Appending never moves elements.
 ///
 /// 14 KiB is the largest size of the allocator's small blocks. A page has as many elements as fit
-/// into it. This number is not rounded down to a power of two, because memory would be wasted: 128
-/// znodes need only 13 KiB, but the allocator would use 14 KiB for them.
+/// into this size. This number is not rounded down to a power of two, because memory would be
+/// wasted: 128 znodes need only 13 KiB, but the allocator would use 14 KiB for them.
 struct PagedArray<Element: BitwiseCopyable & Sendable>: Sendable {
     private var pages: [Page] = []
     private(set) var count = 0

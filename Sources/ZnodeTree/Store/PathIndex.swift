@@ -1,8 +1,8 @@
 /// Finds records by the hash of their path, with extendible hashing.
 ///
-/// The first bits of the hash select a bucket in a directory. A full bucket is split into two, so
-/// growing moves the entries of only one bucket. Copies of the index share a bucket until one of
-/// them changes it.
+/// The first bits of the hash select a bucket in a directory. A full bucket is split into two. So
+/// when the index grows, it moves the entries of only one bucket. Copies of the index share a
+/// bucket until one of them changes it.
 struct PathIndex: Sendable {
     private var buckets = [HashBucket(capacity: PathIndex.bucketCapacity, depth: 0)]
     /// For each value of the first `depth` bits, the index of its bucket in `buckets`.
@@ -15,8 +15,8 @@ struct PathIndex: Sendable {
     /// the same hash.
     private static let deepest = 22
 
-    /// Prepares the index for this many records. It splits the buckets now, because splitting them
-    /// one by one takes more time.
+    /// Prepares the index for this many records. It splits all buckets at once, which is faster
+    /// than splitting them one by one later.
     mutating func reserve(_ count: Int, in records: PagedArray<ZnodeRecord>) {
         let wanted = count / (PathIndex.bucketCapacity * 5 / 8)
         let bits = min(Self.deepest, Int.bitWidth - wanted.leadingZeroBitCount)

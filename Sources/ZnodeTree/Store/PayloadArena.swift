@@ -3,8 +3,8 @@
 ///
 /// A block has `size` and `owner` (4 bytes each), the name, the data, and padding to 8 bytes. The
 /// memory of a freed block can only be used again when its whole chunk is empty. Therefore, the
-/// store empties chunks that have only few blocks in use: `nextToMove` returns the blocks of such a
-/// chunk, and the store moves those that are still in use.
+/// store empties chunks that are partly unused: `nextToMove` returns the blocks of such a chunk,
+/// and the store moves those that are still in use.
 struct PayloadArena: Sendable {
     private struct Entry {
         var chunk: Chunk
@@ -121,9 +121,9 @@ struct PayloadArena: Sendable {
         return entries[Int(reference >> Self.offsetBits)].chunk.base + offset
     }
 
-    /// Returns the head if it has room for a block, or opens a new chunk. If another copy of the
-    /// arena shares the head, a new chunk is needed too, because both copies would write to the
-    /// same bytes.
+    /// Returns the chunk `head` if it has room for a block, or opens a new chunk. A new chunk is
+    /// also needed if another copy of the arena shares `head`, because both copies would write to
+    /// the same bytes.
     private mutating func headWithRoom(for size: Int) -> Int {
         if let head {
             if Int(entries[head].used) + size <= Self.chunkSize,
@@ -158,8 +158,8 @@ struct PayloadArena: Sendable {
         if victim == index { victim = nil }
     }
 
-    /// Finds a chunk of which at least an eighth is unused. The search is short, because it is made
-    /// only if `isSparse`, and continues where the last one ended.
+    /// Finds a chunk of which at least an eighth is unused. The search is short: it is made only if
+    /// `isSparse` is true, and it continues where the last search ended.
     private mutating func nextVictim() -> Int? {
         for _ in entries.indices {
             searchStart = searchStart + 1 < entries.count ? searchStart + 1 : 0

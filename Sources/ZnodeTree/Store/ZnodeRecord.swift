@@ -7,9 +7,9 @@ struct ZnodeRecord: BitwiseCopyable, Sendable {
         var rawValue: UInt32
 
         static let inUse = Flags(rawValue: 1 << 31)
-        /// It is below `/zookeeper`, so the digest does not include it.
+        /// The znode is below `/zookeeper`, so the digest does not include it.
         static let system = Flags(rawValue: 1 << 30)
-        /// It is in the list of its session, and has no children.
+        /// The znode is in the list of its session, and has no children.
         static let ephemeral = Flags(rawValue: 1 << 29)
         static let all: Flags = [.inUse, .system, .ephemeral]
     }
@@ -37,8 +37,8 @@ struct ZnodeRecord: BitwiseCopyable, Sendable {
     /// CRC-32 of path and data. The digest of the znode is computed from this value and the stat.
     var contentCRC: UInt32 = 0
 
-    /// The length in bytes. It shares an integer with the flags. Both fit, because paths are
-    /// shorter than 2^21 bytes.
+    /// The length of the name in bytes. It shares an integer with the flags. Both fit, because
+    /// paths are shorter than 2^21 bytes.
     var nameLength: Int {
         get { Int(nameLengthAndFlags & ~Flags.all.rawValue) }
         set {

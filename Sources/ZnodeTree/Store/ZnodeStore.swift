@@ -49,7 +49,7 @@ struct ZnodeStore: Sendable {
         path.withUnsafeBytes { find($0) }
     }
 
-    /// The last component of a path. Valid until the store is changed or freed.
+    /// The last component of a znode's path. Valid until the store is changed or freed.
     func name(of number: UInt32) -> UnsafeRawBufferPointer {
         let length = self[number].nameLength
         guard length > 0 else { return UnsafeRawBufferPointer(start: nil, count: 0) }
@@ -239,7 +239,7 @@ struct ZnodeStore: Sendable {
         return number
     }
 
-    /// Moves a few blocks out of a chunk that is mostly unused, so that the whole chunk can be
+    /// Moves a few blocks out of a chunk that is partly unused, so that the whole chunk can be
     /// freed later. Each change moves only a few blocks, so no change takes long.
     private mutating func compactSome() {
         guard payloads.isSparse else { return }

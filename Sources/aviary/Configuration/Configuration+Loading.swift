@@ -3,15 +3,15 @@ import Jute
 extension Configuration {
     /// Combines a file, environment variables and flags.
     ///
-    /// If a key has several values, the flag is used. If there is no flag, the environment variable
-    /// is used. Every value is checked, even if it is not used.
+    /// A flag overrides an environment variable, and both override the file. Every value is
+    /// checked, even if it is not used.
     ///
     /// - Parameters:
     ///   - file: The path of a `zoo.cfg`, or nil.
     ///   - environment: The environment variables of the process. Variables that do not start with
     ///     `AVIARY_` are ignored.
-    ///   - arguments: The flags, such as `--http-port 7182` or `--http-port=7182`. A flag for true
-    ///     or false, such as `--http-insecure`, means true if it has no value.
+    ///   - arguments: The flags, such as `--http-port 7182` or `--http-port=7182`. If a Boolean
+    ///     flag such as `--http-insecure` has no value, it means true.
     /// - Returns: The configuration, and warnings for the operator.
     /// - Throws: The first error, with its place: the file and line, the variable, or the flag.
     static func load(
@@ -139,8 +139,8 @@ extension Draft {
         return true
     }
 
-    /// Whether the value of a key must not be shown. This includes an unknown key such as
-    /// `http.tokn`, because it may be a misspelled `http.token`.
+    /// Whether the value of a key must not be shown. The value of an unknown key such as
+    /// `http.tokn` is hidden too, because the key may be a misspelled `http.token`.
     private static func mayBeSecret(_ name: String) -> Bool {
         if let key = key(name) { return key.isSecret }
         let family = name.prefix { $0 != "." } + "."

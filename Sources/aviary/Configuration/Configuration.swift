@@ -20,7 +20,8 @@ struct Configuration: Sendable {
     var sessions = Sessions()
     var ensemble = Ensemble()
     var http = HTTP()
-    /// The options that are keys. `GatewayOptions.init(_:)` adds those that follow from other keys.
+    /// The gateway's options that have their own keys. `GatewayOptions.init(_:)` computes the other
+    /// options from the rest of the configuration.
     var gateway = GatewayOptions()
     var log = Log()
     var retention = RetentionPolicy()

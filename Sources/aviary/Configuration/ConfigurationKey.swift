@@ -66,7 +66,7 @@ extension ConfigurationKey {
             name, format.map(Optional.some), place, default: defaultText, secret: isSecret, summary)
     }
 
-    /// A ZooKeeper key that has no effect yet. Its value is checked nevertheless.
+    /// A ZooKeeper key that has no effect yet. Its value is still checked.
     init<Value>(
         unserved name: String, _ format: ValueFormat<Value>, default defaultText: String? = nil,
         _ summary: String,
@@ -78,7 +78,7 @@ extension ConfigurationKey {
         ) { text, configuration throws(BadValue) in take(try format(text), &configuration) }
     }
 
-    /// A key for which Aviary supports only one value, or none.
+    /// A key that Aviary supports only with one value, or not at all.
     ///
     /// The node does not start with any other value, because the operator would expect a behaviour
     /// that Aviary does not have.

@@ -2,8 +2,8 @@ import Foundation
 
 /// The lines of a `zoo.cfg`. Its format is that of Java's properties, in UTF-8.
 ///
-/// Do not use swift-configuration instead: it cannot read this format. It also does not report
-/// unknown keys and the line number of a value, which the error messages need.
+/// Do not use swift-configuration instead: it cannot read this format. It also reports neither
+/// unknown keys nor line numbers, and the error messages need both.
 struct PropertiesFile {
     struct Line: Equatable {
         var number: Int

@@ -123,7 +123,8 @@ extension QuorumVerifier {
 }
 
 extension Configuration {
-    /// The folder of the logs; nil if it is the data directory, perhaps by another path.
+    /// The folder of the logs; nil if it is the same folder as the data directory, even if the two
+    /// paths differ.
     fileprivate var separateLogDirectory: String? {
         let paths = [dataDirectory, dataLogDirectory].map { path in
             path.last == "/" ? path : path + "/"

@@ -25,11 +25,11 @@ struct LocalEnsemble: Equatable, Sendable {
     /// - Parameters:
     ///   - nodes: How many members, 1 to 9.
     ///   - root: The folder that contains the members' folders.
-    ///   - httpPort: The HTTP port of member 1. For each further member, the numbers of all three
-    ///     ports are higher by 1.
+    ///   - httpPort: The HTTP port of member 1. Each of the three ports of a further member is 1
+    ///     higher than that of the member before it.
     ///   - quorumPort: The port of member 1 for learners.
     ///   - electionPort: The port of member 1 for elections.
-    /// - Throws: An error for another number of members.
+    /// - Throws: An error if `nodes` is not from 1 to 9.
     init(
         nodes: Int, root: String = "aviary-data/local", httpPort: Int = 7181,
         quorumPort: Int = 2888, electionPort: Int = 3888
@@ -45,8 +45,9 @@ struct LocalEnsemble: Equatable, Sendable {
 
     /// Writes the configuration and the `myid` file of every member.
     ///
-    /// - Throws: An error if a port is not free, or if the folder belongs to an ensemble of more or
-    ///   fewer members. In these cases, nothing is written. Also an error if a write fails.
+    /// - Throws: An error if a port is not free, or if the folder belongs to an ensemble with a
+    ///   different number of members. In these cases, nothing is written. Also an error if a write
+    ///   fails.
     func prepare() throws(LocalEnsembleError) {
         for member in members {
             let ports = [
@@ -74,8 +75,8 @@ struct LocalEnsemble: Equatable, Sendable {
         }
     }
 
-    /// Refuses a folder that has the data of more or fewer members. Otherwise new, empty members
-    /// could elect a leader without the members that have data.
+    /// Refuses a folder that has the data of a different number of members. Otherwise new, empty
+    /// members could elect a leader without the members that have data.
     private func refuseOtherSize() throws(LocalEnsembleError) {
         let present = (1...9).filter {
             FileManager.default.fileExists(atPath: "\(root)/\($0)/myid")

@@ -63,8 +63,8 @@ struct MemberProcess {
     }
 
     /// Starts a process. A lock ensures that only one process starts at a time. Otherwise child B
-    /// could inherit two descriptors of child A: its output pipe, and the descriptor that shows
-    /// Foundation that A has ended. Both would then stay open until B ends.
+    /// could inherit two descriptors of child A: its output pipe, and the descriptor that
+    /// Foundation uses to detect the end of A. Both would then stay open until B ends.
     ///
     /// - Returns: The output of the process.
     private static func start(_ process: Process) throws -> FileHandle {
@@ -79,14 +79,14 @@ struct MemberProcess {
 
     private static let starting = Mutex(())
 
-    /// The standard input of all members. Only this program has the other end, and it writes
-    /// nothing. When this program ends, even if it is killed, the input ends too, and then the
-    /// members stop.
+    /// The standard input of all members. Only this program has the other end of the pipe, and it
+    /// writes nothing to the pipe. When this program ends, even if it is killed, the input ends
+    /// too, and then the members stop.
     private static let input = Pipe()
 
-    /// Calls `body` while this thread blocks no signals. A child inherits the signal mask of the
-    /// thread that starts it, and Dispatch's threads block nearly every signal. With their mask,
-    /// the child would never receive SIGTERM.
+    /// Unblocks all signals on this thread while `body` runs. A child inherits the signal mask of
+    /// the thread that starts it, and Dispatch's threads block nearly every signal. With their
+    /// mask, the child would never receive SIGTERM.
     private static func withSignalsUnblocked(_ body: () throws -> Void) rethrows {
         var none = sigset_t()
         var before = sigset_t()

@@ -13,8 +13,9 @@ final class TerminationSignals: @unchecked Sendable {
         self.arrivals = arrivals
         let queue = DispatchQueue(label: "aviary.signals")
         sources = [SIGINT, SIGTERM].map { number in
-            // On Linux, Dispatch sets its own signal handler here, which children do not inherit.
-            // Do not set another handler or SIG_IGN, because this would replace Dispatch's handler.
+            // On Linux, Dispatch sets its own signal handler here, which child processes do not
+            // inherit. Do not set another handler or SIG_IGN, because this would replace Dispatch's
+            // handler.
             let source = DispatchSource.makeSignalSource(signal: number, queue: queue)
             source.setEventHandler { continuation.yield() }
             // Dispatch sets its handler on another thread. Wait until the handler is set, because
