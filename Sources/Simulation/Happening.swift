@@ -21,7 +21,6 @@ package enum Happening: Int, CaseIterable, Sendable {
     case leaderEstablished, broughtInLineByDiff, broughtInLineByTrunc, broughtInLineBySnap
     case logReadForLearner, stateTransferWasLong, boundedLossFound, unboundedLossFound
     case lossMadeGood, emptyDiskTrusted, snapshotWritten, snapshotOfEarlierState, logPurged
-    case snapshotCutOff
 
     // Packets.
     case followerInfo, observerInfo, leaderInfo, ackEpoch, diff, trunc, snap, newLeader, upToDate

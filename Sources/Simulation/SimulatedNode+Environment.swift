@@ -151,7 +151,6 @@ extension SimulatedNode: ReplicaEnvironment {
             outcome = try directory.truncate(to: zxid, &log)
             self.log = consume log
         }
-        if case .truncated(_, reload: true) = outcome { world.count(.snapshotCutOff) }
         return outcome
     }
 

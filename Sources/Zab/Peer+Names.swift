@@ -91,8 +91,8 @@ extension Peer {
 
     /// Marks the name in this server's log as committed if another voter has sent the same name.
     ///
-    /// Voters send only committed names. If this server has stopped relying on its history because
-    /// of a voter with another name, it now relies on its history again.
+    /// Voters send only committed names. Perhaps this server stopped trusting its history earlier,
+    /// because a voter sent another name of the ensemble. Now it trusts its history again.
     private mutating func confirm(_ name: EnsembleID) {
         let isDoubted = isLooking && name == doubtedName
         guard isDoubted || name == state.ensembleID else { return }

@@ -318,6 +318,13 @@ package struct Peer: Sendable {
             notify(peer, .looking, election.proposal)
         case .following, .leading:
             guard let settledVote else { return }
+            // This server may have promised a newer epoch than its leader has. A server that has
+            // lost its disk relies on the answer, so wait until the leader has told its epoch.
+            if case .following(let learner) = role, learner.epoch == nil, peer != learner.leader,
+                settledVote.peerEpoch < state.acceptedEpoch
+            {
+                return
+            }
             notify(peer, settledVote.leader == state.id ? .leading : .following, settledVote)
         }
     }

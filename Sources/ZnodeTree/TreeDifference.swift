@@ -217,8 +217,8 @@ package struct TreeDifference: Sendable {
             ?? entry.target.map { targetTree.path(of: $0) } ?? path
     }
 
-    /// The ACL that a znode gets. If the target has none, the present ACL is kept, and a new znode
-    /// gets `ACL.open`.
+    /// The ACL that a znode gets. If the target has no ACL, an existing znode keeps its ACL, and a
+    /// new znode gets `ACL.open`.
     package func targetACL(of entry: Entry) -> [ACL] {
         if let wanted = entry.target.map({ targetTree.acl(of: $0) }), !wanted.isEmpty {
             return wanted

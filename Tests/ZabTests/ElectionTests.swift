@@ -218,6 +218,16 @@ import Testing
         #expect(server.status.leader == 3)
     }
 
+    @Test func `a server does not vouch for a leader that may be older than its promise`() {
+        var server = PeerHarness(accepted: 2, current: 2)
+        server.hear(.leading, for: 3, epoch: 1, round: 9, from: 3)
+        #expect(server.status.leader == 3)
+        #expect(server.hear(.looking, for: 2, from: 2).notifications(to: 2).isEmpty)
+        server.connect()
+        server.receive(.leaderInfo, zxid(3, 0))
+        #expect(server.hear(.looking, for: 2, from: 2).notifications(to: 2).count == 1)
+    }
+
     @Test func `a server joins a leader only after the leader says that it leads`() {
         var server = PeerHarness()
         server.hear(.following, for: 3, epoch: 2, round: 9, from: 2)

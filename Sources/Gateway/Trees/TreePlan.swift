@@ -118,8 +118,8 @@ struct TreePlan: Sendable {
             batch.steps.append(step)
             batch.conditions.append(
                 TransactionStep(step.operation, step.mzxid.map { .mzxid([$0]) } ?? .none))
-            // End the batch after a quota. A leader accepts only a few quotas in one transaction,
-            // because it has to count a subtree for each quota.
+            // End the batch after an operation on a quota. A leader accepts only a few of these
+            // operations in one transaction, because it has to count a subtree for each one.
             if step.operation.path?.isAtOrBelow(SystemPath.quota) == true { break }
         }
         return batch
