@@ -47,14 +47,16 @@ package struct HTTPExchange: Sendable {
     }
 
     /// The time since the last TCP packet from the client, even if it was only an acknowledgement.
-    /// Nil if the request is over. After the first use of this property, the kernel sends a
-    /// keep-alive probe every second. Before that, a healthy client may be silent too, so use the
-    /// property early. The client's system answers the probes, even if the client's program hangs.
+    /// Nil if the request is over, or if the client has closed the connection.
+    ///
+    /// After the first use of this property, the kernel sends a keep-alive probe every second.
+    /// Before that, a healthy client may be silent too, so use the property early. The client's
+    /// system answers the probes, even if the client's program hangs.
     /// May be called from any thread.
     package var peerSilence: Duration? {
         // The socket stays open while this lock is held; see `hasPeerFinished`.
         connection.exchange.withLock { state in
-            guard state.holds(number) else { return nil }
+            guard state.holds(number), !isClosedByPeer(connection.socket) else { return nil }
             if !state.isProbed {
                 state.isProbed = true
                 probePeer(connection.socket, timeout: connection.loop.configuration.peerTimeout)

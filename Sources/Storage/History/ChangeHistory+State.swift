@@ -40,6 +40,8 @@ extension ChangeHistory {
         var lacksRoom = false
         /// When this node last lost a part of its history.
         var lostAt: ContinuousClock.Instant?
+        /// When this node last printed that it has discarded transactions.
+        var reportedLossAt: ContinuousClock.Instant?
         /// How often this node has found out that a part of its history was wrong or never
         /// committed. Events from this part may already have been sent.
         var revocations = 0

@@ -180,8 +180,9 @@ package final class ChangeHistory: Sendable {
             state.base = first.zxid
             if isOnDisk { continue }
             state.unwritten -= size
-            if state.lostAt.map({ .now - $0 > .seconds(60) }) ?? true {
-                logger.error("the disk is too slow: the history before \(first.zxid) is lost")
+            if state.reportedLossAt.map({ .now - $0 > .seconds(60) }) ?? true {
+                state.reportedLossAt = .now
+                logger.error("the disk is slow or full: the history before \(first.zxid) is lost")
             }
             state.writeAnew()
         }

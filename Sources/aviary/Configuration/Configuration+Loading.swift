@@ -35,10 +35,8 @@ extension Configuration {
             ("--group-G", "servers of group G of a hierarchical quorum: N:N…", ""),
             ("--weight-N", "weight of server N in its group", "default: 1"),
         ]
-        let width = (keys + families).map(\.0.count).max() ?? 0
         return (keys + families).map { flag, summary, note in
-            let gap = String(repeating: " ", count: width - flag.count + 2)
-            return "  \(flag)\(gap)\(summary)" + (note.isEmpty ? "" : " (\(note))")
+            "  \(flag)" + (note.isEmpty ? "" : " (\(note))") + "\n      \(summary)"
         }.joined(separator: "\n")
     }
 }

@@ -377,4 +377,5 @@ def test_under_a_java_leader_a_rollback_takes_several_transactions(make_ensemble
     answer.problem(501, "needs-aviary-leader", outcome="not-applied")
     assert client.exists("/past") is None
     http.post("/v1/rollbacks", {**body, "atomic": False}, If_Match=dry.etag).expect(200)
+    client.sync("/past")
     assert client.get("/past")[0] == b"1"

@@ -6,6 +6,7 @@ import time
 
 import pytest
 from harness.client import znode
+from harness.waiting import eventually
 
 
 def test_a_write_that_a_frozen_member_reads_late_does_not_overwrite_a_later_one(make_ensemble):
@@ -48,6 +49,17 @@ def test_a_large_write_that_was_given_up_does_not_overwrite_a_later_one(make_ens
             time.sleep(0.3)
             value = member.http.get(znode("/mine", consistency="linearizable")).expect(200)
             assert value.json["text"] == "later", (member.id, mine)
+
+
+def test_a_request_of_a_closed_connection_does_not_renew_its_session(make_ensemble):
+    settings = {"tickTime": 250, "http.request.timeout": "60s"}
+    (member,) = make_ensemble(["aviary"], settings=settings).wait_sessions()
+    token = member.http.post("/v1/sessions", {"timeout": "2s"}).expect(201).json["token"]
+    created = member.http.put(znode("/mine", mode="ephemeral"), Aviary_Session=token).expect(201)
+    future = f"{int(created.json['zxid'], 16) + 1_000:016x}"
+    with member.client(timeout=0.5) as client, pytest.raises(TimeoutError):
+        client.get(znode("/mine"), Aviary_Session=token, Aviary_Min_Zxid=future)
+    eventually(lambda: member.http.get(znode("/mine")).status == 404, "the session ends", 10)
 
 
 def _session(member):

@@ -340,21 +340,22 @@ def test_files_that_a_repair_has_replaced_do_not_keep_a_disk_full(small):
     eventually(lambda: not list(copies.glob("*/log.*")), "the copies are deleted")
 
 
-@pytest.mark.parametrize("megabytes", [0, 6], ids=["the copy fits", "the copy does not fit"])
-def test_a_damaged_log_is_repaired_on_a_disk_with_little_room(small, megabytes):
+@pytest.mark.parametrize("large", [0, 6], ids=["the copy fits", "the copy does not fit"])
+def test_a_damaged_log_is_repaired_on_a_disk_with_little_room(small, large):
     victim, leader = small.followers()[0], small.leader()
     victim.stop()
     victim.config.write_text(victim.config.read_text() + "preAllocSize=65536\nsnapCount=100000\n")
     victim.start().wait_ready()
     for number in range(20):
         leader.http.put(znode(f"/small{number}")).expect(201)
-    for _ in range(2 * megabytes):
+    # Too little for a snapshot, which would begin a new log.
+    for _ in range(large):
         leader.http.put(znode("/large"), b"x" * 200_000).expect(200, 201)
     small.wait_equal()
     victim.stop()
     log = victim.log_files()[-1]
     flip(log, records(log)[5].start + 3, 1)
-    victim.disk.fill(leaving=(1 if megabytes else 8) << 20)
+    victim.disk.fill(leaving=(768 << 10) if large else (8 << 20))
     victim.start()
     eventually(lambda: "lost-data" in alarms(victim) or victim.ready(), "it has started")
     victim.disk.clear()

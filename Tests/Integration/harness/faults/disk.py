@@ -37,7 +37,9 @@ def flip(file, offset, bit):
     """Lets one bit rot. Returns what the file holds now."""
     data = bytearray(file.read_bytes())
     data[offset] ^= 1 << bit
-    file.write_bytes(bytes(data))
+    with file.open("r+b") as opened:
+        opened.seek(offset % len(data))
+        opened.write(bytes([data[offset]]))
     return bytes(data)
 
 
