@@ -262,7 +262,7 @@ def test_a_client_that_disconnects_before_the_answer_holds_no_lock(make_ensemble
         target = "/v1/events?path=/locks/l&scope=children&since=oldest"
         return len(node.http.get(target).expect(200).json["events"])
 
-    for _ in range(60):
+    for _ in range(400):
         before = changes()
         connection = socket.create_connection(("127.0.0.1", node.seat.http))
         if is_hard:
