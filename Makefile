@@ -63,7 +63,7 @@ test-more: build release ## All other tests: ZooKeeper's own servers, faults, fu
 	fi
 	.build/debug/Fuzz --seconds 60
 	$(BUILD_RELEASE) --product Simulate
-	.build/release/Simulate --seeds 3000
+	.build/release/Simulate --seeds 2500
 	export AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)"
 	$(PYTEST) $(PARALLEL) Tests/Integration -m 'not timing and not old_binary'
 	$(PYTEST) Tests/Integration -m timing

@@ -25,7 +25,10 @@ extension Replica {
 
     func proposeClosings(_ now: Milliseconds) {
         while let closing = closings.next(countingEphemerals: { session in
-            served.read { $0.ephemeralCount(of: session) }
+            // An ephemeral with a long path counts several times, because it needs more memory.
+            served.read {
+                max($0.ephemeralCount(of: session), $0.ephemeralPathBytes(of: session) / 256)
+            }
         }) {
             _ = prepare(closing, now)
         }

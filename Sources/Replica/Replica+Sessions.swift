@@ -377,7 +377,7 @@ extension Replica {
             $0.sweepCandidates(now: environment.wallClock, limit: most)
         }
         // If there are more candidates, the next call deletes them.
-        if candidates.count < most { nextSweep = now + 60_000 }
+        if candidates.reduce(0, { $0 + $1.sweepCost }) < most { nextSweep = now + 60_000 }
         for path in candidates {
             proposeInternally(.deleteContainer(path: path), now)
         }

@@ -237,6 +237,22 @@ import ZnodeTree
         #expect(found.count == 1)
     }
 
+    @Test func `children that existed neither then nor now are not collected`() async throws {
+        let life = try RandomLife(seed: 3, windowBytes: 1)
+        life.perform(.create(CreateOperation(path: "/p")))
+        let then = life.now
+        for path in ["/p/gone", "/p/back"] as [ZnodePath] {
+            life.perform(.create(CreateOperation(path: path)))
+            life.perform(.delete(path: path, version: -1))
+        }
+        life.perform(.create(CreateOperation(path: "/p/back")))
+        let now = life.now
+        let changed = try await life.lookBack { reader throws(HistoryGone) in
+            try reader.changedChildren(of: "/p", at: then, now: now)
+        }
+        #expect(changed.map(\.name) == [Array("back".utf8)] && changed.map(\.existed) == [false])
+    }
+
     @Test func `only the first change of a znode is read`() async throws {
         let life = try RandomLife(seed: 3, windowBytes: 1)
         for path in ["/p", "/p/a"] as [ZnodePath] {

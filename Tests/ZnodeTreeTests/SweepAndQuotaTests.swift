@@ -27,6 +27,16 @@ import ZnodeTree
         #expect(leader.tree.sweepCandidates(now: created + 300_001) == ["/c"])
     }
 
+    @Test func `one sweep takes only a few znodes with long paths`() {
+        var leader = Leader()
+        let parent = ZnodePath(bytes: Array(("/" + String(repeating: "n", count: 500_000)).utf8))
+        leader.create(parent)
+        for number in 0..<20 {
+            leader.create(parent.appending(Array("\(number)".utf8)), mode: .container)
+        }
+        #expect(leader.tree.sweepCandidates(now: .max / 2, limit: 1_000).count == 5)
+    }
+
     @Test func `a TTL counts from the last setData and waits for the children`() {
         var leader = Leader()
         leader.create("/t", mode: .ttl(1000))

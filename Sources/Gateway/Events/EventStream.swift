@@ -112,7 +112,10 @@ final class EventStream: Sendable {
             case .lines: if !waits { state.ending = "caught-up" }
             }
         }
-        stream.onClosed { self.state.withLock { self.close(&$0) } }
+        // The HTTP thread must not wait for the lock while the waits thread filters many events.
+        stream.onClosed {
+            self.gateway.node.waits.perform { self.state.withLock { self.close(&$0) } }
+        }
         // The server calls this when it stops.
         stream.onStopping {
             self.state.withLock { state in
@@ -123,13 +126,7 @@ final class EventStream: Sendable {
             self.state.withLock { state in
                 state.isDrained = true
                 self.release(&state)
-                if state.cursor.after >= self.gateway.node.history.last || !self.isIdle(state) {
-                    return self.pump(&state)
-                }
-                // There are new transactions. It can take long to skip the events that the client
-                // does not want, and this thread also serves other connections. So use another
-                // thread.
-                self.pumpAside(&state)
+                self.pump(&state, prefersAside: true)
             }
         }
     }
@@ -138,19 +135,25 @@ final class EventStream: Sendable {
     /// made on an HTTP thread.
     private static let catchingUp = DispatchQueue(label: "aviary.streams", qos: .userInitiated)
 
-    /// Makes and sends the next piece on the queue `catchingUp`.
+    /// Reads the next events on another thread, and sends them from the queue `catchingUp`. It can
+    /// take long to skip the events that the client does not want, so the read holds no lock.
     private func pumpAside(_ state: inout State) {
         state.isReading = true
-        EventStream.catchingUp.async { self.continueAside() }
+        EventStream.catchingUp.async { [cursor = state.cursor, progress = state.progress] in
+            self.reader.read(from: cursor, progress) { outcome in
+                EventStream.catchingUp.async { self.continueAside(outcome) }
+            }
+        }
     }
 
-    /// Continues the stream. Runs on the queue `catchingUp`. `outcome` is what was read from the
-    /// disk, or nil if nothing was read.
-    private func continueAside(_ outcome: EventReader.Outcome? = nil) {
+    /// Continues the stream with what `pumpAside` has read. Runs on the queue `catchingUp`.
+    private func continueAside(_ outcome: EventReader.Outcome) {
         state.withLock { state in
             state.isReading = false
-            if let outcome, !state.isOver { proceed(outcome, &state, isAside: true) }
-            pump(&state, isAside: true)
+            if !state.isOver, state.revocations == gateway.node.history.revocations {
+                proceed(outcome, &state, isAside: true)
+            }
+            pump(&state, prefersAside: true)
         }
         gateway.flush()
     }
@@ -198,8 +201,8 @@ final class EventStream: Sendable {
     ///
     /// - Parameters:
     ///   - state: The state of this stream.
-    ///   - isAside: Whether this method runs on the queue `catchingUp`, where long work is allowed.
-    private func pump(_ state: inout State, isAside: Bool = false) {
+    ///   - prefersAside: Whether new transactions must be read by `pumpAside`.
+    private func pump(_ state: inout State, prefersAside: Bool = false) {
         guard isIdle(state), !state.isOver else { return }
         guard state.revocations == gateway.node.history.revocations else {
             return expire(&state)
@@ -208,7 +211,8 @@ final class EventStream: Sendable {
         // belongs.
         if state.cursor.history == 0 { state.cursor.history = gateway.historyName }
         guard [0, state.cursor.history].contains(gateway.historyName) else { return expire(&state) }
-        proceed(reader.read(from: state.cursor, state.progress), &state, isAside: isAside)
+        if prefersAside, state.cursor.after < gateway.node.history.last { return pumpAside(&state) }
+        proceed(reader.read(from: state.cursor, state.progress), &state, isAside: false)
     }
 
     private func proceed(_ outcome: EventReader.Outcome, _ state: inout State, isAside: Bool) {
@@ -241,10 +245,7 @@ final class EventStream: Sendable {
                 expire(&state)
             }
         case .onDisk:
-            state.isReading = true
-            reader.read(from: state.cursor, state.progress) { outcome in
-                EventStream.catchingUp.async { self.continueAside(outcome) }
-            }
+            pumpAside(&state)
         }
     }
 

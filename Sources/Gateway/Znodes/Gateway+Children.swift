@@ -72,7 +72,8 @@ struct ChildrenRequest: Sendable {
     /// A page ends early when it has this many bytes.
     private static let largestPageBytes = 4 << 20
     /// The longest name that can be the last one on a page. The cursor of the next page contains
-    /// this name, and must fit into a URL.
+    /// this name, and must fit into a URL. But at four times `largestPageBytes`, a page ends after
+    /// any name, so that it cannot fill the memory.
     private static let longestCursorName = 4 << 10
 
     /// Asks for the first page, with names only.
@@ -115,8 +116,11 @@ struct ChildrenRequest: Sendable {
         var next: ChildrenCursor?
         json.array("children") { json in
             tree.forEachChild(of: parent, after: cursor?.name) { child in
-                let isFull = count >= limit || json.bytes.count - start >= Self.largestPageBytes
-                if isFull, let last, tree.withName(of: last, \.count) <= Self.longestCursorName {
+                let size = json.bytes.count - start
+                if count >= limit || size >= Self.largestPageBytes, let last,
+                    tree.withName(of: last, \.count) <= Self.longestCursorName
+                        || size >= 4 * Self.largestPageBytes
+                {
                     next = ChildrenCursor(zxid: tree.lastApplied, name: tree.name(of: last))
                     return false
                 }

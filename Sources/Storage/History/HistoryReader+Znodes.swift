@@ -133,7 +133,8 @@ extension HistoryReader {
         return children
     }
 
-    /// The children of a znode that were created or deleted after `zxid`.
+    /// The children of a znode that were created or deleted after `zxid`. Children that existed
+    /// neither then nor now are left out.
     ///
     /// - Returns: The sorted names, and whether each child existed directly after the transaction
     ///   `zxid`.
@@ -149,8 +150,10 @@ extension HistoryReader {
             where: { $0.isOfChildren }
         ) { change in
             let name = Array(change.path.name)
-            guard list.concerns(change), existed[name] == nil else { return }
-            existed[name] = change.kind == .deleted
+            guard list.concerns(change), existed[name] != true else { return }
+            // Forget a child that was created and deleted. The history may have more such names
+            // than fit into the memory.
+            existed[name] = existed[name] == nil ? change.kind == .deleted : nil
         }
         return existed.sorted { $0.key.precede($1.key) }
             .map { (name: $0.key, existed: $0.value) }

@@ -11,7 +11,7 @@ import threading
 import time
 
 import pytest
-from harness.client import acl, raw_exchange, znode
+from harness.client import acl, children, raw_exchange, znode
 from harness.events import Held, Stream, wait_held
 from harness.waiting import eventually
 
@@ -39,6 +39,42 @@ def restart(node, end="stop"):
 
 def oldest(node):
     return node.cluster()["history"]["oldest"]
+
+
+def test_a_page_of_children_ends_even_if_no_name_fits_into_a_cursor(node):
+    node.http.put(znode("/p")).expect(201)
+    for number in range(10):
+        node.http.put(znode(f"/p/{number}" + "n" * 4_100), b"\1" * 1_000_000).expect(201)
+    page = node.http.get(children("/p", limit=1, include="data")).expect(200).json
+    assert len(page["children"]) == 3 and page["next"]
+
+
+@pytest.mark.timing
+def test_closing_streams_that_filter_much_delays_no_other_request(node):
+    """Otherwise a stranger could keep the holder of a lock from renewing its session."""
+    for start in range(1, 2_000, 250):
+        creates = [{"op": "create", "path": "/a" * depth} for depth in range(start, start + 250)]
+        since = transaction(node, creates).expect(200).json["zxid"]
+    deep = "/a" * 2_000 + "/x"
+    for _ in range(14):
+        changes = [{"op": op, "path": deep} for op in ("create", "delete")]
+        transaction(node, 240 * changes).expect(200)
+    target = f"/v1/events?scope=subtree&types=created,deleted,children&since={since}"
+    target += "".join(f"&path=/other{number}" for number in range(9))
+    request = f"GET {target} HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n"
+    connections = [socket.create_connection(("127.0.0.1", node.seat.http)) for _ in range(8)]
+    for connection in connections:
+        connection.sendall(request.encode())
+    for connection in connections:
+        received = b""
+        while b"bookmark" not in received:
+            received += connection.recv(4_096)
+    began = time.monotonic()
+    for connection in connections:
+        connection.close()
+    for _ in range(20):
+        node.http.get(znode("/a")).expect(200)
+    assert time.monotonic() - began < 0.5
 
 
 def test_zxids_that_cannot_exist_are_refused(node):
