@@ -14,7 +14,7 @@ SOURCES := Sources Tests Benchmarks Package.swift
 # Tests that wait for real connections, and tests that depend on real time.
 WAITING_TESTS := ^(HTTPServer|PeerTransport)Tests
 TIMED_TESTS := ^(Gateway|LocalEnsemble|PeerHTTP)Tests|^NodeTests.EnsembleTests
-SLOW_TESTS := ^(Simulation|History|Backup)Tests|SnapshotTests|TreeDifferenceTests
+SLOW_TESTS := ^(Simulation|History|Backup)Tests|SnapshotTests|TreeDifferenceTests|BitRotTests|ScaleTests
 PYTEST = "$$(scripts/python)" -m pytest
 # The tests of one file share ensembles, so one worker runs them all.
 PARALLEL := --numprocesses 2 --dist loadfile
@@ -125,7 +125,7 @@ bench-build: release
 	for product in Load Floor TreeBench; do $(BUILD_RELEASE) --product "$$product"; done
 
 lint: ## Check the format of all Swift sources.
-	swift format lint --strict -r $(SOURCES)
+	swift format lint --strict --parallel -r $(SOURCES)
 
 format: ## Format all Swift sources.
 	swift format -i -r $(SOURCES)
