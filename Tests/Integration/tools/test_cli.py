@@ -209,6 +209,8 @@ def test_a_node_that_cannot_write_its_messages_continues(output, tmp_path):
 
 def test_a_local_ensemble_on_used_ports_is_one_line(tmp_path):
     with socket.socket() as taken:
+        # Connections of the test before may still be in TIME_WAIT.
+        taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
             taken.bind(("127.0.0.1", 7182))
             taken.listen()
