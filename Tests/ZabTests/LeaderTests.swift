@@ -64,6 +64,24 @@ import Testing
         #expect(leader.status.phase == .broadcast)
     }
 
+    /// The first voter may have lost its disk, and may follow the old leader again.
+    @Test func `a promise counts only if the voter confirms it after the last promise`() {
+        var leader = PeerHarness(id: 5, of: [1, 2, 3, 4, 5])
+        leader.winElection()
+        let (first, second, third) = (leader.introduce(1), leader.introduce(2), leader.introduce(3))
+        leader.promise(current: 0, last: .zero, ends: EpochEnds(), on: first)
+        leader.promise(current: 0, last: .zero, ends: EpochEnds(), on: second)
+        #expect(leader.effects.to(first) == ["PING 0|2"])
+        #expect(leader.peer.state.currentEpoch == 0)
+        leader.promise(current: 0, last: .zero, ends: EpochEnds(), on: third)
+        leader.receive(.ping, zxid(0, 2), on: first)
+        #expect(leader.peer.state.currentEpoch == 0)
+        leader.receive(.ping, zxid(0, 3), on: second)
+        #expect(leader.peer.state.currentEpoch == 1)
+        // A late answer does no harm.
+        #expect(leader.receive(.ping, zxid(0, 3), on: first).to(first).isEmpty)
+    }
+
     @Test func `a follower that promised this epoch before is not counted`() {
         var leader = PeerHarness(id: 3)
         leader.winElection()
@@ -275,7 +293,7 @@ import Testing
         _ = leader.lead(with: [1])
         let late = leader.introduce(2, accepted: 1)
         leader.promise(current: -1, last: .zero, on: late)
-        #expect(leader.receive(.ping, .zero, data: [], on: late).to(late) == ["close"])
+        #expect(leader.receive(.request, .zero, data: [], on: late).to(late) == ["close"])
     }
 
     // MARK: PING

@@ -89,10 +89,42 @@ extension Leader {
             if let follower = followers[connection], let id = follower.id, !follower.observes,
                 packet.zxid != .untrusted, state.ensemble.voters.contains(id)
             {
-                promised.insert(id)
+                countPromise(of: id, connection, &state)
             }
         }
         followers[connection]?.isOriginal = told.isOriginals
         followers[connection]?.stage = .promised(last: packet.zxid, told)
+    }
+
+    /// Counts a new promise, and asks the voters that have promised earlier to confirm theirs.
+    ///
+    /// The reason: a voter can promise, lose its disk, and follow the old leader again, as long as
+    /// a quorum of the other voters has not promised. The old leader can then commit transactions
+    /// that this leader lacks. So a promise counts only if the voter still has it after the last
+    /// promise of the quorum was given. ZooKeeper servers cannot confirm a promise, so their
+    /// promises count as long as they are connected.
+    private mutating func countPromise(
+        of id: PeerID, _ connection: LearnerConnection, _ state: inout PeerState
+    ) {
+        promiseRound += 1
+        promised = [state.id, id]
+        for other in connections {
+            guard let follower = followers[other], follower.hasPromised, let id = follower.id
+            else { continue }
+            if follower.isOriginal {
+                promised.insert(id)
+            } else {
+                let round = Zxid(epoch: 0, counter: promiseRound)
+                state.perform(.send(QuorumPacket(.ping, zxid: round), other))
+            }
+        }
+        followers[connection]?.hasPromised = true
+    }
+
+    /// Handles the answer to a PING of `countPromise`.
+    mutating func confirmPromise(_ packet: QuorumPacket, of follower: Follower) {
+        guard follower.hasPromised, packet.zxid.counter == promiseRound, let id = follower.id
+        else { return }
+        promised.insert(id)
     }
 }

@@ -43,6 +43,8 @@ struct Leader: Sendable {
         /// Whether the learner is a ZooKeeper server.
         var isOriginal = false
         var stage = Stage.connected
+        /// Whether the learner has given a promise that can count for the quorum of a new epoch.
+        var hasPromised = false
         var deadline: Milliseconds
         /// The last transaction that was sent before NEWLEADER. The ACK of NEWLEADER also
         /// acknowledges all transactions up to this one.
@@ -86,8 +88,10 @@ struct Leader: Sendable {
     let initialEnd: Bound
     /// The voters that have sent their acceptedEpoch.
     var introduced: Set<PeerID> = []
-    /// The voters that have promised to follow the new epoch.
+    /// The voters whose promises to follow the new epoch count, see `countPromise`.
     var promised: Set<PeerID> = []
+    /// How many promises have arrived. The PINGs of `countPromise` contain this number.
+    var promiseRound: UInt32 = 0
     var highestAcceptedEpoch: Epoch
 
     var nextZxid: Zxid = .zero
@@ -204,6 +208,11 @@ struct Leader: Sendable {
             try introduce(packet, connection, &state)
         case .promising:
             promise(packet, connection, &state)
+        case .promised where packet.kind == .ping:
+            confirmPromise(packet, of: follower)
+        case .loading where packet.kind == .ping, .synchronizing where packet.kind == .ping:
+            // A late answer to a PING of `countPromise`.
+            return
         case .synchronizing:
             acknowledgeNewLeader(packet, connection, &state)
         case .acknowledged, .active:

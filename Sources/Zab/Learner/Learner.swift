@@ -141,6 +141,9 @@ struct Learner: Sendable {
             throw RoleEnded("\(packet.kind) before the connection")
         case .discovery:
             try receiveLeaderInfo(packet, &state)
+        case .choosing where packet.kind == .ping:
+            // The leader asks whether this server still has its promise (`Leader.countPromise`).
+            state.perform(.sendToLeader(QuorumPacket(.ping, zxid: packet.zxid)))
         case .choosing(let epoch):
             try chooseSynchronization(packet, epoch, &state)
         case .synchronization(_, .truncating), .synchronization(_, .receivingSnapshot),
