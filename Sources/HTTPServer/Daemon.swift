@@ -109,6 +109,16 @@ struct ConnectionHandle: Equatable {
     /// Whether libmicrohttpd has read the whole head of a request.
     var hasHead: Bool { CMicroHTTPDHeadSize(connection) > 0 }
 
+    /// The memory that libmicrohttpd uses for the fields after a chunked body: their text, and 64
+    /// bytes for each.
+    var trailerBytes: Int {
+        var fields: [RawHead.Field] = []
+        withUnsafeMutablePointer(to: &fields) {
+            _ = MHD_get_connection_values_n(connection, .FOOTER_KIND, collectField, $0)
+        }
+        return fields.reduce(0) { $0 + $1.name.count + $1.value.count + 64 }
+    }
+
     /// Makes libmicrohttpd ignore the connection until `resume` is called.
     ///
     /// - Precondition: Called within a callback of the library for this connection.

@@ -65,6 +65,18 @@ import Testing
         }
     }
 
+    /// Trailer fields could leave no memory for the answer, such as "you hold the lock".
+    @Test(arguments: [20, 300, 440])
+    func `a request with many trailer fields is not run`(count: Int) throws {
+        try withServer { server, handler in
+            let client = try Client(port: server.port)
+            let head = "PUT /echo HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
+            try client.send(head + "0\r\n" + String(repeating: "a:b\r\n", count: count) + "\r\n")
+            #expect(try client.response()?.status == 431)
+            #expect(handler.handledCount == 0)
+        }
+    }
+
     @Test func `a client that expects it is told to continue`() throws {
         try withServer { server, _ in
             let client = try Client(port: server.port)

@@ -309,6 +309,8 @@ extension Connection {
     /// How much memory is reserved for a body in advance. More is allocated only when the bytes
     /// arrive, because `Content-Length` can be wrong.
     static let reservedBodyBytes = 128 * 1024
+    /// The largest `ConnectionHandle.trailerBytes`.
+    private static let trailerLimit = 1024
 
     /// Refuses a request without using its body. A client that waits for `100 Continue` gets the
     /// answer immediately. Other clients first send the whole body. If the connection were closed
@@ -325,6 +327,14 @@ extension Connection {
     }
 
     private func bodyCompleted(_ request: HTTPRequest) -> Bool {
+        // Trailer fields use the memory that libmicrohttpd needs for the head of the answer. The
+        // request must not be run if its answer cannot be sent.
+        if request.head.contentLength == nil, handle?.trailerBytes ?? 0 > Connection.trailerLimit {
+            request.receiver?.abandon()
+            stage = .answered
+            sendAndShutDown(socket, refuse(.headersTooLarge, head: request.head).lastMessage())
+            return false
+        }
         if loop.isStopping {
             request.receiver?.abandon()
             return answer(refuse(.stopping, head: request.head))
