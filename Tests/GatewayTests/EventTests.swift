@@ -23,6 +23,17 @@ import Testing
         }
     }
 
+    @Test func `long paths that the client does not want end a batch early`() async throws {
+        try await LoneGateway.run { lone in
+            let start = await lone.cursor()
+            let long = "/v1/znodes/" + String(repeating: "x", count: 8_000)
+            for _ in 0..<150 { _ = await lone.send(.put, long, "value") }
+            let query = "path=/&scope=subtree&types=deleted"
+            let first = await lone.events("\(query)&since=\(start)")
+            #expect(first.kinds.isEmpty && first.more)
+        }
+    }
+
     @Test func `every kind of change is an event, in the order of zxids`() async throws {
         try await LoneGateway.run { lone in
             let start = await lone.cursor()

@@ -12,6 +12,8 @@ struct EventBatch: Sendable {
     var next: EventCursor
     /// Whether the history continues after `next`.
     var hasMore = false
+    /// Whether the batch has ended early because the filter had to examine long paths.
+    var wasSlow = false
     /// How far the transaction at `next` has been read. With this value, it is faster to read the
     /// next batch.
     var progress = EventProgress()
@@ -48,6 +50,9 @@ struct EventReader: Sendable {
     /// within a transaction, and `longestBatch` is for other batches.
     private static let longestPiece = 256 << 10
     private static let longestBatch = 8 << 20
+    /// A batch also ends after a transaction if the filter has examined this many bytes of paths.
+    /// Otherwise long paths that the client does not want could keep the thread busy.
+    private static let mostExaminedBytes = 1 << 20
 
     /// Reads events from memory.
     ///
@@ -97,12 +102,14 @@ struct EventReader: Sendable {
         var batch = EventBatch(next: cursor)
         var progress = progress
         var access = RememberedAccess(for: credentials.identities)
-        var bytes = 0
+        var (bytes, examinedBytes) = (0, 0)
         let mostBytes = partsTransactions ? EventReader.longestPiece : EventReader.longestBatch
         var isFull: Bool { batch.events.count >= limit || bytes >= mostBytes }
+        var mustEnd: Bool { isFull || examinedBytes >= EventReader.mostExaminedBytes }
         for transaction in transactions {
             let start = transaction.zxid == cursor.zxid ? cursor.position ?? .max : 0
             transaction.forEachEvent(from: start, &progress, where: filter.mayMatch) { event in
+                examinedBytes += event.path.bytes.count
                 if filter.matches(event), maySee(event, &access) {
                     batch.events.append(event)
                     if filter.includesValue { bytes += event.data?.count ?? 0 }
@@ -119,9 +126,10 @@ struct EventReader: Sendable {
             }
             batch.next.advance(through: transaction.zxid)
             if transaction.zxid == cursor.zxid { batch.next.position = nil }
-            if isFull { break }
+            if mustEnd { break }
         }
-        if !isFull { batch.next.advance(through: through) }
+        if !mustEnd { batch.next.advance(through: through) }
+        batch.wasSlow = examinedBytes >= EventReader.mostExaminedBytes
         batch.hasMore = batch.next.zxid < gateway.node.history.last
         return batch
     }

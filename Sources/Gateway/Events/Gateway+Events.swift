@@ -265,6 +265,8 @@ private final class EventPolling: Sendable {
             switch first.read(from: start) {
             case .batch(let batch) where batch.events.isEmpty:
                 cursor.withLock { $0 = batch.next }
+                // After a slow batch, the client must ask again, so that other requests come first.
+                if batch.hasMore, batch.wasSlow { return .answer(answer(batch)) }
                 if batch.hasMore { continue }
                 return occasion.isLast ? .answer(answer(batch)) : nil
             case .batch(let batch):

@@ -101,14 +101,16 @@ extension Members {
 
     /// Whether another member could have the history after a zxid. True if a member has reported
     /// within the last minute that it has this history. Also true in the first minute after this
-    /// node's start, until it has polled all members.
+    /// node's start, until all members have answered.
     package func mayBeElsewhere(historyAfter zxid: Zxid) -> Bool {
         let reports = poller.reports
         let recently = ContinuousClock.now - Members.longestSilence
         return options.members.contains { member in
             guard member.id != node.id else { return false }
-            guard let report = reports[member.id] else { return startedAt > recently }
-            guard let receivedAt = report.receivedAt, receivedAt > recently,
+            guard let report = reports[member.id], let receivedAt = report.receivedAt else {
+                return startedAt > recently
+            }
+            guard receivedAt > recently,
                 let told = parsed(report, of: member.id),
                 let floor = told.historyFloor
             else { return false }
