@@ -58,9 +58,11 @@ test-more: build release ## All other tests: ZooKeeper's own servers, faults, fu
 	if grep -q '^ID=debian' /etc/os-release; then
 		newer=$$(scripts/newer-libmicrohttpd)
 		LD_LIBRARY_PATH="$$newer" swift test --skip-build --filter HTTPServerTests
+		LD_LIBRARY_PATH="$$newer" AVIARY_TEST_TLS=1 swift test --skip-build --filter HTTPServerTests
 	else
 		echo "HTTPServerTests run with one version only: the other one needs Debian"
 	fi
+	AVIARY_TEST_TLS=1 swift test --skip-build --filter HTTPServerTests
 	.build/debug/Fuzz --seconds 60
 	$(BUILD_RELEASE) --product Simulate
 	.build/release/Simulate --seeds 2500

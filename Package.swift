@@ -48,9 +48,14 @@ let package = Package(
 
         // MARK: Drivers: each knows one part of the world and none of the others.
 
+        // Certificates and encrypted streams; the only target that touches GnuTLS.
+        .target(name: "TLS", dependencies: ["CGnuTLS"], swiftSettings: strict),
+        // GnuTLS, from Debian's libgnutls28-dev.
+        .systemLibrary(
+            name: "CGnuTLS", pkgConfig: "gnutls", providers: [.apt(["libgnutls28-dev"])]),
         // Connections between servers: election and quorum ports, and HTTP. Decides nothing.
         .target(
-            name: "PeerTransport", dependencies: ["Jute", nioCore, nioHTTP1, nioPosix, logging],
+            name: "PeerTransport", dependencies: ["Jute", "TLS", nioCore, nioHTTP1, nioPosix, logging],
             swiftSettings: strict),
         // Everything on disk: log, snapshots, epochs, history, backups. The disk is an interface.
         .target(
@@ -70,7 +75,7 @@ let package = Package(
             name: "CMicroHTTPD", path: "CMicroHTTPD", pkgConfig: "libmicrohttpd",
             providers: [.apt(["libmicrohttpd-dev"])]),
         // HTTP, and nothing of znodes; the only target that touches libmicrohttpd's pointers.
-        .target(name: "HTTPServer", dependencies: ["CMicroHTTPD"], swiftSettings: strict),
+        .target(name: "HTTPServer", dependencies: ["CMicroHTTPD", "TLS"], swiftSettings: strict),
 
         // MARK: The program.
 
@@ -101,7 +106,7 @@ let package = Package(
             name: "Gateway",
             dependencies: [
                 "COpenAPI", "JSON", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "Node",
-                "PeerTransport", "HTTPServer", logging,
+                "PeerTransport", "HTTPServer", "TLS", logging,
             ],
             swiftSettings: strict),
         // The program: its configuration, and the commands serve, local and data.
@@ -109,7 +114,7 @@ let package = Package(
             name: "aviary",
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
-                "Gateway", "CDeflate", "CJemalloc", arguments, logging,
+                "Gateway", "TLS", "CDeflate", "CJemalloc", arguments, logging,
             ],
             swiftSettings: strict),
 
@@ -135,7 +140,7 @@ let package = Package(
             name: "Fuzz",
             dependencies: [
                 "Gateway", "GatewayTesting", "HTTPServer", "JSON", "Jute", "Node", "PeerTransport",
-                "Replica", "Simulation", "Storage", "Zab", "ZnodeTree", arguments, logging, nioCore,
+                "Replica", "Simulation", "Storage", "TLS", "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
 
@@ -148,6 +153,10 @@ let package = Package(
             ],
             path: "Tests/GatewayTesting",
             swiftSettings: strict),
+        // For tests with certificates.
+        .target(
+            name: "TLSTesting", dependencies: ["TLS"], path: "Tests/TLSTesting", swiftSettings: strict),
+        .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(name: "ChecksumTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(
@@ -197,7 +206,7 @@ let package = Package(
             name: "PeerTransportTests",
             dependencies: ["Jute", "PeerTransport", nioCore, nioPosix, logging],
             swiftSettings: strict),
-        .testTarget(name: "HTTPServerTests", dependencies: ["HTTPServer"], swiftSettings: strict),
+        .testTarget(name: "HTTPServerTests", dependencies: ["HTTPServer", "TLS", "TLSTesting"], swiftSettings: strict),
         .testTarget(
             name: "ConfigurationTests", dependencies: ["aviary", "Gateway", "Node", "Storage"],
             swiftSettings: strict),

@@ -70,6 +70,8 @@ class System:
     `voters` and `observers` are their numbers; etcd always has three voters.
     """
 
+    scheme = "http"
+
     def __init__(self, folder, prefix=(), voters=3, observers=0):
         self.folder = folder / self.name.lower().replace(" ", "-")
         self.folder.mkdir()
@@ -155,7 +157,7 @@ class Aviary(System):
         count = self.count
         ports = free_ports(3 * count)
         self.servers = [f"127.0.0.1:{port}" for port in ports[:count]]
-        self.urls = [f"http://{server}" for server in self.servers]
+        self.urls = [f"{self.scheme}://{server}" for server in self.servers]
         members = [
             f"server.{i + 1}=127.0.0.1:{ports[count + i]}:{ports[2 * count + i]}:{self.role(i)}"
             for i in range(count)
@@ -363,7 +365,7 @@ class Etcd(System):
         ]
 
     def prepare(self):
-        put = f"http://{self.servers[0]}/v3/kv/put"
+        put = f"{self.scheme}://{self.servers[0]}/v3/kv/put"
         body = self.body(value=base64.b64encode(VALUE.encode()).decode()).replace("{}", "0" * 8)
         wait_until("etcd", lambda: http("POST", put, body.encode()) is not None)
 
@@ -383,7 +385,8 @@ class Etcd(System):
     preload = write
 
     def leader(self):
-        status = json.loads(http("POST", f"http://{self.servers[0]}/v3/maintenance/status", b"{}"))
-        members = json.loads(http("POST", f"http://{self.servers[0]}/v3/cluster/member/list", b"{}"))
+        url = f"{self.scheme}://{self.servers[0]}"
+        status = json.loads(http("POST", f"{url}/v3/maintenance/status", b"{}"))
+        members = json.loads(http("POST", f"{url}/v3/cluster/member/list", b"{}"))
         names = {each["ID"]: each["name"] for each in members["members"]}
         return int(names[status["leader"]][1:])

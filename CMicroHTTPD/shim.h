@@ -5,9 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <microhttpd.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
@@ -23,31 +21,26 @@ struct CMicroHTTPDSettings {
     // The value of MHD_OPTION_STRICT_FOR_CLIENT. Some versions of the library need 1. With 0, they
     // would accept bare line feeds, tabs and folded lines.
     int strictness;
+    bool hasTLS;
     MHD_AccessHandlerCallback access;
     MHD_RequestCompletedCallback completed;
     MHD_NotifyConnectionCallback connection;
     void *(*target)(void *context, const char *target, struct MHD_Connection *connection);
     size_t (*unescape)(void *context, struct MHD_Connection *connection, char *text);
-    // Called before the library itself refuses a request. `status` is the status of its answer.
-    void (*refusal)(void *context, unsigned int status);
     void *context;
 };
 
-// Receives the library's log messages. If a message says that the library refuses a request, calls
-// `refusal` with the status, which is the first value in the message.
-static inline void CMicroHTTPDLog(void *daemonSettings, const char *format, va_list values) {
-    const struct CMicroHTTPDSettings *settings = (const struct CMicroHTTPDSettings *)daemonSettings;
-    if (strncmp(format, "Error processing request", 24) != 0) return;
-    settings->refusal(settings->context, va_arg(values, unsigned int));
+// The library starts with TLS only if it has a certificate or this callback. The callback is never
+// used, because our code gives each session its certificate.
+static inline int CMicroHTTPDNoCertificate(void) {
+    return -1;
 }
 
 // Starts a daemon; NULL on failure. The daemon has no thread, so the caller must call `MHD_run`.
-// The settings must exist as long as the daemon.
-static inline struct MHD_Daemon *CMicroHTTPDStart(struct CMicroHTTPDSettings *settings) {
+static inline struct MHD_Daemon *CMicroHTTPDStart(const struct CMicroHTTPDSettings *settings) {
     return MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG, 0, NULL, NULL,
-        settings->access, settings->context,
-        MHD_OPTION_EXTERNAL_LOGGER, CMicroHTTPDLog, settings,
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (settings->hasTLS ? MHD_USE_TLS : 0), 0, NULL,
+        NULL, settings->access, settings->context,
         MHD_OPTION_LISTEN_SOCKET, (MHD_socket)settings->listenSocket,
         MHD_OPTION_CONNECTION_LIMIT, settings->connectionLimit,
         MHD_OPTION_CONNECTION_TIMEOUT, settings->timeoutSeconds,
@@ -57,7 +50,8 @@ static inline struct MHD_Daemon *CMicroHTTPDStart(struct CMicroHTTPDSettings *se
         MHD_OPTION_NOTIFY_CONNECTION, settings->connection, settings->context,
         MHD_OPTION_URI_LOG_CALLBACK, settings->target, settings->context,
         MHD_OPTION_UNESCAPE_CALLBACK, settings->unescape, settings->context,
-        MHD_OPTION_END);
+        settings->hasTLS ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END,
+        CMicroHTTPDNoCertificate, MHD_OPTION_END);
 }
 
 // The descriptor that is readable when `MHD_run` has something to do; -1 on failure.
@@ -83,6 +77,13 @@ static inline const struct sockaddr *CMicroHTTPDPeer(struct MHD_Connection *conn
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
     return info == NULL ? NULL : info->client_addr;
+}
+
+// The `gnutls_session_t` of a connection; NULL without TLS.
+static inline void *CMicroHTTPDSession(struct MHD_Connection *connection) {
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
+    return info == NULL ? NULL : info->tls_session;
 }
 
 // The size of a request's head in bytes, from the method to the empty line that ends the head.
@@ -125,6 +126,13 @@ static inline void CMicroHTTPDUnwatch(int watch, int socket) {
 // this is reported immediately.
 static inline void CMicroHTTPDAwaitRoom(int watch, int socket, bool isWanted) {
     struct epoll_event event = {.events = EPOLLRDHUP | EPOLLET | (isWanted ? EPOLLOUT : 0)};
+    event.data.fd = socket;
+    epoll_ctl(watch, EPOLL_CTL_MOD, socket, &event);
+}
+
+// Makes `watch` report each time that bytes arrive on the socket, too.
+static inline void CMicroHTTPDAwaitBytes(int watch, int socket) {
+    struct epoll_event event = {.events = EPOLLRDHUP | EPOLLET | EPOLLIN};
     event.data.fd = socket;
     epoll_ctl(watch, EPOLL_CTL_MOD, socket, &event);
 }

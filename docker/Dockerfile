@@ -19,7 +19,7 @@ RUN docker/build /out
 FROM debian:bookworm-slim
 RUN apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends ca-certificates curl libdeflate0 \
-        libjemalloc2 libmicrohttpd12 libnettle8 \
+        libgnutls30 libjemalloc2 libmicrohttpd12 libnettle8 \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 7181 --home-dir /var/lib/aviary --create-home aviary
 COPY --from=build /out/aviary /usr/local/bin/aviary

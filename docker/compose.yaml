@@ -1,8 +1,11 @@
 # Three nodes: docker compose -f docker/compose.yaml up
 #
-# Inside, the nodes listen on every address of their containers; outside, the ports are published on
-# loopback only. Everyone who reaches them may use them: set AVIARY_HTTP_TOKEN instead of
-# AVIARY_HTTP_INSECURE before you publish them further.
+# This is a demo without TLS. The HTTP ports are published only on loopback. But every program on
+# this machine, and every container on the same network, can read and change all znodes, and can act
+# as a member. Before you publish a port further, follow docs/security.md, "A private network".
+#
+# Administration needs a token. Each node has its own:
+#   docker compose -f docker/compose.yaml exec node1 cat admin-token
 
 x-node: &node
   image: aviary
@@ -15,6 +18,8 @@ x-node: &node
 x-environment: &environment
   AVIARY_HTTP_ADDRESS: 0.0.0.0
   AVIARY_HTTP_INSECURE: "true"
+  AVIARY_HTTP_ANONYMOUS: write
+  AVIARY_QUORUM_INSECURE: "true"
   AVIARY_SERVER_1: node1:2888:3888
   AVIARY_SERVER_2: node2:2888:3888
   AVIARY_SERVER_3: node3:2888:3888

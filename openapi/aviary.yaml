@@ -25,6 +25,7 @@ security:
   - {}
   - digest: []
   - admin: []
+  - certificate: []
 tags:
   - name: data
     description: Znodes, their children and their access control lists.
@@ -147,6 +148,8 @@ paths:
             This node's history does not reach back to that moment, but another node's does.
           headers:
             Location: {schema: {type: string, format: uri}}
+        '401': {description: The client may not read the znode.}
+        '403': {description: The client may not read the znode.}
         '404': {description: The znode does not exist.}
         '410': {description: 'The session has ended, or the history does not reach back to that moment.'}
         '412': {description: The tag is not current.}
@@ -190,6 +193,7 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -225,6 +229,7 @@ paths:
         '412': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -263,6 +268,7 @@ paths:
         '410': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '413': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -393,6 +399,7 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -448,6 +455,7 @@ paths:
         '412': {$ref: '#/components/responses/TransactionProblem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -507,8 +515,10 @@ paths:
                       additionalProperties: true
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/events:
@@ -627,6 +637,7 @@ paths:
             Location: {schema: {type: string, format: uri}}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '410':
           description: |
             `cursor-expired`: no node's history reaches back to the cursor. The answer contains the
@@ -927,7 +938,74 @@ paths:
         '412': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/whoami:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [cluster]
+      operationId: whoAmI
+      summary: Who this node thinks you are. Needs no role.
+      responses:
+        '200':
+          description: The role, and the identities that are compared with ACLs.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, role, subtree, identities]
+                properties:
+                  name:
+                    description: The owner of the token or certificate.
+                    type: [string, 'null']
+                  role: {enum: [none, read, write, admin]}
+                  subtree:
+                    description: The only subtree that the client may use.
+                    type: [string, 'null']
+                  identities:
+                    description: Of a `digest` identity, only the user is shown.
+                    type: array
+                    items:
+                      type: object
+                      required: [scheme, id]
+                      properties:
+                        scheme: {type: string}
+                        id: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+
+  /v1/cluster/secret:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    post:
+      tags: [cluster]
+      operationId: replaceSecret
+      summary: Replaces the ensemble's secret; for administrators.
+      description: |
+        The secret signs session tokens and the requests between members. The earlier secret stays
+        valid until the next call, so open sessions continue.
+      security: [{}, {admin: []}]
+      parameters:
+        - name: revoke
+          in: query
+          description: Makes the earlier secret invalid at once. All session tokens stop working.
+          schema: {type: boolean}
+      responses:
+        '204':
+          description: The secret was replaced.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
@@ -977,6 +1055,7 @@ paths:
               schema: {$ref: '#/components/schemas/RecoveryStatus'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
   /v1/recovery/report:
     parameters:
@@ -1003,6 +1082,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
   /v1/recovery/flag:
     parameters:
@@ -1041,6 +1121,7 @@ paths:
         '409': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
         '428': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
   /v1/sessions:
     parameters:
@@ -1099,7 +1180,10 @@ paths:
                     description: The value for the header `Aviary-Session`, on any node.
                   timeoutMs: {type: integer, format: int32}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
@@ -1123,6 +1207,7 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
       tags: [sessions]
@@ -1137,6 +1222,7 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
@@ -1165,6 +1251,7 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/locks/{path}:
@@ -1299,6 +1386,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
       tags: [recipes]
@@ -1315,6 +1403,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
@@ -1442,6 +1531,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
       tags: [recipes]
@@ -1458,6 +1548,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
@@ -1491,6 +1582,8 @@ paths:
               schema: {type: string}
         '304': {$ref: '#/components/responses/NotModified'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
 
@@ -1522,6 +1615,7 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
     post:
       tags: [backup]
       operationId: takeSnapshot
@@ -1545,6 +1639,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/Problem'}
 
@@ -1585,6 +1680,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
   /v1/node:
     get:
@@ -1597,6 +1693,9 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Node'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
   /livez:
     get:
@@ -1611,6 +1710,8 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        '401': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
   /readyz:
     get:
@@ -1625,6 +1726,8 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        '401': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
         '503':
           description: The node is not ready. With `verbose`, the answer is lines of text.
           content:
@@ -1644,6 +1747,9 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
   /v1/openapi.json:
     get:
@@ -1656,6 +1762,9 @@ paths:
           content:
             application/json:
               schema: {type: object}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
   /v1/problems/{code}:
     get:
@@ -1673,7 +1782,10 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
 
 components:
   securitySchemes:
@@ -1687,9 +1799,15 @@ components:
       type: http
       scheme: bearer
       description: |
-        The administrator's token. It corresponds to ZooKeeper's `super`. If no token is configured
-        and the node listens only on loopback, every client that passes the checks of Host and
-        Origin is an administrator.
+        A token with the role `read`, `write` or `admin`. Reads need `read`, writes and sessions need
+        `write`. An administrator is also ZooKeeper's `super`. On a node that listens only on
+        loopback and has no settings for access, local clients are administrators without a token.
+        Beside a token, the header `Aviary-Auth: digest user:password` adds a password.
+    certificate:
+      type: mutualTLS
+      description: |
+        A client certificate has the role that the file `http.tokens` gives to its subject. For
+        ACLs, the subject is an identity with the scheme `x509`.
 
   parameters:
     path:
@@ -1941,7 +2059,8 @@ components:
                     items: {$ref: '#/components/schemas/TransactionResult'}
     Busy:
       description: >-
-        Too many requests are waiting already (`http.waits.max`), or other requests that take long,
+        `throttled`: the client has sent too many requests or wrong credentials. `busy`: there are
+        too many connections, too many requests are waiting already (`http.waits.max`), or other requests that take long,
         such as reads of earlier states, have delayed this request for too long. Nothing was
         applied.
       headers:
@@ -2288,7 +2407,7 @@ components:
           description: The last line.
           required: [end, next]
           properties:
-            end: {enum: [caught-up, wait, expired, stopping, busy]}
+            end: {enum: [caught-up, wait, expired, stopping, busy, revoked]}
             next: {$ref: '#/components/schemas/Cursor'}
     Watcher:
       type: object
@@ -2552,6 +2671,7 @@ components:
           required: [http, quorum, election]
           properties:
             http: {type: [string, 'null']}
+            url: {type: [string, 'null'], description: The HTTP address with its scheme.}
             quorum: {type: [string, 'null']}
             election: {type: [string, 'null']}
         alarms:
@@ -2710,6 +2830,7 @@ components:
         - no-quorum
         - electing
         - node-behind
+        - overloaded
         - stopping
         - outcome-unknown
         - http-version

@@ -2,6 +2,7 @@ import HTTPServer
 import Jute
 import Node
 import Replica
+import Synchronization
 
 /// A request whose head has been parsed and checked.
 ///
@@ -12,8 +13,6 @@ final class Call: Sendable {
     let match: MatchedRequest
     /// The value of the answer's header `Request-Id`.
     let requestID: ArraySlice<UInt8>
-    /// The client's identities, which are compared with ACLs. An administrator also has the
-    /// identity `super`.
     let credentials: Credentials
     /// The session whose token is in `Aviary-Session`.
     let session: SessionID?
@@ -24,23 +23,25 @@ final class Call: Sendable {
     /// immediately.
     let wait: Duration?
     let client: any Client
+    /// Whether an administrator uses another client's session or lock; see `requireAdministrator`.
+    let actsForOwner = Atomic(false)
     /// Keeps the session alive until the request is over.
     private let use: SessionUse?
 
     init(
-        _ request: HTTPRequest, _ requestID: ArraySlice<UInt8>, _ client: any Client,
+        _ request: HTTPRequest, _ match: MatchedRequest, _ credentials: Credentials,
+        _ requestID: ArraySlice<UInt8>, _ client: any Client,
         _ gateway: Gateway
     ) throws(Problem) {
         self.request = request
         self.requestID = requestID
         self.client = client
-        match = try MatchedRequest(request.head)
-        // Before the request of a web page, a browser sends a *preflight request* with OPTIONS. A
-        // preflight request has neither credentials nor a session.
-        let isPreflight = request.method == .options
-        credentials = try isPreflight ? Credentials.none : gateway.identify(request.head)
-        session = try isPreflight ? nil : gateway.session(request.headers)
+        self.match = match
+        self.credentials = credentials
+        // A client that has lost the role for sessions must not be able to keep its session alive.
+        session = try credentials.role < .write ? nil : gateway.session(request.headers)
         fence = try Fence.parse(request.headers)
+        if let fence { try credentials.requireWithinSubtree(fence.lock) }
         wait =
             match.traits.contains(.waits)
             ? try WaitPreference.parse(
@@ -67,6 +68,13 @@ final class Call: Sendable {
         caller.identities.append(Identity(scheme: "super", id: ""))
         caller.mayWriteEntries = true
         return caller
+    }
+
+    /// Refuses a client that is not an administrator. For requests about a session or a lock that
+    /// the client does not own.
+    func requireAdministrator() throws(Problem) {
+        try credentials.require(.admin)
+        actsForOwner.store(true, ordering: .relaxed)
     }
 
     /// Refuses a request that has one of the headers `names`.

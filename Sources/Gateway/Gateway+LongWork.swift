@@ -17,6 +17,9 @@ extension Gateway {
     /// the replica's thread.
     static let shortWorkBytes = 64 * 1024
 
+    /// How long it takes to check an ACL, as a number of bytes for `shortWorkBytes`.
+    static func work(toCheck acl: [ACL]) -> Int { 128 * max(0, acl.count - 1) }
+
     /// The longest query of a URL, in bytes, that is parsed on an HTTP thread.
     static let shortQueryBytes = 1024
 
@@ -89,7 +92,9 @@ extension Gateway {
             tree.forEachChild(of: znode) { child in
                 bytes += tree.withName(of: child) { $0.count }
                 if includingValues {
-                    bytes += Int(tree.stat(of: child).dataLength) + 64 * tree.acl(of: child).count
+                    bytes +=
+                        Int(tree.stat(of: child).dataLength)
+                        + Self.work(toCheck: tree.acl(of: child))
                 }
                 return bytes <= Self.shortWorkBytes
             }

@@ -4,6 +4,7 @@ import JSON
 import Jute
 package import Logging
 package import Node
+import PeerTransport
 import Replica
 package import Storage
 import Synchronization
@@ -35,8 +36,14 @@ package final class Gateway: HTTPHandler {
     let logger: Logger
     let tasks = PeriodicTasks()
     let startedAt = ContinuousClock.now
-    private let gate: OriginCheck
-    let admin: AdminPolicy
+    let gate: OriginCheck
+    package let authenticator: Authenticator
+    let nonces = NonceLog()
+    let audit: AuditLog
+    /// How often a changed file with certificates or tokens could not be used completely.
+    let failedReloads = Atomic(0)
+    /// Nil if there is no limit.
+    private let rateLimit: RateLimit?
     /// The value of the header `Aviary-Node`: the id of this node.
     let nodeName: [UInt8]
     private let requestIDs = RequestIDs()
@@ -66,9 +73,10 @@ package final class Gateway: HTTPHandler {
         self.backups = backups
         self.disk = disk
         self.logger = logger
-        gate = OriginCheck(
-            isLoopback: options.isLoopback, hosts: options.hosts, origins: options.origins)
-        admin = AdminPolicy(token: options.token, isLoopback: options.isLoopback)
+        gate = OriginCheck(hosts: options.hosts, origins: options.origins)
+        authenticator = Authenticator(options.access)
+        audit = AuditLog(options.audit, disk: disk, logger: logger)
+        rateLimit = options.access.requestsPerSecond.map(RateLimit.init)
         nodeName = Array(String(node.id).utf8)
         members = Members(node, options.cluster, backups: backups)
         removeUploads()
@@ -94,14 +102,12 @@ package final class Gateway: HTTPHandler {
         if traits.contains(.uploads) || !isShort {
             // Check the head now, so that a bad request is refused before the client sends its
             // body.
+            var credentials = Credentials()
             do throws(Problem) {
-                try gate.check(head)
-                _ = try MatchedRequest(head)
-                let credentials = try identify(head)
-                if traits.contains(.administrative) { try admin.check(credentials) }
+                _ = try admit(head, &credentials)
                 if traits.contains(.uploads) { return try uploadPolicy() }
             } catch {
-                return .refuse(response(to: error, requestIDs.id(for: head.headers)))
+                return .refuse(refuse(head, credentials, requestIDs.id(for: head.headers), error))
             }
         }
         let isJSON = traits.contains(.json) || ZnodeBody.isEnvelope(head.headers["Content-Type"])
@@ -113,7 +119,14 @@ package final class Gateway: HTTPHandler {
     }
 
     package func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {
-        response(to: Problem(refusal), requestIDs.id(for: head?.headers ?? HTTPHeaders()))
+        let problem = Problem(refusal)
+        var response = response(to: problem, requestIDs.id(for: head?.headers ?? HTTPHeaders()))
+        if let head { account(for: &response, problem.code, head, Credentials()) }
+        return response
+    }
+
+    package func isEssential(_ head: HTTPRequestHead) -> Bool {
+        Resource.traits(of: head).contains(.essential)
     }
 
     // MARK: One request
@@ -149,21 +162,29 @@ package final class Gateway: HTTPHandler {
     ///   - client: Gets the answer if this method returns nil.
     ///   - latest: After this time, the request is refused. Nil for a request that has not waited
     ///     in a queue.
+    ///   - hasNewestSecret: Whether this node has just made sure that it knows the ensemble's
+    ///     secret.
     /// - Returns: The answer, or nil if it comes later.
     private func begin(
-        _ request: HTTPRequest, _ client: any Client, latest: ContinuousClock.Instant? = nil
+        _ request: HTTPRequest, _ client: any Client, latest: ContinuousClock.Instant? = nil,
+        hasNewestSecret: Bool = false
     ) -> HTTPResponse? {
         let requestID = requestIDs.id(for: request.headers)
+        var credentials = Credentials()
         let call: Call
         do throws(Problem) {
             if let latest, ContinuousClock.now > latest { throw Problem.queuedTooLong }
-            try gate.check(request.head)
-            call = try Call(request, requestID, client, self)
+            let match = try admit(request.head, &credentials)
+            if !match.traits.contains(.essential) {
+                try rateLimit?.admit(request.head, credentials)
+            }
+            call = try Call(request, match, credentials, requestID, client, self)
+        } catch  where error.code == .sessionExpired && !hasNewestSecret {
+            beginWithNewestSecret(request, client, requestID)
+            return nil
         } catch {
             request.receiver?.abandon()
-            let response = self.response(to: error, requestID)
-            metrics.count(nil, request.method, status: response.status, since: nil)
-            return gate.allow(request.headers, response)
+            return refuse(request.head, credentials, requestID, error)
         }
         if let session = call.session {
             node.touch(session)
@@ -186,18 +207,35 @@ package final class Gateway: HTTPHandler {
         return result(call) { () throws(Problem) in try dispatch(call) }
     }
 
-    /// The client's identities. An administrator also has ZooKeeper's identity `super`.
-    func identify(_ head: HTTPRequestHead) throws(Problem) -> Credentials {
-        var credentials = try Credentials(head, token: options.token)
-        if let digest = options.superDigest,
-            credentials.identities.contains(Identity(scheme: "digest", id: digest))
-        {
-            credentials.isAdmin = true
+    /// Begins a request again when this node has applied all acknowledged writes. The request's
+    /// session token seems to be forged, but another node may have signed it with a secret that is
+    /// new.
+    private func beginWithNewestSecret(
+        _ request: HTTPRequest, _ client: any Client, _ requestID: ArraySlice<UInt8>
+    ) {
+        node.linearize(timeout: options.requestTimeout) { outcome in
+            Self.parsing.async {
+                if outcome != .ready {
+                    request.receiver?.abandon()
+                    let problem = self.unconfirmed(outcome)
+                    client.reply(self.refuse(request.head, Credentials(), requestID, problem))
+                } else if let response = self.begin(request, client, hasNewestSecret: true) {
+                    client.reply(response)
+                }
+                self.flush()
+            }
         }
-        if credentials.isAdmin {
-            credentials.identities.append(Identity(scheme: "super", id: ""))
-        }
-        return credentials
+    }
+
+    /// The answer to a request that is refused because of its head.
+    private func refuse(
+        _ head: HTTPRequestHead, _ credentials: Credentials, _ requestID: ArraySlice<UInt8>,
+        _ problem: Problem
+    ) -> HTTPResponse {
+        var response = response(to: problem, requestID)
+        metrics.count(nil, head.method, status: response.status, since: nil)
+        account(for: &response, problem.code, head, credentials)
+        return gate.allow(head.headers, response)
     }
 
     /// Sends the queued answers.
@@ -210,7 +248,6 @@ package final class Gateway: HTTPHandler {
 
     private func dispatch(_ call: Call) throws(Problem) -> HTTPResponse? {
         guard let operation = call.match.operation else { return options(call) }
-        if operation.traits.contains(.administrative) { try admin.check(call.credentials) }
         guard let fence = call.fence else { return try run(operation, call) }
         return try answer(call, aside: isCrowded(fence.lock)) { () throws(Problem) in
             try self.fenced(by: fence, call) { () throws(Problem) in try self.run(operation, call) }
@@ -229,9 +266,11 @@ package final class Gateway: HTTPHandler {
 
     // MARK: Answers
 
-    /// Counts an answer in the metrics. Adds `Preference-Applied` if the request has a wait, and
-    /// the header fields for web pages of other origins (CORS).
-    private func finish(_ response: HTTPResponse, _ call: Call) -> HTTPResponse {
+    /// Counts an answer in the metrics and in the audit log. Adds `Preference-Applied` if the
+    /// request has a wait, and the header fields for web pages of other origins (CORS).
+    private func finish(_ response: HTTPResponse, _ call: Call, problem: ProblemCode? = nil)
+        -> HTTPResponse
+    {
         // If a request can wait for a change, do not measure its duration. This duration does not
         // depend on the speed of the server.
         metrics.count(
@@ -241,6 +280,8 @@ package final class Gateway: HTTPHandler {
         if let wait = call.wait {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
         }
+        account(
+            for: &response, problem, call.request.head, call.credentials, as: auditKind(of: call))
         return gate.allow(call.headers, response)
     }
 
@@ -264,7 +305,8 @@ package final class Gateway: HTTPHandler {
             return finish(response, call)
         } catch {
             call.request.receiver?.abandon()
-            return finish(response(to: error, call.requestID, isHeld: call.wait != nil), call)
+            let response = response(to: error, call.requestID, isHeld: call.wait != nil)
+            return finish(response, call, problem: error.code)
         }
     }
 

@@ -6,16 +6,14 @@ package struct GatewayOptions: Sendable {
     package var requestTimeout = Duration.seconds(10)
     /// The longest time that a request may wait for a change (`http.wait.max`).
     package var maximumWait = Duration.seconds(60)
-    /// `http.token`; nil if it is not configured.
-    package var token: AdminToken?
-    /// Whether the port is bound to a loopback address.
-    package var isLoopback = true
-    /// `http.hosts`: the host names of this server, besides the loopback names.
+    package var access = AccessOptions()
+    package var audit = AuditOptions()
+    /// Whether the port has TLS.
+    package var hasTLS = false
+    /// The names and addresses that clients may use in `Host`, besides the loopback names.
     package var hosts: [String] = []
     /// `http.cors.origins`: the origins of web pages that may use this server.
     package var origins: [String] = []
-    /// ZooKeeper's super user, as `user:base64(sha1("user:password"))`; nil if there is none.
-    package var superDigest: String?
     /// Whether znodes can have a TTL (`extendedTypesEnabled`).
     package var extendedTypes = true
     /// The shortest and the longest timeout that a session can have.
@@ -31,6 +29,8 @@ package struct GatewayOptions: Sendable {
     package var cluster = Members.Options()
     /// `cluster.id`; nil if it is not configured.
     package var clusterID: String?
+    /// Returns when each of this node's certificates expires, in seconds since 1970.
+    package var certificateExpiries: @Sendable () -> [(use: String, time: Int)] = { [] }
     package var version = "0"
     /// The versions of the libraries that this program uses.
     package var libraryVersions: [(name: String, version: String)] = []

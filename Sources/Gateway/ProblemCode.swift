@@ -162,7 +162,7 @@ package struct ProblemCode: Equatable, Sendable {
     package static let misdirected = ProblemCode(
         "misdirected", 421, "Not a name of this server",
         """
-        A server on a loopback address accepts only loopback names and the names in \
+        The server accepts only its own names and addresses, those of the members, and those in \
         http.hosts, so that no web page can reach it under another name.
         """)
     package static let preconditionRequired = ProblemCode(
@@ -172,7 +172,8 @@ package struct ProblemCode: Equatable, Sendable {
         "busy", 429, "Server is busy",
         "The server has reached a limit of connections or requests.", isRetryable: true)
     package static let throttled = ProblemCode(
-        "throttled", 429, "Throttled", "The leader has too many requests outstanding.",
+        "throttled", 429, "Throttled",
+        "The client or the leader has too many requests at the moment.",
         isRetryable: true)
     package static let headersTooLarge = ProblemCode(
         "headers-too-large", 431, "Header fields too large",
@@ -197,6 +198,10 @@ package struct ProblemCode: Equatable, Sendable {
         isRetryable: true)
     package static let nodeBehind = ProblemCode(
         "node-behind", 503, "Node is behind", "This node did not reach the requested zxid in time.",
+        isRetryable: true)
+    package static let overloaded = ProblemCode(
+        "overloaded", 503, "Node is overloaded",
+        "The memory for request bodies and answers is used up.",
         isRetryable: true)
     package static let stopping = ProblemCode(
         "stopping", 503, "Node is stopping", "This node is stopping. Use another one.",
@@ -229,7 +234,8 @@ extension ProblemCode: CaseIterable {
         sessionMoved, zxidDiverged, historyGone, cursorExpired, cursorDiverged, preconditionFailed,
         tooLarge, transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed,
         misdirected, preconditionRequired, busy, throttled, headersTooLarge, internalError,
-        unimplemented, needsAviaryLeader, noQuorum, electing, nodeBehind, stopping, outcomeUnknown,
+        unimplemented, needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping,
+        outcomeUnknown,
         httpVersion, quota, noSpace,
     ]
 

@@ -40,7 +40,8 @@ package struct Resource: Sendable {
     /// The traits of the operation that a request asks for; none if there is no such operation.
     static func traits(of head: HTTPRequestHead) -> Traits {
         guard let (place, _) = find(head.rawPath) else { return [] }
-        return all[place].operations.first { $0.method == head.method }?.traits ?? []
+        let method = head.method == .head ? .get : head.method
+        return all[place].operations.first { $0.method == method }?.traits ?? []
     }
 }
 
@@ -54,6 +55,13 @@ extension Resource {
         /// The names of the query parameters that the operation accepts.
         package let parameters: [String]
         let traits: Traits
+
+        /// The lowest role that may use the operation.
+        package var role: Role {
+            if traits.contains(.administrative) { return .admin }
+            if traits.contains(.open) { return .none }
+            return method == .get || traits.contains(.onlyReads) ? .read : .write
+        }
 
         static func get(
             _ run: @escaping Handler, _ parameters: [String] = [], _ traits: Traits = []
@@ -90,6 +98,17 @@ extension Resource {
         static let severalPaths = Traits(rawValue: 32)
         /// The headers `If-Match` and `If-None-Match` are refused, see `Call.refuseConditions`.
         static let unconditional = Traits(rawValue: 64)
+        /// Needs no role.
+        static let open = Traits(rawValue: 1 << 7)
+        /// Changes nothing, although the method is not GET.
+        static let onlyReads = Traits(rawValue: 1 << 8)
+        /// Other members may use it without a role.
+        static let forMembers = Traits(rawValue: 1 << 9)
+        /// Is served even above the limits of connections and of the request rate.
+        static let essential = Traits(rawValue: 1 << 10)
+        /// If an administrator uses it, it is written to the audit log. Administrative operations
+        /// that change something do not need this trait.
+        static let audited = Traits(rawValue: 1 << 11)
     }
 }
 
@@ -153,6 +172,11 @@ package struct MatchedRequest: Sendable {
             // Do not ignore these headers: a client that relies on them could overwrite a newer
             // value.
             throw Problem(.badRequest, "This request does not support the header \(name).")
+        }
+        // The body would be stored as the whole value (RFC 9110, section 14.5).
+        if method == .put, head.headers.contains("Content-Range") {
+            throw Problem(
+                .badRequest, "A PUT replaces the whole value, so it has no Content-Range.")
         }
         if head.headers.contains("Idempotency-Key") {
             throw Problem(.unimplemented, "The header Idempotency-Key is not built yet.")

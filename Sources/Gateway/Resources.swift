@@ -1,7 +1,7 @@
 extension Resource {
     /// All resources of a node. This table determines the routing, the header `Allow`, the metrics,
-    /// the allowed parameters and the size limits of bodies. It also says which operations are for
-    /// administrators only. `openapi/aviary.yaml` describes the same resources for clients, and a
+    /// the allowed parameters and the size limits of bodies. It also says which role each
+    /// operation needs. `openapi/aviary.yaml` describes the same resources for clients, and a
     /// test compares the two.
     ///
     /// The resources with the most requests come first, because the list is searched in this order.
@@ -24,13 +24,13 @@ extension Resource {
         Resource(
             "/v1/acl/{path}", metric: "acl",
             .get(Gateway.readACL, ["consistency", "wait"], .waits),
-            .put(Gateway.putACL, ["version"], .json)),
+            .put(Gateway.putACL, ["version"], [.json, .audited])),
         Resource(
             "/v1/transactions", metric: "transactions",
             .post(Gateway.transact, [], [.json, .fenced, .unconditional])),
         Resource(
             "/v1/reads", metric: "reads",
-            .post(Gateway.readSeveral, ["consistency"], [.json, .unconditional])),
+            .post(Gateway.readSeveral, ["consistency"], [.json, .unconditional, .onlyReads])),
 
         // MARK: Coordination
 
@@ -67,19 +67,26 @@ extension Resource {
         Resource(
             "/v1/tree/{path}", metric: "tree",
             .get(
-                Gateway.readTree, ["consistency", "at", "depth"], [.administrative, .unconditional]),
+                Gateway.readTree, ["consistency", "at", "depth"],
+                [.administrative, .unconditional, .audited]),
             .put(
                 Gateway.putTree, ["onConflict", "prune", "dryRun", "atomic"],
                 [.uploads, .administrative])),
 
         // MARK: Operation
 
-        Resource("/livez", metric: "livez", .get(Gateway.live, ["verbose"])),
-        Resource("/readyz", metric: "readyz", .get(Gateway.ready, ["verbose"])),
-        Resource("/metrics", metric: "metrics", .get(Gateway.readMetrics)),
-        Resource("/v1/node", metric: "node", .get(Gateway.readNode)),
+        Resource("/livez", metric: "livez", .get(Gateway.live, ["verbose"], [.open, .essential])),
+        Resource(
+            "/readyz", metric: "readyz", .get(Gateway.ready, ["verbose"], [.open, .essential])),
+        Resource("/metrics", metric: "metrics", .get(Gateway.readMetrics, [], .essential)),
+        Resource(
+            "/v1/node", metric: "node", .get(Gateway.readNode, [], [.forMembers, .essential])),
+        Resource("/v1/whoami", metric: "whoami", .get(Gateway.whoAmI, [], .open)),
         Resource(
             "/v1/cluster", metric: "cluster", .get(Gateway.readCluster, ["wait"], .waits)),
+        Resource(
+            "/v1/cluster/secret", metric: "secret",
+            .post(Gateway.replaceSecret, ["revoke"], [.administrative, .unconditional])),
         Resource(
             "/v1/watchers", metric: "watchers",
             .get(Gateway.readWatchers, [], [.administrative, .unconditional])),
@@ -89,7 +96,7 @@ extension Resource {
             .post(Gateway.takeSnapshot, [], [.administrative, .unconditional])),
         Resource(
             "/v1/snapshots/{zxid}", metric: "snapshot",
-            .get(Gateway.readSnapshot, [], .administrative)),
+            .get(Gateway.readSnapshot, [], [.administrative, .audited])),
         Resource(
             "/v1/recovery", metric: "recovery",
             .get(Gateway.readRecovery, [], .administrative)),
@@ -105,7 +112,9 @@ extension Resource {
         // Only for other members. The request must contain a proof that only a member can make.
         Resource(
             "/v1/peer/history", metric: "peer",
-            .get(Gateway.exportHistory, ["after", "through", "remaining"])),
+            .get(
+                Gateway.exportHistory, ["after", "through", "remaining"], [.forMembers, .essential])
+        ),
     ]
 
     private static func contention(

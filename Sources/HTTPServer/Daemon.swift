@@ -8,7 +8,6 @@ private import Glibc
 /// `EventLoop` and `Connection`, on the thread that called `run`, `add` or `stop`.
 struct Daemon {
     private let daemon: OpaquePointer
-    private let settings: UnsafeMutablePointer<CMicroHTTPDSettings>
 
     /// - Parameters:
     ///   - socket: A listening socket. The daemon closes it.
@@ -31,14 +30,9 @@ struct Daemon {
         settings.connection = connectionChanged
         settings.target = targetSeen
         settings.unescape = unescape
-        settings.refusal = refused
+        settings.hasTLS = loop.hasTLS
         settings.context = Unmanaged.passUnretained(loop).toOpaque()
-        self.settings = .allocate(capacity: 1)
-        self.settings.initialize(to: settings)
-        guard let daemon = CMicroHTTPDStart(self.settings) else {
-            self.settings.deallocate()
-            return nil
-        }
+        guard let daemon = CMicroHTTPDStart(&settings) else { return nil }
         self.daemon = daemon
     }
 
@@ -92,7 +86,6 @@ struct Daemon {
     /// - Precondition: No connection is suspended. Otherwise libmicrohttpd aborts the process.
     func stop() {
         MHD_stop_daemon(daemon)
-        settings.deallocate()
     }
 }
 
@@ -106,8 +99,8 @@ struct ConnectionHandle: Equatable {
         CMicroHTTPDPeer(connection).map { numericAddress(UnsafeRawPointer($0)) } ?? ""
     }
 
-    /// Whether libmicrohttpd has read the whole head of a request.
-    var hasHead: Bool { CMicroHTTPDHeadSize(connection) > 0 }
+    /// The connection's session of GnuTLS; nil without TLS.
+    var session: OpaquePointer? { CMicroHTTPDSession(connection).map(OpaquePointer.init) }
 
     /// The memory that libmicrohttpd uses for the fields after a chunked body: their text, and 64
     /// bytes for each.
@@ -121,7 +114,7 @@ struct ConnectionHandle: Equatable {
 
     /// Makes libmicrohttpd ignore the connection until `resume` is called.
     ///
-    /// - Precondition: Called within a callback of the library for this connection.
+    /// - Precondition: Called on the loop's thread, and the connection is not suspended.
     func suspend() {
         MHD_suspend_connection(connection)
     }
@@ -171,7 +164,7 @@ struct ConnectionHandle: Equatable {
         if response.closesConnection {
             MHD_add_response_header(reply, "Connection", "close")
         }
-        return MHD_queue_response(connection, UInt32(response.status), reply) == .YES
+        return queueInLibrary(connection, UInt32(response.status), reply) == MHD_Result.YES.rawValue
     }
 
     /// The head of the request that is being handled.
@@ -339,11 +332,37 @@ private func hideQuery(in target: UnsafeBufferPointer<UInt8>) {
     UnsafeMutablePointer(mutating: target.baseAddress)?[mark + 1] = 0
 }
 
-/// Called before libmicrohttpd itself refuses a request.
-private func refused(_ context: UnsafeMutableRawPointer?, _ status: UInt32) {
-    guard let context else { return }
-    Unmanaged<EventLoop>.fromOpaque(context).takeUnretainedValue().refused(status: Int(status))
+/// Called when libmicrohttpd itself refuses a request, and wants to send an HTML page.
+///
+/// The library has no callback for this. But it queues the page with its own public function
+/// `MHD_queue_response`, and the dynamic linker prefers a function of the same name in the
+/// executable. A library that was linked with `-Bsymbolic` does not call this function, and sends
+/// its page.
+///
+/// - Returns: `MHD_NO`, so that the library closes the connection.
+@_cdecl("MHD_queue_response")
+public func libraryRefuses(
+    _ connection: OpaquePointer, _ status: UInt32, _ page: OpaquePointer
+) -> UInt32 {
+    if let pointer = CMicroHTTPDSocketContext(connection) {
+        let current = Unmanaged<Connection>.fromOpaque(pointer).takeUnretainedValue()
+        if current.handle?.connection == connection {
+            current.refuseAndEnd(HTTPRefusal(ofLibrary: Int(status)))
+        }
+    }
+    return MHD_Result.NO.rawValue
 }
+
+private typealias QueueResponse = @convention(c) (OpaquePointer, UInt32, OpaquePointer) -> UInt32
+
+/// The library's own `MHD_queue_response`; see `libraryRefuses`.
+private let queueInLibrary: QueueResponse = {
+    let next = UnsafeMutableRawPointer(bitPattern: -1)  // RTLD_NEXT
+    guard let function = dlsym(next, "MHD_queue_response") else {
+        preconditionFailure("libmicrohttpd must be a shared library")
+    }
+    return unsafeBitCast(function, to: QueueResponse.self)
+}()
 
 /// Called to decode percent-encoded text. Leaves the text as it is, because the handler decodes the
 /// target itself.
@@ -383,5 +402,10 @@ private func completed(
     request?.pointee = nil
     let current = Unmanaged<Connection>.fromOpaque(pointer).takeUnretainedValue()
     current.loop.idleTurns = 0
-    if current.handle?.connection == connection { current.requestEnded() }
+    guard current.handle?.connection == connection else { return }
+    // The library may have failed to send the answer, for example for lack of memory for its head.
+    if let takeBack = current.takeBack.take(), code != .REQUEST_TERMINATED_COMPLETED_OK {
+        takeBack()
+    }
+    current.requestEnded()
 }

@@ -1,6 +1,7 @@
 internal import CMicroHTTPD
 internal import Glibc
 internal import Synchronization
+internal import TLS
 
 /// The event loop of a server: a thread that runs libmicrohttpd. It waits until a socket is ready
 /// or a request has an answer. It also closes the connections of clients that are too slow.
@@ -12,6 +13,7 @@ final class EventLoop: @unchecked Sendable {
     let handler: any HTTPHandler
     let gate: FramingGate
     let counters: Counters
+    let hasTLS: Bool
 
     /// The monotonic clock in nanoseconds, read once in each turn of the loop.
     private(set) var now = monotonicNanoseconds()
@@ -37,14 +39,19 @@ final class EventLoop: @unchecked Sendable {
     private var active = ConnectionList()
     private var settled = ConnectionList()
     private var sweep = Sweep()
+    private var admission: Admission
+    /// libmicrohttpd frees a session of GnuTLS after it has called `closed`. Our objects for these
+    /// sessions must exist until then, so they stay here until the library's run has ended.
+    private var closedSessions: [TLSSession] = []
     let hangups = HangupPoller()
     /// A socket that is not connected. When a connection leaves libmicrohttpd (see
     /// `Connection+Outside.swift`), the library's descriptor is changed to refer to this socket. So
     /// when the library closes its descriptor, the client stays connected.
     private let deadSocket = socket(
         AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    /// Whether libmicrohttpd still has to close descriptors that refer to `deadSocket`.
-    private var hasDeadSockets = false
+    /// Whether libmicrohttpd must run at the end of this inspection, although it does not ask for
+    /// it. It must close descriptors that refer to `deadSocket`, or continue connections with TLS.
+    var mustRun = false
     /// Connections whose answers our code has sent without libmicrohttpd. They are given back to
     /// the library in the next turn of the loop.
     var returning: [Connection] = []
@@ -77,6 +84,9 @@ final class EventLoop: @unchecked Sendable {
         self.configuration = configuration
         self.handler = handler
         self.counters = counters
+        hasTLS = configuration.tls != nil
+        admission = Admission(
+            limit: counters.connectionLimit, perAddress: configuration.connectionsPerAddress)
         gate = FramingGate(limits: configuration, keepsLayout: Daemon.keepsLayout)
         guard wakeDescriptor >= 0, deadSocket >= 0, hangups.descriptor >= 0 else {
             throw .cannotStart(reason: systemError())
@@ -92,7 +102,7 @@ final class EventLoop: @unchecked Sendable {
         let seconds = Int(configuration.idleTimeout.components.seconds)
         guard
             let daemon = Daemon(
-                socket: socket, connectionLimit: counters.connectionLimit + 2 * surplusLimit,
+                socket: socket, connectionLimit: counters.connectionLimit + 2 * admission.room,
                 idleTimeoutSeconds: max(1, seconds), loop: self)
         else {
             close(socket)
@@ -111,10 +121,6 @@ final class EventLoop: @unchecked Sendable {
         }
         self.thread = thread
     }
-
-    /// How many connections are accepted in addition to the limit. Their clients get only one
-    /// answer: the server is busy.
-    private var surplusLimit: Int { 64 + counters.connectionLimit / 16 }
 
     // MARK: From any thread
 
@@ -163,15 +169,13 @@ final class EventLoop: @unchecked Sendable {
             known.connection.handle = handle
             return known.connection
         }
-        let count = counters.connections.add(1, ordering: .relaxed).newValue
-        // libmicrohttpd does not count the connections that have left it. So it can accept too many
-        // connections. Our code disconnects those above the limit.
-        if count > counters.connectionLimit + surplusLimit {
-            shutdown(handle.socket, Int32(SHUT_RDWR))
-        }
-        let isSurplus = count > counters.connectionLimit && !makeRoom()
-        let connection = Connection(handle, loop: self, isSurplus: isSurplus)
+        counters.connections.add(1, ordering: .relaxed)
+        let connection = Connection(handle, loop: self)
+        admission.admit(connection, makeRoom: makeRoom)?.shutDown()
         active.insert(connection)
+        if let session = handle.session, let profile = configuration.tls {
+            connection.use(TLSSession(session, profile, members: configuration.memberTLS))
+        }
         return connection
     }
 
@@ -184,13 +188,11 @@ final class EventLoop: @unchecked Sendable {
         let all = active.connections
         guard let start = all.indices.randomElement() else { return false }
         let few = (all[start...].prefix(64) + all[..<start].suffix(64)).filter {
-            $0.isIdle && now > $0.progress.idleSince + 1_000_000_000
+            $0.isIdle && $0.surplus == nil && now > $0.progress.idleSince + 1_000_000_000
         }
         guard let longest = few.min(by: { $0.progress.idleSince < $1.progress.idleSince })
         else { return false }
-        // libmicrohttpd closes the connection in its next turn.
-        longest.isClosing = true
-        shutdown(longest.socket, Int32(SHUT_RDWR))
+        longest.shutDown()
         return true
     }
 
@@ -200,14 +202,11 @@ final class EventLoop: @unchecked Sendable {
         connection.requestEnded()
         remove(connection)
         hangups.forget(connection)
-    }
-
-    /// Called before libmicrohttpd itself refuses a request. The library does not name the
-    /// connection. So this method looks for a request whose head is complete, but was not passed to
-    /// our code.
-    func refused(status: Int) {
-        for connection in active.connections where connection.hasUnreportedHead {
-            connection.refuseHead(status: status)
+        admission.release(connection)
+        guard let tls = connection.tls.take() else { return }
+        closedSessions.append(tls)
+        if let refusal = tls.refusal {
+            handler.certificateRefused(from: connection.peerAddress, reason: refusal.description)
         }
     }
 
@@ -230,7 +229,7 @@ final class EventLoop: @unchecked Sendable {
     /// - Returns: False if the system has refused the change.
     func replaceByDeadSocket(_ descriptor: Int32) -> Bool {
         let isReplaced = CMicroHTTPDReplaceDescriptor(descriptor, deadSocket) == descriptor
-        if isReplaced { hasDeadSockets = true }
+        if isReplaced { mustRun = true }
         return isReplaced
     }
 
@@ -327,10 +326,9 @@ extension EventLoop {
         let range = sweep.take(of: active.connections.count, now: now)
         for connection in Array(active.connections[range]) { connection.inspect() }
         giveBack(to: daemon)
-        // libmicrohttpd must run now to close the connections with the dead socket, and to report
-        // those that were given back to it. The library does not ask for this run itself.
-        if hasDeadSockets || !handedOver.isEmpty { turn(daemon) }
-        hasDeadSockets = false
+        // libmicrohttpd must also run to report the connections that were given back to it.
+        if mustRun || !handedOver.isEmpty { turn(daemon) }
+        mustRun = false
     }
 
     /// Runs libmicrohttpd. If a connection is still in `handedOver` afterwards, the library has
@@ -338,6 +336,7 @@ extension EventLoop {
     private func turn(_ daemon: Daemon) {
         idleTurns += 1
         daemon.run()
+        closedSessions.removeAll()
         if handedOver.isEmpty { return }
         let lost = handedOver.values
         handedOver = [:]

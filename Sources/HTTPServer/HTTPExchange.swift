@@ -43,7 +43,7 @@ package struct HTTPExchange: Sendable {
     package var hasPeerFinished: Bool {
         // The socket stays open while this lock is held. Before the socket is closed,
         // `requestEnded` is called, and it needs the lock.
-        connection.exchange.withLock { !$0.holds(number) || isClosedByPeer(connection.socket) }
+        connection.exchange.withLock { !$0.holds(number) || connection.hasClientClosed }
     }
 
     /// The time since the last TCP packet from the client, even if it was only an acknowledgement.
@@ -56,7 +56,7 @@ package struct HTTPExchange: Sendable {
     package var peerSilence: Duration? {
         // The socket stays open while this lock is held; see `hasPeerFinished`.
         connection.exchange.withLock { state in
-            guard state.holds(number), !isClosedByPeer(connection.socket) else { return nil }
+            guard state.holds(number), !connection.hasClientClosed else { return nil }
             if !state.isProbed {
                 state.isProbed = true
                 probePeer(connection.socket, timeout: connection.loop.configuration.peerTimeout)

@@ -11,6 +11,13 @@ package protocol HTTPHandler: AnyObject, Sendable {
     /// Makes the answer for an error that the server itself has found. `head` is nil if there is no
     /// valid head, or if it is no longer known.
     func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse
+
+    /// Whether a request is served even above the limits of connections, such as a health check. It
+    /// must have no body, and must be answered quickly. Its connection is closed after the answer.
+    func isEssential(_ head: HTTPRequestHead) -> Bool
+
+    /// Called when a TLS handshake has failed because of the client's certificate.
+    func certificateRefused(from address: String, reason: String)
 }
 
 /// What the server does with the body of a request.

@@ -38,6 +38,10 @@ package struct HTTPHeaders: Sendable {
         fields.contains { matches($0, name) }
     }
 
+    package func containsName(where matches: (ArraySlice<UInt8>) -> Bool) -> Bool {
+        fields.contains { matches(bytes[Int($0.name.lowerBound)..<Int($0.name.upperBound)]) }
+    }
+
     private func value(_ field: Field) -> ArraySlice<UInt8> {
         bytes[Int(field.value.lowerBound)..<Int(field.value.upperBound)]
     }

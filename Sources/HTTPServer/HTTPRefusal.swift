@@ -21,9 +21,22 @@ package struct HTTPRefusal: Error, Hashable, Sendable {
         HTTPRefusal(400, "bad-path", detail)
     }
 
-    /// For a head that libmicrohttpd refuses itself.
-    static let head = framing(
-        "The header Host, Content-Length or Transfer-Encoding is missing or wrong.")
+    /// For a request that libmicrohttpd refuses itself, with this status.
+    init(ofLibrary status: Int) {
+        switch status {
+        case 413: self = .bodyTooLarge
+        case 414: self = .targetTooLong
+        case 431: self = .headersTooLarge
+        case 505: self = .version
+        default:
+            self = .framing(
+                """
+                The request line, a header field such as Host or Content-Length, or a chunk is \
+                missing or malformed.
+                """)
+        }
+    }
+
     static let targetTooLong = HTTPRefusal(
         414, "uri-too-long", "The request target is longer than the server accepts.")
     static let headersTooLarge = HTTPRefusal(
@@ -40,10 +53,12 @@ package struct HTTPRefusal: Error, Hashable, Sendable {
         408, "request-timeout", "The body of the request did not arrive in time.")
     static let busy = HTTPRefusal(
         429, "busy", "The server has reached its limit of connections.")
+    static let tooManyOfAddress = HTTPRefusal(
+        429, "busy", "Your address has reached its limit of connections.")
     static let tooManyBodies = HTTPRefusal(
-        429, "busy", "The server has reached its memory limit for request bodies.")
+        503, "overloaded", "The server has reached its memory limit for request bodies.")
     static let tooManyAnswers = HTTPRefusal(
-        429, "busy", "The server has reached its memory limit for unread answers.")
+        503, "overloaded", "The server has reached its memory limit for unread answers.")
     static let abandoned = HTTPRefusal(
         400, "abandoned",
         "The client closed its end of the connection before the answer was sent.")

@@ -4,6 +4,10 @@ package struct HTTPRequestHead: Sendable {
     package let headers: HTTPHeaders
     /// The client's numeric address. An IPv4 address that is mapped to IPv6 is given as IPv4.
     package let peerAddress: String
+    /// The client's certificate, which a trusted authority has signed; nil if there is none.
+    package var certificate: ClientCertificate?
+    /// Whether the version is HTTP/1.0, and not HTTP/1.1.
+    package var isVersion10 = false
     /// The length of the body: 0 if there is none, nil if it is chunked.
     package let contentLength: Int?
     /// When the head was complete.
@@ -33,15 +37,34 @@ package struct HTTPRequestHead: Sendable {
         receivedAt = .now
     }
 
+    /// What counts as one address for limits: an IPv4 address, or the first 64 bits of an IPv6
+    /// address, because one machine can often use all addresses that begin with them.
+    package var peerNetwork: String { network(of: peerAddress) }
+
     /// The path exactly as the client sent it, still percent-encoded. It begins with a slash,
     /// except for the `*` of `OPTIONS *`. It contains only printable ASCII, and two hex digits
     /// after every `%`.
     package var rawPath: ArraySlice<UInt8> { headers.bytes[..<pathLength] }
 
+    /// The path and the query, as the client sent them.
+    package var rawTarget: ArraySlice<UInt8> { headers.bytes[..<targetLength] }
+
     /// The text after the first question mark, as the client sent it. Nil if there is no question
     /// mark.
     package var rawQuery: ArraySlice<UInt8>? {
         pathLength < targetLength ? headers.bytes[(pathLength + 1)..<targetLength] : nil
+    }
+}
+
+package struct ClientCertificate: Equatable, Sendable {
+    /// The owner's name, such as `CN=alice,O=example`.
+    package let subject: String
+    /// Whether this is the certificate of a member of the ensemble.
+    package let isOfMember: Bool
+
+    package init(subject: String, isOfMember: Bool = false) {
+        self.subject = subject
+        self.isOfMember = isOfMember
     }
 }
 

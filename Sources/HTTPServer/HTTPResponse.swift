@@ -12,8 +12,10 @@ package struct HTTPResponse: Sendable {
     package let stream: HTTPBodyStream?
     package var closesConnection = false
     /// Whether the request has changed nothing, although it is neither GET nor HEAD. If so, and if
-    /// there is no memory for the answer, the client gets status 429 and can repeat the request.
+    /// there is no memory for the answer, the client gets status 503 and can repeat the request.
     package var isRepeatable = false
+    /// Whether the answer is sent even if there is no memory for answers. For other members.
+    package var isEssential = false
     /// A closure that takes back what the answer grants, such as a lock. If the client has closed
     /// the connection or only its sending side, the closure is called, and the answer is not sent.
     package var onUndelivered: (@Sendable () -> Void)?
@@ -74,6 +76,15 @@ package struct HTTPResponseHeaders: Sendable {
         block.append(0)
         block.append(contentsOf: value)
         block.append(0)
+    }
+
+    /// The value of the first field that has exactly this name.
+    package func value(of name: String) -> String? {
+        let parts = block.split(separator: 0)
+        let place = stride(from: 0, to: parts.count, by: 2).first {
+            parts[$0].elementsEqual(name.utf8)
+        }
+        return place.map { String(decoding: parts[$0 + 1], as: UTF8.self) }
     }
 
     /// Calls `body` with each field in order. A NUL follows each name and each value.

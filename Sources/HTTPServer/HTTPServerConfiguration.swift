@@ -1,10 +1,18 @@
+package import TLS
+
 package struct HTTPServerConfiguration: Sendable {
     /// A numeric address or a name.
     package var address = "127.0.0.1"
     /// If the port is 0, the system chooses a free one.
     package var port = 0
+    /// The certificate of the port, and what it demands of clients; nil for plain HTTP.
+    package var tls: TLSProfile?
+    /// Replaces `tls` for other members; see `TLSSession.memberName`.
+    package var memberTLS: TLSProfile?
     /// How many connections may be open. Further clients get status 429 and are disconnected.
     package var connectionLimit = 10_000
+    /// Like `connectionLimit`, for each `HTTPRequestHead.peerNetwork`.
+    package var connectionsPerAddress = Int.max
     /// The largest size of the target and all header fields together, with the ends of the lines.
     /// Cookies count twice, because libmicrohttpd copies them.
     package var headLimitBytes = 16 * 1024
@@ -13,7 +21,8 @@ package struct HTTPServerConfiguration: Sendable {
     /// begins when the client connects. For a later request, it begins with the first byte.
     package var headTimeout: Duration = .seconds(10)
     /// The longest pause within a request's body. If the whole body takes longer than this, its
-    /// average speed must also be at least `bodyBytesPerSecond`.
+    /// average speed must also be at least `bodyBytesPerSecond`. A client must also read an answer
+    /// at this speed, if the answer takes longer than `bodyTimeout`.
     package var bodyTimeout: Duration = .seconds(30)
     package var bodyBytesPerSecond = 1024
     /// Memory for the request bodies of all clients together.

@@ -48,6 +48,15 @@ final class HangupPoller {
         CMicroHTTPDAwaitRoom(descriptor, connection.socket, isWanted)
     }
 
+    /// Makes `notice` also look at the bytes that arrive.
+    func awaitBytes(_ connection: Connection) {
+        CMicroHTTPDAwaitBytes(descriptor, connection.socket)
+    }
+
+    func ignoreBytes(_ connection: Connection) {
+        CMicroHTTPDAwaitRoom(descriptor, connection.socket, false)
+    }
+
     /// Tells the connections what has happened to their sockets. The system reports only once that
     /// a client has closed its sending side, or that a connection is broken.
     func notice() {
@@ -57,9 +66,11 @@ final class HangupPoller {
             count = CMicroHTTPDPeerEvents(descriptor, &found)
             for event in found.prefix(max(0, Int(count))) {
                 guard let connection = watched[Int(event.socket)] else { continue }
+                connection.resumeHandshake()
                 if event.hasRoom, connection.isOutside { connection.sendOn() }
                 // `sendOn` may have closed the connection.
-                if event.isHangUp, watched[Int(event.socket)] === connection {
+                guard watched[Int(event.socket)] === connection else { continue }
+                if event.isHangUp || connection.isSuspended && connection.hasClientClosed {
                     connection.hungUp(isBroken: event.isBroken)
                 }
             }

@@ -40,7 +40,7 @@ package final class Node: NodeInterface {
         let shared = NodeShared(
             group.next(),
             longestSilence: max(2_000, settings.timing.tickTime * settings.timing.syncLimit),
-            waitLimit: settings.waitLimit)
+            waits: WaitService(limit: settings.waitLimit, perAddress: settings.waitsPerAddress))
         self.shared = shared
         do {
             (loop, served, history, recovery, digestLog, log) = try shared.eventLoop.submit {

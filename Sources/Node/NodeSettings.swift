@@ -20,6 +20,8 @@ package struct NodeSettings: Sendable {
     package var announcement: [UInt8] = []
     /// How many requests and streams may wait at the same time.
     package var waitLimit = 20_000
+    /// Like `waitLimit`, for each address of a client.
+    package var waitsPerAddress = Int.max
     /// The ensemble's name (`cluster.id`). Data with another name are not used. Nil accepts any
     /// name.
     package var clusterName: String?

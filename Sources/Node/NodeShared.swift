@@ -30,12 +30,12 @@ final class NodeShared: Sendable {
     /// - Parameters:
     ///   - eventLoop: The replica's thread.
     ///   - longestSilence: After this time without a new status, `isStuck` is true.
-    ///   - waitLimit: The largest number of waiters.
-    init(_ eventLoop: any EventLoop, longestSilence: Milliseconds, waitLimit: Int) {
+    ///   - waits: The node's waiters.
+    init(_ eventLoop: any EventLoop, longestSilence: Milliseconds, waits: WaitService) {
         self.eventLoop = eventLoop
         self.longestSilence = longestSilence
         loop = .makeEmptyBox(eventLoop: eventLoop)
-        waits = WaitService(limit: waitLimit)
+        self.waits = waits
     }
 
     func post(_ job: @escaping Job) {

@@ -18,16 +18,20 @@ package final class WaitService: Sendable {
         package var interests: [Interest]
         /// The client's address.
         package var address: String
+        /// The name under which the client counts for the limit of each address.
+        package var network: String
         package var session: SessionID?
         /// Milliseconds since 1970.
         package var since: Int64
 
         package init(
-            kind: String, interests: [Interest], address: String, session: SessionID?
+            kind: String, interests: [Interest], address: String, network: String = "",
+            session: SessionID?
         ) {
             self.kind = kind
             self.interests = interests
             self.address = address
+            self.network = network
             self.session = session
             since = Node.wallClock
         }
@@ -58,6 +62,8 @@ package final class WaitService: Sendable {
     private struct State: Sendable {
         var table = WaitTable()
         var waiters: [ID: Waiter] = [:]
+        /// The number of waiters for each `Description.network`.
+        var counts: [String: Int] = [:]
         var timers: Timers<ID>
         var signalled: [(ID, Signal)] = []
         /// The last applied transaction. Signals for all changes up to it are queued or delivered.
@@ -76,11 +82,15 @@ package final class WaitService: Sendable {
     private let state: Mutex<State>
     private let queue = DispatchQueue(label: "aviary.waits", qos: .userInitiated)
     private let limit: Int
+    private let perAddress: Int
     private var mostInterests: Int { max(Self.fewInterests, limit * Self.interestsPerWait) }
     private let owner = BatchListener()
 
-    /// - Parameter limit: The largest number of waiters (`http.waits.max`).
-    package init(limit: Int) {
+    /// - Parameters:
+    ///   - limit: The largest number of waiters (`http.waits.max`).
+    ///   - perAddress: The largest number of waiters of one address (`http.waits.perAddress`).
+    package init(limit: Int, perAddress: Int = .max) {
+        self.perAddress = perAddress
         self.limit = limit
         state = Mutex(State(timers: Timers(now: monotonicMillis())))
     }
@@ -111,8 +121,10 @@ package final class WaitService: Sendable {
             // a thousand paths could prevent other clients from waiting for a single path.
             let isModest = count <= Self.interestsPerWait
             guard state.waiters.count < limit,
+                state.counts[description.network, default: 0] < perAddress,
                 isModest || state.table.interestCount + count <= mostInterests
             else { return nil }
+            state.counts[description.network, default: 0] += 1
             let id = state.table.insert(description.interests)
             state.waiters[id] = Waiter(
                 description: description, signal: signal,
@@ -145,6 +157,8 @@ package final class WaitService: Sendable {
     package func end(_ id: ID) {
         state.withLock { state in
             guard let waiter = state.waiters.removeValue(forKey: id) else { return }
+            let others = state.counts[waiter.description.network, default: 1] - 1
+            state.counts[waiter.description.network] = others > 0 ? others : nil
             if let timer = waiter.timer { state.timers.cancel(timer) }
             state.table.remove(id)
         }

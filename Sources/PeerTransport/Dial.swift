@@ -1,5 +1,6 @@
 internal import NIOCore
 internal import NIOPosix
+internal import TLS
 
 /// One attempt to connect to a peer. It can be cancelled.
 ///
@@ -10,14 +11,16 @@ final class Dial {
     /// Sockets that are connecting: several if the name has several addresses.
     private var sockets: [any Channel] = []
     private var isCancelled = false
+    private let tls: MemberTLS?
 
-    init(eventLoop: any EventLoop) {
+    init(eventLoop: any EventLoop, tls: MemberTLS?) {
+        self.tls = tls
         self.eventLoop = eventLoop
     }
 
     /// - Parameters:
     ///   - address: The peer's address.
-    ///   - timeout: How long connecting may take.
+    ///   - timeout: How long connecting may take, without the TLS handshake.
     ///   - whenDone: Called once, in a later turn of the loop, before anything is read from the
     ///     socket. Not called after `cancel`.
     func start(
@@ -35,10 +38,23 @@ final class Dial {
                 channel.eventLoop.makeCompletedFuture { try bound.value.adopt(channel) }
             }
             .connect(host: address.host, port: address.port)
-        connected.assumeIsolated().whenComplete { [self] result in
+        let finish = { [self] (result: Result<any Channel, any Error>) in
             sockets = []
             if !isCancelled { return whenDone(result) }
             if case .success(let channel) = result { channel.close(promise: nil) }
+        }
+        connected.assumeIsolated().whenComplete { [self] result in
+            guard case .success(let channel) = result, !isCancelled,
+                let profile = tls?.profile(dialing: address)
+            else { return finish(result) }
+            do {
+                try TLSHandler.secure(channel, as: .client(serverName: address.host), profile) {
+                    finish($0.map { channel }.mapError { $0 })
+                }
+            } catch {
+                channel.close(promise: nil)
+                finish(.failure(error))
+            }
         }
     }
 

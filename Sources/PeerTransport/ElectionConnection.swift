@@ -84,20 +84,16 @@ final class ElectionConnection: ChannelInboundHandler {
     }
 
     /// Sends the hello. Only the dialing side does this.
-    ///
-    /// - Parameters:
-    ///   - hello: All bytes of the hello.
-    ///   - closing: Whether to close the connection after the hello.
-    func send(hello: [UInt8], thenClose closing: Bool) {
-        let written = channel.eventLoop.makePromise(of: Void.self)
+    func send(hello: [UInt8]) {
         isWriting = true
-        channel.writeAndFlush(ByteBuffer(bytes: hello), promise: written)
+        channel.writeAndFlush(ByteBuffer(bytes: hello), promise: nil)
         isWriting = false
-        guard closing else { return }
+    }
+
+    /// Ignores all further bytes, and closes the connection later, without telling the transport.
+    func close(after delay: TimeAmount) {
         stage = .closed
-        written.futureResult.assumeIsolated().whenComplete { [channel] _ in
-            channel.close(promise: nil)
-        }
+        channel.eventLoop.scheduleTask(in: delay) { [channel] in channel.close(promise: nil) }
     }
 
     /// Closes the connection without telling the transport.

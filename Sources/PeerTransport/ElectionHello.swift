@@ -8,6 +8,8 @@ package import NIOCore
 package struct ElectionHello: Equatable, Sendable {
     package enum Refusal: Error, Equatable, Sendable {
         case unknownVersion(Int64)
+        /// The other side uses TLS, and this server has neither `sslQuorum` nor `portUnification`.
+        case unexpectedTLS
         case badLength(Int32)
         case badSender(PeerID)
         case badAddress(String)
@@ -44,6 +46,7 @@ package struct ElectionHello: Equatable, Sendable {
     package static func read(from buffer: inout ByteBuffer) throws(Refusal) -> ElectionHello? {
         var rest = buffer
         guard let first = rest.readInteger(as: Int64.self) else { return nil }
+        if first >> 48 == 0x1603 { throw .unexpectedTLS }
         if first >= 0 {
             // A ZooKeeper older than 3.5 sends only its id.
             buffer = rest

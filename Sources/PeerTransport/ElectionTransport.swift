@@ -33,6 +33,7 @@ package final class ElectionTransport {
         /// How long the other side may take to send its hello on an accepted connection: `tickTime`
         /// times `syncLimit`.
         package var helloTimeout = Duration.seconds(10)
+        package var tls: MemberTLS?
         package var bindAttempts = 3
         package var bindRetryDelay = Duration.seconds(1)
 
@@ -90,7 +91,8 @@ package final class ElectionTransport {
     package func start(_ whenBound: @escaping (Result<PeerAddress, BindError>) -> Void) {
         eventLoop.preconditionInEventLoop()
         precondition(listener == nil, "started twice")
-        let listener = ListeningSocket(eventLoop: eventLoop) { [weak self] channel in
+        let listener = ListeningSocket(eventLoop: eventLoop, tls: configuration.tls, logger: logger)
+        { [weak self] channel in
             guard let self else { throw ChannelError.ioOnClosedChannel }
             try accept(channel)
         }
@@ -169,7 +171,7 @@ extension ElectionTransport {
         {
             return
         }
-        let dial = Dial(eventLoop: eventLoop)
+        let dial = Dial(eventLoop: eventLoop, tls: configuration.tls)
         links[peer, default: Link()].dial = dial
         dial.start(to: address, timeout: configuration.connectTimeout) { [self] result in
             links[peer]?.dial = nil
@@ -198,8 +200,11 @@ extension ElectionTransport {
         // The server with the larger id opens the connection. If that is the peer, this server only
         // asks it to call back.
         let isAnnouncement = peer > configuration.myID
-        connection.send(hello: hello, thenClose: isAnnouncement)
+        connection.send(hello: hello)
         if isAnnouncement {
+            // After a TLS handshake, ZooKeeper sends more before it reads the hello. If this side
+            // had closed the connection, that would fail. So the peer gets time to close it first.
+            connection.close(after: configuration.tls?.dialsWithTLS == true ? .seconds(2) : .zero)
             links[peer]?.announcedAt = .now()
         } else {
             establish(connection, with: peer)

@@ -41,10 +41,10 @@ package final class LeaderConnection {
     }
 
     /// Connects to the leader's quorum port. May be called only once.
-    package func connect(to address: PeerAddress, timeout: Duration) {
+    package func connect(to address: PeerAddress, timeout: Duration, tls: MemberTLS? = nil) {
         eventLoop.preconditionInEventLoop()
         precondition(dial == nil, "connect is called once")
-        let dial = Dial(eventLoop: eventLoop)
+        let dial = Dial(eventLoop: eventLoop, tls: tls)
         self.dial = dial
         dial.start(to: address, timeout: timeout) { [self] result in
             do {

@@ -1,5 +1,7 @@
+internal import Logging
 internal import NIOCore
 internal import NIOPosix
+internal import TLS
 
 /// Listening on an address has failed, after all attempts.
 package struct BindError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -17,12 +19,29 @@ final class ListeningSocket {
     private let accept: (any Channel) throws -> Void
     private var channel: (any Channel)?
     private var isClosed = false
+    private let tls: MemberTLS?
+    private let logger: Logger
+    /// The connections whose TLS handshakes are not complete, the oldest first.
+    private var handshakes: [any Channel] = []
+    private var lastWarning = NIODeadline.distantPast
+
+    /// With more handshakes, the oldest one is ended. So strangers cannot use up the descriptors,
+    /// and cannot keep members out with connections that they leave open.
+    private static let mostHandshakes = 128
 
     /// - Parameters:
     ///   - eventLoop: Serves the port and its connections.
-    ///   - accept: Adds the handlers of a new connection.
-    init(eventLoop: any EventLoop, accept: @escaping (any Channel) throws -> Void) {
+    ///   - tls: Nil for a port without TLS.
+    ///   - logger: For messages about failed handshakes.
+    ///   - accept: Adds the handlers of a new connection. With TLS, it is called only after the
+    ///     other side has proved that it is a member.
+    init(
+        eventLoop: any EventLoop, tls: MemberTLS?, logger: Logger,
+        accept: @escaping (any Channel) throws -> Void
+    ) {
         self.eventLoop = eventLoop
+        self.tls = tls
+        self.logger = logger
         self.accept = accept
     }
 
@@ -68,6 +87,34 @@ final class ListeningSocket {
     func close() {
         isClosed = true
         channel.take()?.close(promise: nil)
+        for channel in exchange(&handshakes, with: []) { channel.close(promise: nil) }
+    }
+
+    private func admit(_ channel: any Channel) throws {
+        guard let tls else { return try accept(channel) }
+        try TLSHandler.secure(channel, as: .server, tls.anyMember, acceptsPlain: tls.acceptsPlain) {
+            [self] result in
+            handshakes.removeAll { $0 === channel }
+            do {
+                try result.get()
+                try accept(channel)
+            } catch {
+                warn("refused a connection from \(channel.remoteName): \(error)")
+                // After a failed handshake, the handler sends an alert and closes the connection.
+                if case .success = result { channel.close(promise: nil) }
+            }
+        }
+        handshakes.append(channel)
+        if handshakes.count > ListeningSocket.mostHandshakes {
+            handshakes.removeFirst().close(promise: nil)
+        }
+    }
+
+    /// Prints at most one warning in ten seconds, because strangers can cause any number of them.
+    private func warn(_ message: Logger.Message) {
+        guard !isClosed, NIODeadline.now() > lastWarning + .seconds(10) else { return }
+        lastWarning = .now()
+        logger.warning(message)
     }
 
     private var bootstrap: ServerBootstrap {
@@ -79,7 +126,7 @@ final class ListeningSocket {
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.kernelTimeout, value: longKernelTimeout)
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try bound.value.accept(channel) }
+                channel.eventLoop.makeCompletedFuture { try bound.value.admit(channel) }
             }
     }
 

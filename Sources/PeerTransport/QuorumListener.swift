@@ -26,6 +26,7 @@ package final class QuorumListener {
     private let eventLoop: any EventLoop
     private let logger: Logger
     private let outboundLimit: Int
+    private let tls: MemberTLS?
     private(set) var listener: ListeningSocket?
     private(set) var connections: [ConnectionID: QuorumConnection] = [:]
     private var lastID: ConnectionID = 0
@@ -37,7 +38,12 @@ package final class QuorumListener {
     ///   - logger: For messages about connections that open and close.
     ///   - outboundLimit: How many bytes may wait to be sent to one learner, not counting a
     ///     snapshot.
-    package init(eventLoop: any EventLoop, logger: Logger, outboundLimit: Int = 64 << 20) {
+    ///   - tls: Nil if the members do not use TLS.
+    package init(
+        eventLoop: any EventLoop, logger: Logger, outboundLimit: Int = 64 << 20,
+        tls: MemberTLS? = nil
+    ) {
+        self.tls = tls
         self.eventLoop = eventLoop
         self.logger = logger
         self.outboundLimit = outboundLimit
@@ -54,7 +60,8 @@ package final class QuorumListener {
     ) {
         eventLoop.preconditionInEventLoop()
         precondition(listener == nil, "started twice")
-        let listener = ListeningSocket(eventLoop: eventLoop) { [weak self] channel in
+        let listener = ListeningSocket(eventLoop: eventLoop, tls: tls, logger: logger) {
+            [weak self] channel in
             // Refuse a connection that was accepted just before the port was closed.
             guard let self, self.listener != nil else { throw ChannelError.ioOnClosedChannel }
             try accept(channel)

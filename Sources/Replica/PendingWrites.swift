@@ -20,6 +20,9 @@ struct PendingWrite: Sendable {
     var isOutdated = false
     var attempts = 0
     var compiled: RequestCompiler.Compiled?
+    /// The size of the paths in `compiled`, if a small write has become a large request; otherwise
+    /// 0.
+    var expandedBytes = 0
     /// The epoch of the leader that may have proposed the write; nil if certainly no leader has
     /// proposed it.
     var sentIn: Epoch?

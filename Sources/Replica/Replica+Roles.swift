@@ -66,7 +66,9 @@ extension Replica {
     /// - Returns: The operations that create the znodes that do not exist yet.
     package func missingSystemZnodes(rootACL: [ACL]) -> [Operation] {
         // No client may read the secret, because session tokens are signed with it.
-        let secret = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) }
+        let secret = (0..<ServedTree.secretBytes).map { _ in
+            UInt8.random(in: .min ... .max, using: &random)
+        }
         let lineage = Lineage(ensemble: .random(in: .min ... .max, using: &random))
         let znodes: [(path: ZnodePath, data: [UInt8], acl: [ACL])] = [
             (SystemPath.aviary, [], rootACL), (SystemPath.nodes, [], ACL.open),

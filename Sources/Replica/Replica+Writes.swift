@@ -107,12 +107,31 @@ extension Replica {
             else { return end(write, .refused(.init(.contended, zxid: refusal.zxid))) }
             counters.retried += 1
         }
+        guard hasRoom(for: compiled, &write) else { return end(write, .unavailable(.busy)) }
         (write.viewIsFresh, write.mayBeHidden) = (false, false)
         write.compiled = compiled
         write.attempts += 1
         let cxid = if case .createSession = write.write { 0 as Int32 } else { numbers.next() }
         send(write, compiled.operation, RequestKey(session: session, cxid: cxid), now)
     }
+
+    /// Limits the memory for recursive deletes and for the creation of parents. Their requests can
+    /// be ten thousand times larger than what the client has sent.
+    private func hasRoom(for compiled: RequestCompiler.Compiled, _ write: inout PendingWrite)
+        -> Bool
+    {
+        write.expandedBytes = 0
+        guard write.write.path != nil, case .multi(let operations) = compiled.operation else {
+            return true
+        }
+        let bytes = operations.reduce(0) { $0 + ($1.path?.bytes.count ?? 0) + 64 }
+        guard bytes > Replica.uncountedBytes else { return true }
+        write.expandedBytes = bytes
+        return pending.values.reduce(0) { $0 + $1.expandedBytes } < Replica.mostExpandedBytes
+    }
+
+    private static let uncountedBytes = 4 << 10
+    private static let mostExpandedBytes = 16 << 20
 
     private func send(
         _ write: PendingWrite, _ operation: Operation, _ key: RequestKey, _ now: Milliseconds

@@ -27,8 +27,16 @@ package final class ServedTree: Sendable {
         }
     }
 
-    /// The key that only members know; nil if no Aviary node has taken part in the ensemble yet.
-    package var secret: [UInt8]? { read { $0.data(of: SystemPath.secret) ?? nil } }
+    /// The keys that only members know: the current one, and perhaps the one that it has replaced.
+    /// Empty if no Aviary node has taken part in the ensemble yet.
+    package var secrets: [[UInt8]] {
+        let data = read { ($0.data(of: SystemPath.secret) ?? nil) ?? [] }
+        let length = ServedTree.secretBytes
+        return stride(from: 0, to: data.count, by: length).map { Array(data[$0...].prefix(length)) }
+    }
+
+    /// The length of one key.
+    package static let secretBytes = 32
 
     /// Runs `body` under the lock. `body` must be short, and must not call other components.
     package func read<Answer, Failure: Error>(

@@ -135,7 +135,10 @@ extension Write {
         switch self {
         case .put(_, let data, _, _), .create(_, let data, _): data.count
         // The 1,000 bytes stand for the other work that each operation needs.
-        case .transaction(let steps): steps.reduce(0) { $0 + $1.operation.dataBytes + 1_000 }
+        case .transaction(let steps):
+            steps.reduce(0) {
+                $0 + $1.operation.dataBytes + ($1.operation.path?.bytes.count ?? 0) + 1_000
+            }
         case .delete, .setACL, .createSession, .closeSession, .barrier: 0
         }
     }

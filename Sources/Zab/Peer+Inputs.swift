@@ -13,7 +13,7 @@ extension Peer {
             withLearner { learner, _ in learner.deadline += duration }
             withLeader { leader, _ in leader.extendDeadlines(by: duration) }
         case .pause:
-            state.pausesUntil = now + state.timing.leadershipPause
+            state.pausesUntil = max(state.pausesUntil, now + state.timing.leadershipPause)
         case .resign(let reason):
             withLeader { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
         case .distrust(let reason):
@@ -136,8 +136,8 @@ extension Peer {
 }
 
 extension QuorumPacket {
-    /// A leader's REVALIDATE. The first flag tells whether the session is alive. A second flag tells
-    /// that the session has moved to another server.
+    /// A leader's REVALIDATE. The first flag tells whether the session is alive. A second flag
+    /// tells that the session has moved to another server.
     fileprivate static func revalidation(of session: SessionID, _ flags: [Bool]) -> QuorumPacket {
         var data = JuteWriter(reserving: 10)
         data.write(session: session)

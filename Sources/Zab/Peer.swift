@@ -158,6 +158,10 @@ package struct Peer: Sendable {
         guard case .looking(var election) = role else { return }
         role = .draining
         election.standings = state.standings
+        election.restored = Set(
+            election.standings.filter {
+                state.isUntriedRestoration(Bound(epoch: $1.epoch, zxid: $1.zxid))
+            }.keys)
         step(&election, &state)
         let mustBroadcast = election.takeBroadcast()
         role = .looking(election)
@@ -188,7 +192,10 @@ package struct Peer: Sendable {
             // Perhaps the leader has crashed. So this server forgets the leader's earlier messages.
             // Otherwise it could vote for the crashed leader again.
             state.reachability.lost(learner.leader)
-            if learner.statusPhase == .broadcast { state.leaderlessSince = state.now }
+            if learner.statusPhase == .broadcast {
+                state.leaderlessSince = state.now
+                state.lastLeadershipEnd = nil
+            }
             drain(after: error)
         }
     }
@@ -209,11 +216,8 @@ package struct Peer: Sendable {
             report()
         } catch {
             leader.leave(&state)
-            if leader.isEstablished {
-                state.leaderlessSince = state.now
-            } else {
-                state.pausesUntil = state.now + state.timing.leadershipPause
-            }
+            if leader.isEstablished { state.leaderlessSince = state.now }
+            state.leadershipEnded(wasEstablished: leader.isEstablished)
             drain(after: error)
         }
     }

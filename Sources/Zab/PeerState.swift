@@ -81,9 +81,11 @@ package struct PeerState: Sendable {
     /// been in one since its start, this is the time of the start.
     var leaderlessSince: Milliseconds
     /// Until this time, this server asks the other voters to prefer other candidates. It asks if it
-    /// was elected but no quorum could follow it. It also asks if its disk or memory is nearly
+    /// has failed as a leader, see `leadershipEnded`. It also asks if its disk or memory is nearly
     /// full, or if its disk is much too slow.
     var pausesUntil: Milliseconds = .min
+    /// When this server last stopped leading; nil if it has followed another leader since then.
+    var lastLeadershipEnd: Milliseconds?
     var reachability = Reachability()
     /// The time between a learner's last report and its disconnection, see `Peer.takeSilence`.
     var silence: Milliseconds = 0
@@ -140,6 +142,17 @@ package struct PeerState: Sendable {
         guard integrity != .trusted else { return }
         integrity = .trusted
         perform(.trustHistory)
+    }
+
+    /// Asks the others to prefer other candidates if no quorum could follow this server, or if it
+    /// has lost its role twice in a short time. Perhaps its network is faulty.
+    mutating func leadershipEnded(wasEstablished: Bool) {
+        // A failed attempt can take two initLimits. The pause must last until every other voter of
+        // a minority has had its attempt. Otherwise two faulty voters would take turns forever.
+        let pause = timing.initPeriod * Int64(ensemble.voters.count)
+        let isRepeated = lastLeadershipEnd.map { now - $0 < pause } ?? false
+        if !wasEstablished || isRepeated { pausesUntil = now + pause }
+        lastLeadershipEnd = now
     }
 
     /// What this server tells the other voters about itself. Nil if its vote does not count.

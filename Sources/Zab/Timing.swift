@@ -26,8 +26,7 @@ package struct Timing: Equatable, Sendable {
     /// finishes the election a little later than its followers, and only then begins to listen.
     package var leaderConnectPeriod: Milliseconds = 2000
 
-    /// How long a server asks the other voters to prefer other candidates. For the reasons, see
-    /// `PeerState.pausesUntil`.
+    /// How long a server asks the other voters to prefer other candidates after `Input.pause`.
     package var leadershipPause: Milliseconds = 10_000
     /// If a server has been without a leader for this time, it assumes that some voters cannot
     /// reach each other.

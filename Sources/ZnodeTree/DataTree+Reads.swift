@@ -192,9 +192,9 @@ extension DataTree {
 
     package var memory: MemoryFigures { store.memory }
 
-    /// The memory that the znodes and their ACLs need, roughly. Memory that was freed does not
-    /// count, even if the tree keeps it for later znodes.
-    package var liveBytes: Int { store.liveBytes + acls.liveBytes }
+    /// The memory that the znodes, their ACLs and the quotas need, roughly. Memory that was freed
+    /// does not count, even if the tree keeps it for later znodes.
+    package var liveBytes: Int { store.liveBytes + acls.liveBytes + quotas.liveBytes }
 
     /// Computes the digest again from all bytes. The result differs from `digest` only if memory is
     /// damaged or the code has a bug.

@@ -10,7 +10,7 @@ struct Aviary: AsyncParsableCommand {
         commandName: "aviary",
         abstract: "ZooKeeper you can curl.",
         version: version,
-        subcommands: [Serve.self, Local.self, DataCommand.self])
+        subcommands: [Serve.self, Local.self, CertificatesCommand.self, DataCommand.self])
 }
 
 /// The entry point. `main` is not asynchronous. With an asynchronous `main`, Dispatch would open

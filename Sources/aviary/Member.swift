@@ -10,6 +10,9 @@ struct Member {
     private let gateway: Gateway
     private let server: HTTPServer
     private let backups: Task<Void, Never>?
+    /// Reads the certificates and the tokens again.
+    let reload: @Sendable () -> Void
+    private let reloads: PeriodicTasks
 
     /// Opens the data, then the HTTP port, then the ports for the other servers.
     ///
@@ -18,11 +21,13 @@ struct Member {
     ///   - logger: The log of the node.
     ///   - onRestart: Called when the member must be stopped and started again.
     /// - Returns: The running node.
-    /// - Throws: `NodeError` or `HTTPServerError`.
+    /// - Throws: `NodeError`, `HTTPServerError`, or an error of `Security`.
     static func start(
         _ configuration: Configuration, logger: Logger, onRestart: @escaping @Sendable () -> Void
     ) async throws -> Member {
-        let node = try Node(NodeSettings(configuration), logger: logger)
+        let security = try Security(configuration)
+        security.checkOwnCertificate(logger: logger)
+        let node = try Node(NodeSettings(configuration, tls: security.members), logger: logger)
         node.recovery.onRestart(onRestart)
         let disk = PosixDisk()
         let snapshots = SnapshotCatalog(
@@ -34,14 +39,13 @@ struct Member {
                 clock: { Node.wallClock },
                 ensemble: { node.ensembleName }, logger: logger)
         }
+        var options = GatewayOptions(configuration)
+        options.apply(security, adminToken: Security.adminToken(configuration, logger: logger))
         let gateway = Gateway(
-            node: node, options: GatewayOptions(configuration), snapshots: snapshots,
+            node: node, options: options, snapshots: snapshots,
             backups: schedule, disk: disk, logger: logger)
-        var http = HTTPServerConfiguration()
-        http.address = configuration.http.address.host
-        http.port = configuration.http.address.port
-        http.connectionLimit = configuration.http.maximumConnections
-        let server = HTTPServer(http, handler: gateway)
+        let server = HTTPServer(
+            HTTPServerConfiguration(configuration.http, security), handler: gateway)
         gateway.attach(server)
         let connections = server.statistics.connectionLimit
         if connections < configuration.http.maximumConnections {
@@ -62,17 +66,24 @@ struct Member {
             throw error
         }
         gateway.start()
+        let reload = { @Sendable in security.reload(for: gateway, logger: logger) }
+        let reloads = PeriodicTasks()
+        reloads.start(pause: .seconds(1), of: gateway) { _ in reload() }
+        let name = security.https == nil ? "HTTP" : "HTTPS"
         logger.info(
-            "serving HTTP on \(configuration.http.address.host):\(server.port)")
+            "serving \(name) on \(configuration.http.address.host):\(server.port)")
         let backups = schedule.map { schedule in
             Task { await schedule.run { try await node.takeSnapshot() } }
         }
-        return Member(node: node, gateway: gateway, server: server, backups: backups)
+        return Member(
+            node: node, gateway: gateway, server: server, backups: backups, reload: reload,
+            reloads: reloads)
     }
 
     /// Answers all waiting requests, then closes the server and the node.
     func stop() async {
         backups?.cancel()
+        await reloads.stop()
         server.stop()
         await gateway.stop()
         // Clients that were waiting for a lock have now received an error. They do not know about

@@ -20,8 +20,10 @@ struct Serve: AsyncParsableCommand {
     @Argument(parsing: .allUnrecognized, help: "Any key as a flag, such as --http-port 7182.")
     var settings: [String] = []
 
-    /// Why a member stops.
-    private enum Ending {
+    /// What a running member is told to do.
+    private enum Order {
+        /// Read the certificates and the tokens again.
+        case reload
         case stop
         /// The same process starts the member again, for example when an administrator has ordered
         /// a rebuild, or when a full disk has space again.
@@ -29,18 +31,22 @@ struct Serve: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let signals = TerminationSignals()
+        let (signals, hangups) = (Signals(SIGINT, SIGTERM), Signals(SIGHUP))
         let configuration = load()
         LoggingSystem.bootstrap { _ in ReadableLogHandler() }
         let logger = Logger(label: "aviary")
         Allocator.returnUnusedMemory(logger)
-        let (stream, told) = AsyncStream.makeStream(of: Ending.self)
-        var endings = stream.makeAsyncIterator()
+        let (stream, told) = AsyncStream.makeStream(of: Order.self)
+        var orders = stream.makeAsyncIterator()
         let watching = Task {
             await signals.wait()
             told.yield(.stop)
         }
-        defer { watching.cancel() }
+        let reloading = Task { while await hangups.wait() { told.yield(.reload) } }
+        defer {
+            watching.cancel()
+            reloading.cancel()
+        }
         if untilEndOfInput {
             Thread.detachNewThread {
                 while !FileHandle.standardInput.availableData.isEmpty {}
@@ -51,9 +57,14 @@ struct Serve: AsyncParsableCommand {
             while true {
                 let member = try await Member.start(
                     configuration, logger: logger, onRestart: { told.yield(.restart) })
-                let ending = await endings.next()
+                var order = await orders.next()
+                while order == .reload {
+                    logger.info("SIGHUP: looking for new certificates and tokens")
+                    member.reload()
+                    order = await orders.next()
+                }
                 await member.stop()
-                if ending != .restart { break }
+                if order != .restart { break }
                 logger.info("restarting the node")
             }
             logger.info("stopped")

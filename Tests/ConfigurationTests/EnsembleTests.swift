@@ -30,13 +30,14 @@ import Testing
 
     @Test func `in the order of their numbers, wherever they stand`() throws {
         let configuration = try load(
-            "server.10=c:1:2:observer", "server.2=b:1:2", "server.1=a:1:2;5", "myid=2"
+            "server.10=c.localhost:1:2:observer", "server.2=b.localhost:1:2",
+            "server.1=a.localhost:1:2;5", "myid=2"
         ).configuration
         #expect(configuration.ensemble.members.map(\.id) == [1, 2, 10])
         #expect(configuration.ensemble.voters.map(\.id) == [1, 2])
-        #expect(configuration.me?.host == "b")
-        #expect(configuration.me?.quorumAddress.description == "b:1")
-        #expect(configuration.me?.electionAddress.description == "b:2")
+        #expect(configuration.me?.host == "b.localhost")
+        #expect(configuration.me?.quorumAddress.description == "b.localhost:1")
+        #expect(configuration.me?.electionAddress.description == "b.localhost:2")
     }
 
     @Test func `and its text is the one that servers exchange`() {
@@ -54,7 +55,8 @@ import Testing
 
     @Test func `groups and weights make a hierarchy`() throws {
         let ensemble = try load(
-            "server.1=a:1:2", "server.2=b:1:2", "server.3=c:1:2", "server.4=d:1:2:observer",
+            "server.1=a.localhost:1:2", "server.2=b.localhost:1:2", "server.3=c.localhost:1:2",
+            "server.4=d.localhost:1:2:observer",
             "group.1=1:2", "group.2=3", "weight.2=0", "myid=1"
         ).configuration.ensemble
         #expect(ensemble.hierarchy?.groups == [1: [1, 2], 2: [3]])
@@ -62,7 +64,7 @@ import Testing
         #expect(
             ensemble.text.hasSuffix(
                 """
-                server.4=d:1:2:observer
+                server.4=d.localhost:1:2:observer
                 group.1=1:2
                 group.2=3
                 weight.1=1
@@ -75,7 +77,7 @@ import Testing
     @Test func `an even number of participants is worth a warning`() throws {
         let even = try load("server.1=127.0.0.1:1:2", "server.2=127.0.0.2:1:2", "myid=1")
         #expect(even.warnings.count == 1)
-        #expect(try load("server.1=a:1:2", "myid=1").warnings.isEmpty)
+        #expect(try load("server.1=a.localhost:1:2", "myid=1").warnings.isEmpty)
     }
 }
 
@@ -93,13 +95,15 @@ import Testing
     }
 
     @Test func `from the file myid, blanks and newline left out`() throws {
-        #expect(try identity(myid: " 3\n", "server.3=a:1:2") == 3)
-        #expect(try identity(myid: "0", "server.0=a:1:2") == 0)
+        #expect(try identity(myid: " 3\n", "server.3=a.localhost:1:2") == 3)
+        #expect(try identity(myid: "0", "server.0=a.localhost:1:2") == 0)
     }
 
     @Test func `or from the key`() throws {
-        #expect(try identity(myid: nil, "server.3=a:1:2", arguments: ["--myid", "3"]) == 3)
-        #expect(try identity(myid: "3", "server.3=a:1:2", arguments: ["--myid", "3"]) == 3)
+        #expect(
+            try identity(myid: nil, "server.3=a.localhost:1:2", arguments: ["--myid", "3"]) == 3)
+        #expect(
+            try identity(myid: "3", "server.3=a.localhost:1:2", arguments: ["--myid", "3"]) == 3)
     }
 
     @Test func `alone it is 1 unless it is told`() throws {

@@ -9,6 +9,7 @@ import Testing
     @Test func `from nothing: one node on loopback with its data beside it`() throws {
         let (configuration, warnings) = try Configuration.load()
         #expect("\(configuration)" == "\(Configuration())")
+        #expect(GatewayOptions(configuration).audit.directory == "aviary-data/audit")
         #expect(configuration.myID == 1)
         #expect(configuration.me == nil)
         #expect(configuration.http.address.description == "127.0.0.1:7181")
@@ -52,13 +53,18 @@ import Testing
         #expect(configuration.timing.initLimit == 7)
     }
 
-    @Test(arguments: ["server.2=b:1:2", "server.2 = b:1:2", "server.2 b:1:2", "server.2:b:1:2"])
+    @Test(arguments: [
+        "server.2=b.localhost:1:2", "server.2 = b.localhost:1:2", "server.2 b.localhost:1:2",
+        "server.2:b.localhost:1:2",
+    ])
     func `server lines of a file are replaced one by one`(line: String) throws {
         let configuration = try load(
-            "server.1=a:1:2", line, "myid=1", environment: ["AVIARY_SERVER_2": "c:3:4"],
-            arguments: ["--server-3=d:5:6"]
+            "server.1=a.localhost:1:2", line, "myid=1",
+            environment: ["AVIARY_SERVER_2": "c.localhost:3:4"],
+            arguments: ["--server-3=d.localhost:5:6"]
         ).configuration
-        #expect(configuration.ensemble.members.map(\.host) == ["a", "c", "d"])
+        #expect(
+            configuration.ensemble.members.map(\.host) == ["a", "c", "d"].map { $0 + ".localhost" })
     }
 
     @Test func `flags take their value after a blank or an equals sign, or mean true`() throws {
@@ -113,7 +119,10 @@ import Testing
             } catch {
                 continue  // a default in words, such as "2 ticks"
             }
-            guard key.name != "dataDir" && key.name != "dataLogDir" else { continue }
+            // These defaults are paths that depend on other keys.
+            if ["dataDir", "dataLogDir", "http.tls.key", "audit.directory"].contains(key.name) {
+                continue
+            }
             #expect("\(configuration)" == "\(Configuration())", "\(key.name)")
         }
     }
@@ -212,7 +221,7 @@ import Testing
     @Test func `one warning says that nothing listens for ZooKeeper's clients`() throws {
         let (_, warnings) = try load(
             "clientPort=2181", "maxClientCnxns=5", "4lw.commands.whitelist=*",
-            "secureClientPort=2281", "server.1=a:1:2;2182", "myid=1")
+            "secureClientPort=2281", "server.1=a.localhost:1:2;2182", "myid=1")
         #expect(
             warnings == [
                 "clientPort, secureClientPort, maxClientCnxns, 4lw.commands.whitelist, "
@@ -220,15 +229,18 @@ import Testing
                     + "nothing listens for them"
             ])
         #expect(
-            try load("server.1=a:1:2", "server.2=a:3:4;2182", "server.3=a:5:6", "myid=1")
-                .warnings.isEmpty, "the others may serve them")
+            try load(
+                "server.1=a.localhost:1:2", "server.2=a.localhost:3:4;2182",
+                "server.3=a.localhost:5:6", "myid=1"
+            )
+            .warnings.isEmpty, "the others may serve them")
     }
 
     @Test func `the port of ZooKeeper's clients comes from its key or the own server line`() {
         let taken = "clientPort: 7181 is already used by http.port"
         #expect(
             refusal(of: "clientPort=7181", "clientPortAddress=127.0.0.1") == "n1.cfg:1: \(taken)")
-        #expect(refusal(of: "server.1=a:1:2;[::1]:7181", "myid=1") == taken)
-        #expect(refusal(of: "server.1=a:1:2;7181", "myid=1", "clientPort=2181") == nil)
+        #expect(refusal(of: "server.1=a.localhost:1:2;[::1]:7181", "myid=1") == taken)
+        #expect(refusal(of: "server.1=a.localhost:1:2;7181", "myid=1", "clientPort=2181") == nil)
     }
 }

@@ -1,3 +1,4 @@
+import Gateway
 import Testing
 
 @testable import aviary
@@ -69,8 +70,8 @@ import Testing
             "there is no such key; known keys: recovery.maxLostTransactions, recovery.scrub"
         ),
         ("cluster.name=a", "there is no such key; known keys: cluster.id, cluster.alarmTime"),
-        ("sslQuorum=true", "is not supported yet with a value other than false"),
-        ("http.tls.certificate=a.pem", "is not supported yet"),
+        ("ssl.quorum.clientAuth=none", "is not supported yet with a value other than need"),
+        ("http.anonymous=admin", "must be one of none, read, write"),
         ("dynamicConfigFile=x", "is not supported yet"),
         ("digest.enabled=false", "is not supported yet with a value other than true"),
         ("forceSync=no", "is not supported yet with a value other than yes"),
@@ -154,7 +155,7 @@ import Testing
                 + "below minSessionTimeout"
         ),
         (
-            ["server.1=a:1:7181"],
+            ["server.1=localhost:1:7181"],
             "http.port: 7181 is already used by server.1"
         ),
         (["clientPort=7181"], "n1.cfg:1: clientPort: 7181 is already used by http.port"),
@@ -166,19 +167,45 @@ import Testing
 
 @Suite struct `A port that others reach is never open by accident` {
     @Test(arguments: ["0.0.0.0", "::", "[::]", "192.168.1.4", "aviary.test", "127.0.0.1.test"])
-    func `without a token it needs http insecure`(host: String) throws {
+    func `it needs TLS or http insecure, and has no anonymous clients`(host: String) throws {
         #expect(
             refusal(of: "http.address=\(host)")?.hasPrefix(
                 "n1.cfg:1: http.address: other machines reach ") == true)
-        let (_, warnings) = try load("http.address=\(host)", "http.insecure=true")
-        #expect(warnings.count == 1)
-        #expect(warnings.first?.contains("may read and change everything") == true)
+        #expect(refusal(of: "http.address=\(host)", "\nhttp.token=0123456789") != nil)
+        let (plain, warnings) = try load("http.address=\(host)", "http.insecure=true")
+        #expect(warnings == ["http.insecure: tokens and values travel in clear text"])
+        let access = GatewayOptions(plain).access
+        #expect(access.anonymous == .none && !access.trustsLocalClients)
+        #expect(try load("http.address=\(host)", "http.tls.certificate=a.pem").warnings.isEmpty)
     }
 
-    @Test func `with a token it says that the token travels in clear text`() throws {
-        let (configuration, warnings) = try load("http.address=::", "http.token=0123456789")
-        #expect(configuration.http.token == "0123456789")
-        #expect(warnings == ["http.address is ::: tokens travel in clear text"])
+    @Test(arguments: [
+        "http.token=0123456789", "http.tokens=t", "http.hosts=proxy.test", "http.anonymous=write",
+    ])
+    func `a setting for access ends the trust in local clients`(line: String) throws {
+        #expect(GatewayOptions(Configuration()).access.trustsLocalClients)
+        #expect(try !GatewayOptions(load(line).configuration).access.trustsLocalClients)
+    }
+
+    @Test(arguments: ["http.tokens=t", "http.hosts=proxy.test"])
+    func `a sign of other clients ends anonymous access on loopback`(line: String) throws {
+        #expect(try GatewayOptions(load(line).configuration).access.anonymous == .none)
+    }
+
+    @Test func `members on other machines need TLS or quorum insecure`() throws {
+        let stores = "ssl.quorum.keyStore.location=a\nssl.quorum.trustStore.location=b\n"
+        for ensemble in [
+            "server.1=10.0.0.1:1:2", "server.1=localhost:1:2\nquorumListenOnAllIPs=true",
+        ] {
+            func problem(_ lines: String) -> String? {
+                refusal(of: "\(ensemble)\nmyid=1\n\(lines)")
+            }
+            #expect(problem("")?.contains("needs sslQuorum=true, or quorum.insecure=true") == true)
+            #expect(problem("quorum.insecure=true") == nil)
+            #expect(problem("sslQuorum=true")?.hasSuffix("keyStore.location") == true)
+            #expect(problem(stores + "sslQuorum=true") == nil)
+            #expect(problem(stores + "sslQuorum=true\nportUnification=true") != nil)
+        }
     }
 
     @Test(arguments: ["127.0.0.1", "127.1.2.3", "localhost", "LocalHost", "::1", "[::1]"])
@@ -193,8 +220,8 @@ import Testing
             }
             return try load(
                 servers.joined(separator: "\n"), "myid=1", "http.address=\(address)",
-                "http.token=0123456789"
-            ).warnings
+                "http.tls.certificate=a.pem", "quorum.insecure=true"
+            ).warnings.filter { !$0.hasPrefix("quorum.insecure") }
         }
         let machines = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
         #expect(
@@ -202,10 +229,7 @@ import Testing
                 "http.address is 127.0.0.1: members on other machines cannot reach it, so they do "
                     + "not learn when a disk of this server is full"
             ])
-        #expect(
-            try warnings(machines, "10.0.0.1") == [
-                "http.address is 10.0.0.1: tokens travel in clear text"
-            ])
+        #expect(try warnings(machines, "10.0.0.1").isEmpty)
         for machine in ["127.0.0.1", "10.0.0.1"] {
             let together = [String](repeating: machine, count: 3)
             #expect(try warnings(together, "127.0.0.1").isEmpty)

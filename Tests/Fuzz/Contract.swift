@@ -100,6 +100,7 @@ struct Contract: Sendable {
         if !random.oneIn(3), let token = seen.token(using: &random) {
             headers.append(Header(name: "Aviary-Session", value: Request.allowed(inHeader: token)))
         }
+        if random.oneIn(4) { headers += Roles.headers(using: &random) }
         var target = Array((path + (query.isEmpty ? "" : "?") + query.joined(separator: "&")).utf8)
         if random.oneIn(12) { target.mutate(using: &random) }
         var body = self.body(operation, seen, &headers, &random)

@@ -5,7 +5,8 @@ import GatewayTesting
 import Simulation
 
 /// Looks for inputs that end the process: random requests to the gateway of a lone node, damaged
-/// bytes for every parser that gets some from outside, and starts on damaged disks.
+/// connections with and without TLS, damaged bytes for every parser that gets some from outside,
+/// and starts on damaged disks.
 ///
 /// A trap ends the fuzzer too, so each input is written down before it is tried, and `--replay`
 /// tries those of a run again.
@@ -41,6 +42,15 @@ struct Fuzz: AsyncParsableCommand {
                 let requests = try await Requests(lone, seen)
                 count += try await requests.send(
                     Fuzz.requestsPerNode, until: end, seed: random.next(), journal)
+                let (records, framing) = (try Records(), try Framing(lone.gateway))
+                for _ in 0..<500 {
+                    let seed = random.next()
+                    try journal.add(.records(seed: seed))
+                    records.take(seed: seed)
+                    try journal.add(.framing(seed: seed))
+                    try framing.take(seed: seed)
+                    count += 2
+                }
                 // What is on the disk by now is read by another node, damaged.
                 return try DamagedDisks(copyOf: lone.folder)
             }
@@ -68,9 +78,12 @@ struct Fuzz: AsyncParsableCommand {
         try await LoneGateway.run(Requests.options) { lone in
             var parsers = Parsers()
             var disk = DamagedDisks([:])
+            let (records, framing) = (try Records(), try Framing(lone.gateway))
             for input in inputs {
                 switch input {
                 case .request(let request): _ = await request.send(to: lone.gateway)
+                case .records(let seed): records.take(seed: seed)
+                case .framing(let seed): try framing.take(seed: seed)
                 case .bytes: parsers.take(input)
                 case .disk(let files): disk = DamagedDisks(files)
                 case .damage: disk.take(input)

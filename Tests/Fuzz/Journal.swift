@@ -6,6 +6,10 @@ enum Input: Codable, Sendable {
     case request(Request)
     /// For one of the parsers.
     case bytes(parser: String, Data)
+    /// The seed of a TLS connection in memory.
+    case records(seed: UInt64)
+    /// The seed of a connection to the HTTP server.
+    case framing(seed: UInt64)
     /// What the inputs behind it damage.
     case disk([String: Data])
     /// Other content for one of its files.

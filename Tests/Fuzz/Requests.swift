@@ -21,6 +21,7 @@ struct Requests: Sendable {
         var options = GatewayOptions()
         options.requestTimeout = .seconds(5)
         options.maximumWait = .milliseconds(100)
+        options.access.principals = Roles.principals
         return options
     }
 
@@ -63,6 +64,7 @@ struct Requests: Sendable {
         response.stream?.finish()
         precondition((200...599).contains(response.status), "\(response.status) to \(request)")
         precondition(response.status != 500, "\(response.body) to \(request)")
+        Roles.check(response, to: request)
         seen.learn(from: response)
     }
 }

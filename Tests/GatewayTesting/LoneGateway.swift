@@ -68,7 +68,7 @@ package final class LoneGateway: Sendable {
     /// Whether the node serves and the ensemble has its name, which the first leader creates.
     private func isReady() async -> Bool {
         guard await get("/readyz").status == 200 else { return false }
-        return await !get("/v1/cluster").body.starts(with: #"{"id":null"#.utf8)
+        return node.served.lineage != nil
     }
 
     private func end() async {
@@ -161,4 +161,12 @@ package enum LoneGatewayError: Error {
     case neverReady
     /// The number of held requests, which is not the expected one.
     case waits(Int)
+}
+
+extension AccessOptions {
+    /// Does what the setting `http.token` does.
+    package mutating func setToken(_ token: String) {
+        adminToken = Principal.Proof(token: token.utf8)
+        trustsLocalClients = false
+    }
 }

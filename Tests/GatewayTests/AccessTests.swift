@@ -17,11 +17,11 @@ import Testing
         }
     }
 
-    private let loopback = OriginCheck(isLoopback: true, hosts: ["Aviary.Test", "x.test:99"])
+    private let loopback = OriginCheck(hosts: ["Aviary.Test", "x.test:99", "*.all.test"])
 
     @Test(arguments: [
         "localhost", "LOCALHOST:7181", "localhost.:7181", "127.0.0.1", "127.1.2.3:80", "[::1]:7181",
-        "a.localhost", "aviary.test", "aviary.test:5", "x.test:99",
+        "a.localhost", "aviary.test", "aviary.test:5", "x.test:99", "a.all.test",
     ])
     func `loopback names and configured ones are this server's`(host: String) {
         #expect(check(loopback, .get, host: host) == nil)
@@ -30,15 +30,15 @@ import Testing
     @Test(arguments: [
         "evil.test", "127.0.0.1.evil.test", "localhost.evil.test", "127.0.0.256", "127.0.0",
         "[::2]",
-        "x.test", "localhost:x", "localhost:123456", "[::1", "", ":80", "0.0.0.0",
+        "x.test", "localhost:x", "localhost:123456", "[::1", "all.test", "a.b.all.test", "", ":80",
+        "0.0.0.0",
     ])
-    func `other names are refused on loopback`(host: String) {
+    func `other names are refused`(host: String) {
         #expect(check(loopback, .get, host: host) == .misdirected)
-        #expect(check(OriginCheck(isLoopback: false), .get, host: host) == nil)
     }
 
     @Test func `a page of another origin may read but not change`() {
-        let gate = OriginCheck(isLoopback: true, origins: ["https://ui.test"])
+        let gate = OriginCheck(origins: ["https://ui.test"])
         let host = "localhost:7181"
         for method in [HTTPMethod.put, .post, .delete, .patch] {
             #expect(check(gate, method, host: host) == nil)
@@ -66,13 +66,16 @@ import Testing
         let head = HTTPRequestHead(
             method: .get, target: "/", headers: values.map { ("Authorization", $0) },
             peerAddress: "10.0.0.1")
-        return try Credentials(head, token: token.map(AdminToken.init))
+        var options = AccessOptions()
+        options.trustsLocalClients = false
+        if let token { options.setToken(token) }
+        return try Authenticator(options).identify(head)
     }
 
     @Test func `everybody has an address`() throws {
         let credentials = try credentials()
         #expect(credentials.identities == [Identity(scheme: "ip", id: "10.0.0.1")])
-        #expect(!credentials.isAdmin && !credentials.areGiven)
+        #expect(credentials.role == .write && !credentials.areGiven)
     }
 
     @Test func `Basic is ZooKeeper's digest identity`() throws {
@@ -82,12 +85,12 @@ import Testing
         #expect(
             credentials.identities.last
                 == Identity(scheme: "digest", id: "super:D/InIHSb7yEEbrWz8b9l71RjZJU="))
-        #expect(credentials.areGiven && !credentials.isAdmin)
+        #expect(credentials.areGiven && credentials.role == .write)
     }
 
     @Test func `the token makes the administrator`() throws {
-        #expect(try credentials("Bearer secret").isAdmin)
-        #expect(try credentials("bearer  secret").isAdmin)
+        #expect(try credentials("Bearer secret").role == .admin)
+        #expect(try credentials("bearer  secret").role == .admin)
     }
 
     @Test(arguments: [
@@ -104,19 +107,9 @@ import Testing
     }
 
     @Test func `who may administer`() throws {
-        let nobody = try credentials()
-        let user = try credentials("Basic dTpw")
-        let admin = try credentials("Bearer secret")
-        let token = AdminToken("secret")
-        for isLoopback in [true, false] {
-            let policy = AdminPolicy(token: token, isLoopback: isLoopback)
-            #expect(problem { try policy.check(nobody) } == .unauthenticated)
-            #expect(problem { try policy.check(user) } == .forbidden)
-            #expect(problem { try policy.check(admin) } == nil)
-        }
-        #expect(problem { try AdminPolicy(token: nil, isLoopback: true).check(nobody) } == nil)
-        #expect(
-            problem { try AdminPolicy(token: nil, isLoopback: false).check(nobody) } == .forbidden)
+        #expect(problem { try credentials().require(.admin) } == .unauthenticated)
+        #expect(problem { try credentials("Basic dTpw").require(.admin) } == .forbidden)
+        #expect(problem { try credentials("Bearer secret").require(.admin) } == nil)
     }
 }
 

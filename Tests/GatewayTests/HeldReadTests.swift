@@ -208,7 +208,7 @@ import Testing
             _ = await held
         }
         var options = GatewayOptions()
-        options.token = AdminToken("secret-token")
+        options.access.setToken("secret-token")
         try await LoneGateway.run(options) { lone in
             #expect(await lone.get("/v1/watchers").status == 401)
         }

@@ -38,7 +38,7 @@ import ZnodeTree
 
     @Test func `only the session of a lock's entry can delete it`() async throws {
         var options = GatewayOptions()
-        options.token = AdminToken("secret-token")
+        options.access.setToken("secret-token")
         try await LoneGateway.run(options) { lone in
             let (alice, bob) = (try await lone.session(), try await lone.session())
             let first = await lone.send(.post, "/v1/locks/l", "", [alice])
@@ -51,7 +51,7 @@ import ZnodeTree
 
     @Test func `who has no access to a lock has none to its entries`() async throws {
         var options = GatewayOptions()
-        options.token = AdminToken("secret-token")
+        options.access.setToken("secret-token")
         try await LoneGateway.run(options) { lone in
             let team = basic("team:x")
             let alice = try await lone.session()

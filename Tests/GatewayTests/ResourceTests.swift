@@ -132,7 +132,7 @@ import ZnodeTree
 
     @Test func `the token is ZooKeeper's super, and the secret is nobody's`() async throws {
         var options = GatewayOptions()
-        options.token = AdminToken("open sesame")
+        options.access.setToken("open sesame")
         let admin = [(name: "Authorization", value: "Bearer open sesame")]
         try await LoneGateway.run(options) { lone in
             _ = await lone.send(.put, "/v1/znodes/a", "x")

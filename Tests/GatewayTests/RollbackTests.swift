@@ -227,7 +227,7 @@ import Testing
 
     @Test func `only administrators look back over everything`() async throws {
         var options = GatewayOptions()
-        options.token = AdminToken("open sesame")
+        options.access.setToken("open sesame")
         try await LoneGateway.run(options) { lone in
             let body = #"{"to":1,"path":"/","dryRun":true}"#
             #expect(await lone.send(.post, "/v1/rollbacks", body).status == 401)

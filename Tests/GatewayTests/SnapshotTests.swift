@@ -38,7 +38,7 @@ import Testing
             #expect(conditional.status == 400)
         }
         var options = GatewayOptions()
-        options.token = AdminToken("a secret token")
+        options.access.setToken("a secret token")
         try await LoneGateway.run(options) { lone in
             for (method, target) in [
                 (HTTPMethod.get, "/v1/snapshots"), (.post, "/v1/snapshots"),

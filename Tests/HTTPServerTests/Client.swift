@@ -1,9 +1,12 @@
 import Glibc
+import TLS
 
 /// A raw connection to a server under test.
 final class Client {
     private(set) var socket: Int32
     private var received: [UInt8] = []
+    /// Nil without TLS, and before the first bytes are sent.
+    private var tls: TLSStream?
 
     init(address: String = "127.0.0.1", port: Int, from source: String? = nil) throws {
         socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
@@ -55,6 +58,25 @@ final class Client {
     }
 
     func send(_ bytes: [UInt8]) throws {
+        guard usesTLS else { return try sendRaw(bytes) }
+        let stream = try tls ?? handshake()
+        tls = stream
+        try bytes.withUnsafeBytes(stream.write)
+        try sendRaw(stream.takeOutput())
+    }
+
+    private func handshake() throws -> TLSStream {
+        let profile = TLSProfile(try TLSContext(TLSContext.Settings()), .none)
+        let stream = try TLSStream(.client(serverName: "127.0.0.1"), profile)
+        while try !stream.handshake() {
+            try sendRaw(stream.takeOutput())
+            guard let bytes = try readRaw() else { throw ClientError.system(ECONNRESET) }
+            bytes.withUnsafeBytes(stream.receive)
+        }
+        return stream
+    }
+
+    private func sendRaw(_ bytes: [UInt8]) throws {
         var sent = 0
         while sent < bytes.count {
             let count = bytes[sent...].withUnsafeBytes {
@@ -164,12 +186,26 @@ final class Client {
 
     /// - Returns: False at the end of the connection.
     private func readMore() throws -> Bool {
+        let before = received.count
+        while received.count == before {
+            guard let bytes = try readRaw() else { return false }
+            guard let tls else {
+                received += bytes
+                continue
+            }
+            bytes.withUnsafeBytes(tls.receive)
+            if try !tls.read({ received += $0 }) { break }
+        }
+        return received.count > before
+    }
+
+    /// - Returns: Nil at the end of the connection.
+    private func readRaw() throws -> [UInt8]? {
         var buffer = [UInt8](repeating: 0, count: 65_536)
         let count = recv(socket, &buffer, buffer.count, 0)
-        if count == 0 || (count < 0 && errno == ECONNRESET) { return false }
+        if count == 0 || (count < 0 && errno == ECONNRESET) { return nil }
         guard count > 0 else { throw ClientError.system(errno) }
-        received.append(contentsOf: buffer[..<count])
-        return true
+        return Array(buffer[..<count])
     }
 }
 

@@ -107,7 +107,7 @@ import Testing
                 #expect(try client.response()?.status == 200)
             }
             try client.send(put(400_000))
-            #expect(try client.response()?["x-code"] == "busy")
+            #expect(try client.response()?["x-code"] == "overloaded")
             try client.send(put(5))
             #expect(try client.response()?.status == 200)
         }
@@ -123,7 +123,7 @@ import Testing
             try waiting.send(put("/park"))
             try eventually { handler.parkedCount == 1 }
             try other.send(put("/large"))
-            #expect(try other.response()?["x-code"] == "busy")
+            #expect(try other.response()?["x-code"] == "overloaded")
             handler.release()
             #expect(try waiting.response()?.status == 200)
             try eventually {
@@ -150,7 +150,7 @@ import Testing
             // It has closed its connection.
             try eventually { handler.gone == 1 }
             try other.send(put("/large"))
-            #expect(try other.response()?["x-code"] == "busy")
+            #expect(try other.response()?["x-code"] == "overloaded")
             handler.release()
             try other.send(put("/large"))
             #expect(try other.response()?.status == 200)
@@ -170,7 +170,7 @@ import Testing
         try withServer({ $0.answerMemoryBytes = 500_000 }) { server, _ in
             let client = try Client(port: server.port)
             try client.send(get)
-            #expect(try client.response()?["x-code"] == "busy")
+            #expect(try client.response()?["x-code"] == "overloaded")
             // A write has been applied, and its answer says so.
             try client.send("PUT /long HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n")
             #expect(try client.response()?.status == 200)

@@ -4,7 +4,8 @@ import Testing
 @testable import HTTPServer
 
 /// Requests that have waited so long that they left the library.
-@Suite struct OutsideTests {
+@Suite(.disabled(if: usesTLS, "connections with TLS never leave the library"))
+struct OutsideTests {
     static let park = "GET /park HTTP/1.1\r\nHost: x\r\n\r\n"
     private static let get = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
 

@@ -96,7 +96,9 @@ import Testing
     }
 
     /// How a client ends, and whether what its answer gives away is taken back.
-    @Test(arguments: ["stays", "leaves", "breaks", "stops sending"], [false, true])
+    @Test(
+        arguments: ["stays", "leaves", "breaks", "stops sending"],
+        usesTLS ? [false] : [false, true])
     func `an answer that nobody gets is taken back`(end: String, isOutside: Bool) throws {
         try withServer { server, handler in
             let client = try Client(port: server.port)

@@ -53,6 +53,7 @@ import Testing
             #expect(answer.ranges(of: "HTTP/1.1 \(probe.status) ").count == 1, "\(answer)")
             #expect(!answer.contains(" 200 "))
             #expect(answer.lowercased().contains("connection: close"))
+            #expect(answer.contains("X-Code: "), "the handler must make the answer: \(answer)")
         }
     }
 
@@ -212,7 +213,7 @@ import Testing
                 ProbeTests.put + "Transfer-Encoding: chunked\r\n\r\n\(size)\r\nhello\r\n0\r\n\r\n")
             client.finishSending()
             let answer = try client.rest()
-            #expect(answer.hasPrefix("HTTP/1.1 4"), "\(answer)")
+            #expect(answer.hasPrefix("HTTP/1.1 4") && answer.contains("X-Code: "), "\(answer)")
             #expect(handler.handledCount == 0)
         }
     }

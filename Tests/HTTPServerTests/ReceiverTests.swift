@@ -140,7 +140,8 @@ import Testing
         }
     }
 
-    @Test func `it is the same for a request that has waited for long`() throws {
+    @Test(.disabled(if: usesTLS, "connections with TLS never leave the library"))
+    func `it is the same for a request that has waited for long`() throws {
         try withServer { server, handler in
             let client = try Client(port: server.port)
             for method in ["GET", "HEAD", "GET"] {
@@ -162,7 +163,8 @@ import Testing
         }
     }
 
-    @Test func `a body that is held up for long stays where it is`() throws {
+    @Test(.disabled(if: usesTLS, "connections with TLS never leave the library"))
+    func `a body that is held up for long stays where it is`() throws {
         try withServer { server, handler in
             let client = try paused(server, handler)
             // When a request that came later has left, this one has been looked at as well.

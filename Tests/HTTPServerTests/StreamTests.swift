@@ -243,7 +243,7 @@ import Testing
     }
 
     @Test func `a stream may be written by many threads at once`() async throws {
-        let configuration = HTTPServerConfiguration()
+        let configuration = try HTTPServerConfiguration.forTests()
         let handler = TestHandler()
         let server = HTTPServer(configuration, handler: handler)
         try server.start()

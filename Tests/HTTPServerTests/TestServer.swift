@@ -1,12 +1,27 @@
+import Glibc
 import HTTPServer
 import Synchronization
+import TLS
+import TLSTesting
+
+/// With `AVIARY_TEST_TLS` set, all servers and clients of these tests use TLS.
+let usesTLS = getenv("AVIARY_TEST_TLS") != nil
+
+extension HTTPServerConfiguration {
+    /// The defaults, with TLS if `usesTLS` is true.
+    static func forTests() throws -> Self {
+        var configuration = Self()
+        if usesTLS { configuration.tls = TLSProfile(try TestAuthority().context("server"), .none) }
+        return configuration
+    }
+}
 
 /// A server on a free port with a small handler, stopped at the end of `body`.
 func withServer(
     _ configure: (inout HTTPServerConfiguration) -> Void = { _ in },
     _ body: (HTTPServer, TestHandler) throws -> Void
 ) throws {
-    var configuration = HTTPServerConfiguration()
+    var configuration = try HTTPServerConfiguration.forTests()
     configure(&configuration)
     let handler = TestHandler()
     let server = HTTPServer(configuration, handler: handler)
@@ -15,10 +30,10 @@ func withServer(
     try body(server, handler)
 }
 
-/// Answers `/echo` with method, target and body, parks `/park` and `/quiet` until `release`, answers `/stream`
-/// with a stream to be written to, `/late` with one when it is released, `/endless` with one that
-/// never runs dry, and everything else with `ok`. Bodies are limited to 1,000 bytes, those of `/large` and `/park` to
-/// 10 MiB.
+/// Answers `/echo` with method, target and body, parks `/park` and `/quiet` until `release`,
+/// answers `/stream` with a stream to be written to, `/late` with one when it is released,
+/// `/endless` with one that never runs dry, and everything else with `ok`. Bodies are limited to
+/// 1,000 bytes, those of `/large` and `/park` to 10 MiB.
 final class TestHandler: HTTPHandler {
     /// With their requests, as a handler that goes on with them.
     private let parked = Mutex<[(exchange: HTTPExchange, request: HTTPRequest)]>([])
@@ -121,6 +136,12 @@ final class TestHandler: HTTPHandler {
         response.headers.add("X-Code", refusal.code)
         return response
     }
+
+    func isEssential(_ head: HTTPRequestHead) -> Bool {
+        head.rawPath.elementsEqual("/essential".utf8)
+    }
+
+    func certificateRefused(from address: String, reason: String) {}
 
     /// Answers everything that is parked.
     ///

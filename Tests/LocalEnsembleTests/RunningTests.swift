@@ -146,14 +146,14 @@ import Testing
 @Suite(.serialized) struct `Signals that end a process` {
     @Test(.timeLimit(.minutes(1)), arguments: [SIGINT, SIGTERM])
     func `are waited for instead`(number: Int32) async {
-        let signals = TerminationSignals()
+        let signals = Signals(SIGINT, SIGTERM)
         kill(getpid(), number)
         await signals.wait()
     }
 
     @Test(.timeLimit(.minutes(1))) func `need not come`() async {
-        let signals = TerminationSignals()
-        let waiting = Task { await signals.wait() }
+        let signals = Signals(SIGINT, SIGTERM)
+        let waiting = Task { _ = await signals.wait() }
         waiting.cancel()
         await waiting.value
     }

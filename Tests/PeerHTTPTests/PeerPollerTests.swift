@@ -14,12 +14,8 @@ import Testing
             self.answer = answer
         }
 
-        func bodyPolicy(for head: HTTPRequestHead) -> BodyPolicy { .accept(limit: 0) }
         func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {
             request.head.rawPath.elementsEqual("/v1/node".utf8) ? answer : HTTPResponse(status: 404)
-        }
-        func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {
-            HTTPResponse(status: refusal.status)
         }
     }
 
@@ -38,7 +34,7 @@ import Testing
         let answer = HTTPResponse(status: 200, body: Array("hello".utf8))
         let server = HTTPServer(HTTPServerConfiguration(), handler: Handler(answer))
         try server.start()
-        let address = "127.0.0.1:\(server.port)"
+        let address = "http://127.0.0.1:\(server.port)"
         let poller = PeerPoller(path: "/v1/node")
         poller.start(addresses: { [2: address] }, isInHurry: { true })
         let good = try await report(poller, 2) { $0.isReachable }
@@ -60,17 +56,17 @@ import Testing
         let port = try #require(listener.localAddress?.port)
         var request = PeerRequest("/v1/node")
         request.timeout = .milliseconds(200)
-        #expect(await request.ask("127.0.0.1:\(port)") == .silence)
+        #expect(await PeerClient().ask(request, of: 2, at: "http://127.0.0.1:\(port)") == .silence)
         try await listener.close()
-        #expect(await request.ask("127.0.0.1:\(port)") == .refused)
-        #expect(await request.ask("nonsense") == .useless)
+        #expect(await PeerClient().ask(request, of: 2, at: "http://127.0.0.1:\(port)") == .refused)
+        #expect(await PeerClient().ask(request, of: 2, at: "nonsense") == .useless)
     }
 
     @Test func `an answer other than 200 is none`() async throws {
         let server = HTTPServer(
             HTTPServerConfiguration(), handler: Handler(HTTPResponse(status: 503)))
         try server.start()
-        let address = "127.0.0.1:\(server.port)"
+        let address = "http://127.0.0.1:\(server.port)"
         let poller = PeerPoller(path: "/v1/node")
         poller.start(addresses: { [2: address, 3: "nonsense"] }, isInHurry: { true })
         for peer: PeerID in [2, 3] {

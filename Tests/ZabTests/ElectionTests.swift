@@ -73,8 +73,8 @@ import Testing
         #expect(server.status.leader == 3)
     }
 
-    /// Others may still pass on what it said before it lost something, and a quorum that needs them would
-    /// never agree.
+    /// Others may still pass on what it said before it lost something, and a quorum that needs them
+    /// would never agree.
     @Test func `a vote is taken back when its candidate says that it is none`() {
         var server = PeerHarness(log: log(1, 1...5), accepted: 1, current: 1)
         server.hear(.looking, for: 3, at: zxid(1, 5), epoch: 1, from: 2)
@@ -83,7 +83,8 @@ import Testing
         #expect(effects.notifications(to: 2).map(\.electionEpoch) == [2])
     }
 
-    /// Seed 876831103072: it supported a candidate whose own vote was for it, and neither ever heard why.
+    /// Seed 876831103072: it supported a candidate whose own vote was for it, and neither ever
+    /// heard why.
     @Test func `a server that may not lead says so to whoever votes for it`() {
         let bound = Bound(epoch: 1, zxid: zxid(1, 5))
         var server = PeerHarness(
@@ -338,14 +339,54 @@ import Testing
     }
 
     /// Perhaps a firewall blocks the port for learners.
-    @Test func `a leader that no quorum could follow lets others lead for 10 s`() {
+    @Test func `a leader that no quorum could follow lets others lead for an initLimit per voter`()
+    {
         var server = PeerHarness(id: 3)
         #expect(server.effects.notifications(to: 2).map(\.standing?.canLead) == [true])
         server.winElection()
         #expect(server.status.role == .leading)
         server.pass(4_000)
         #expect(server.drain().notifications(to: 2).map(\.standing?.canLead) == [false])
-        #expect(server.pass(12_000).notifications(to: 2).last?.standing?.canLead == true)
+        #expect(server.pass(55_000).notifications(to: 2).last?.standing?.canLead == false)
+        #expect(server.pass(7_000).notifications(to: 2).last?.standing?.canLead == true)
+    }
+
+    /// Perhaps its network is so slow that it loses each quorum again.
+    @Test func `a leader that loses its quorum twice in a row lets others lead`() {
+        var server = PeerHarness(id: 3)
+        for canLead in [true, false] {
+            let follower = server.lead(with: [1])[0]
+            server.step(.learnerClosed(follower))
+            #expect(server.drain().notifications(to: 2).map(\.standing?.canLead) == [canLead])
+        }
+    }
+
+    @Test func `a candidate that lets others lead is passed over even if it is ahead`() {
+        var server = PeerHarness(log: log(1, 1...1), accepted: 1, current: 1)
+        let best = Vote(leader: 3, zxid: zxid(1, 9), peerEpoch: 1)
+        _ = hear(3, for: best, own: 9, reaching: [1, 2, 3], canLead: false, &server)
+        let effects = hear(2, for: best, own: 1, reaching: [1, 2, 3], &server)
+        #expect(effects.notifications(to: 3).last?.leader == 2)
+    }
+
+    /// Servers 4 and 5 have begun the first epoch after a restore, but they are no quorum.
+    @Test func `servers with restored data elect one of themselves if the others refuse them`() {
+        let epoch: Epoch = 1 << 20
+        var server = PeerHarness(
+            of: [1, 2, 3, 4, 5], floor: zxid(epoch, 0), committed: zxid(epoch, 0),
+            accepted: epoch + 1, current: epoch)
+        server.pass(1_000)
+        var votes: [PeerID] = []
+        for voter: PeerID in [5, 4, 3, 2] {
+            let standing = Notification.Standing(
+                epoch: voter > 3 ? epoch + 1 : epoch, zxid: zxid(epoch, 0), canLead: true,
+                reachable: [1, 2, 3, 4, 5])
+            server.hear(
+                .looking, for: voter, at: standing.zxid, epoch: standing.epoch, from: voter,
+                standing: standing)
+            votes += server.effects.notifications(to: 2).map(\.leader)
+        }
+        #expect(votes.last == 3)
     }
 
     @Test func `a candidate that asks for a pause loses to one with the same history only`() {

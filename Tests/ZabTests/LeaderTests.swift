@@ -64,17 +64,19 @@ import Testing
         #expect(leader.status.phase == .broadcast)
     }
 
-    /// The first voter may have lost its disk, and may follow the old leader again.
-    @Test func `a promise counts only if the voter confirms it after the last promise`() {
+    /// Each voter may have lost its disk since its promise, and may follow the old leader again.
+    @Test func `a promise counts only if the voter confirms it after all promises have arrived`() {
         var leader = PeerHarness(id: 5, of: [1, 2, 3, 4, 5])
         leader.winElection()
         let (first, second, third) = (leader.introduce(1), leader.introduce(2), leader.introduce(3))
         leader.promise(current: 0, last: .zero, ends: EpochEnds(), on: first)
         leader.promise(current: 0, last: .zero, ends: EpochEnds(), on: second)
-        #expect(leader.effects.to(first) == ["PING 0|2"])
+        #expect(leader.effects.to(first) + leader.effects.to(second) == ["PING 0|2", "PING 0|2"])
+        leader.receive(.ping, zxid(0, 2), on: first)
         #expect(leader.peer.state.currentEpoch == 0)
         leader.promise(current: 0, last: .zero, ends: EpochEnds(), on: third)
-        leader.receive(.ping, zxid(0, 2), on: first)
+        leader.receive(.ping, zxid(0, 2), on: second)
+        leader.receive(.ping, zxid(0, 3), on: third)
         #expect(leader.peer.state.currentEpoch == 0)
         leader.receive(.ping, zxid(0, 3), on: second)
         #expect(leader.peer.state.currentEpoch == 1)
@@ -154,8 +156,8 @@ import Testing
         #expect(leader.peer.state.acceptedEpoch == 9)
     }
 
-    /// The others may have elected another leader meanwhile. A server that waited for the whole initLimit
-    /// was away for 20 seconds.
+    /// The others may have elected another leader meanwhile. A server that waited for the whole
+    /// initLimit was away for 20 seconds.
     @Test func `a leader to whom nobody comes gives up soon`() {
         var leader = PeerHarness(id: 3)
         leader.winElection()
@@ -343,8 +345,8 @@ import Testing
         #expect((30...34).contains(seconds))
     }
 
-    /// The network may drop large packets only. With small messages alone, the leader would keep its
-    /// quorum, and no large write would ever arrive.
+    /// The network may drop large packets only. With small messages alone, the leader would keep
+    /// its quorum, and no large write would ever arrive.
     @Test func `LEADERINFO, PING and their answers are larger than a packet of any network`() {
         var leader = PeerHarness(id: 3)
         leader.winElection()

@@ -52,6 +52,17 @@ import ZnodeTree
         #expect(applied.tree.liveBytes == empty)
     }
 
+    @Test func `the path of each quota counts`() {
+        var applied = AppliedTree()
+        let long = "/zookeeper/quota/" + String(repeating: "n", count: 100_000)
+        applied.create(ZnodePath(long), "")
+        for number in 0..<20 {
+            applied.create(ZnodePath("\(long)/\(number)"), "")
+            applied.create(ZnodePath("\(long)/\(number)/zookeeper_limits"), "count=1")
+        }
+        #expect(applied.tree.liveBytes > 2_000_000)
+    }
+
     @Test func `memory of what is overwritten and deleted is used again`() {
         var applied = AppliedTree()
         let value = String(repeating: "v", count: 300)

@@ -19,7 +19,8 @@ extension OriginCheck {
                 "Access-Control-Allow-Headers",
                 """
                 Authorization, Content-Type, If-Match, If-None-Match, Prefer, Aviary-Session, \
-                Aviary-Min-Zxid, Aviary-Fence, Idempotency-Key, Request-Id, Last-Event-ID
+                Aviary-Auth, Aviary-Min-Zxid, Aviary-Fence, Idempotency-Key, Request-Id, \
+                Last-Event-ID
                 """)
             response.headers.add("Access-Control-Max-Age", "600")
         }

@@ -3,21 +3,19 @@ import Jute
 
 /// Refuses requests that foreign web pages send through a user's browser.
 ///
-/// If the server is bound to a loopback address, the header `Host` must be a loopback name or a
-/// configured name. Without this check, a web page could reach the server under the page's own host
-/// name (DNS rebinding). A request that changes something is refused if its `Origin` is neither
-/// this server nor a configured origin.
+/// The header `Host` must be a loopback name, or a name or address of this server or of another
+/// member. Without this check, a web page could reach the server under the page's own host name
+/// (DNS rebinding). A request that changes something is refused if its `Origin` is neither this
+/// server nor a configured origin.
 package struct OriginCheck: Sendable {
-    /// Whether the server is bound to a loopback address.
-    private let isLoopback: Bool
-    /// `http.hosts`: the host names of this server, besides the loopback names.
-    private let hosts: [String]
+    /// The names and addresses of this server, besides the loopback names. A name that begins with
+    /// `*.` stands for all names with one more label, as in certificates.
+    private let hosts: Set<String>
     /// `http.cors.origins`.
     let origins: [String]
 
-    package init(isLoopback: Bool, hosts: [String] = [], origins: [String] = []) {
-        self.isLoopback = isLoopback
-        self.hosts = hosts.map { $0.lowercased() }
+    package init(hosts: [String] = [], origins: [String] = []) {
+        self.hosts = Set(hosts.map { $0.lowercased() })
         self.origins = origins.map { $0.lowercased() }
     }
 
@@ -26,13 +24,14 @@ package struct OriginCheck: Sendable {
     /// - Throws: `misdirected` for a wrong `Host`, `forbidden` for a wrong `Origin`.
     package func check(_ head: HTTPRequestHead) throws(Problem) {
         let isRead = head.method == .get || head.method == .head || head.method == .options
-        let isPlain = isLoopback && OriginCheck.isPlainLoopback(head.headers["Host"])
-        if isRead && (isPlain || !isLoopback) { return }
+        let isPlain = OriginCheck.isPlainLoopback(head.headers["Host"])
+        if isRead && isPlain { return }
         let host = head.headers["Host"].flatMap { String(ascii: $0)?.lowercased() }
         if host == nil, head.headers.contains("Host") { throw Problem(.misdirected) }
-        if isLoopback, !isPlain, let host {
+        if !isPlain, let host {
             guard let name = OriginCheck.name(ofHost: host),
-                name.isLoopbackHost || hosts.contains(name) || hosts.contains(host)
+                hosts.contains(name) || hosts.contains(host) || name.isLoopbackHost
+                    || hosts.contains("*" + name.drop { $0 != "." })
             else { throw Problem(.misdirected) }
         }
         if isRead { return }
@@ -41,6 +40,13 @@ package struct OriginCheck: Sendable {
         guard stated.count == 1, let text = String(ascii: stated[0]),
             isAllowed(text.lowercased(), host: host)
         else { throw Problem(.forbidden, "Web pages of this origin may not change anything here.") }
+    }
+
+    /// Whether the header `Host` has a loopback name.
+    static func isLoopback(_ host: ArraySlice<UInt8>?) -> Bool {
+        isPlainLoopback(host)
+            || host.flatMap { String(ascii: $0) }.flatMap { name(ofHost: $0.lowercased()) }?
+                .isLoopbackHost == true
     }
 
     /// Whether the header `Host` has one of the three usual loopback names. This check is faster

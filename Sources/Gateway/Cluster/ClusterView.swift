@@ -83,6 +83,7 @@ extension ClusterMember {
         json.member("version", version)
         json.object("addresses") { json in
             json.member("http", httpAddress)
+            json.member("url", url)
             json.member("quorum", quorumAddress)
             json.member("election", electionAddress)
         }
@@ -101,6 +102,8 @@ struct ClusterMember: Equatable, Sendable {
     var lastContactMs: Int64?
     var version: String?
     var httpAddress: String?
+    /// `httpAddress` with its scheme.
+    var url: String?
     var quorumAddress: String?
     var electionAddress: String?
     var alarms: [String] = []

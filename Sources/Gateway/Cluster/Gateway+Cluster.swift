@@ -79,6 +79,7 @@ extension Gateway {
             member.quorumAddress = entry?.quorumAddress
             member.electionAddress = entry?.electionAddress
             member.httpAddress = announcements[id].map { self.members.reachable($0.http, id) }
+            member.url = announcements[id].map { self.members.url(of: id, $0) }
             member.version = announcements[id]?.version
             if id == status.id {
                 member.role = status.role.rawValue
@@ -121,6 +122,7 @@ extension Gateway {
     package func stop() async {
         await tasks.stop()
         await members.stop()
+        audit.flush()
     }
 
     /// Checks whether the state of the cluster has changed. If so, wakes the requests that wait for
@@ -178,7 +180,7 @@ extension Gateway {
             }
             // Only administrators and members get the digests. A client that knows all values
             // except a secret one could use a digest to find the secret value.
-            if admin.allows(call.credentials) || isFromMember(call, for: .status) {
+            if call.credentials.role == .admin || call.credentials.isMember {
                 json.object("digests") { json in
                     for (zxid, digest) in node.digests.sorted(by: { $0.key < $1.key }) {
                         json.key(text: "\(zxid)")
@@ -225,6 +227,7 @@ final class ClusterStream: Sendable {
     private static let interval = Duration.seconds(1)
 
     private let gateway: Gateway
+    private let credentials: Credentials
     private let stream: HTTPBodyStream
     /// Keeps the client's session alive.
     private let use: SessionUse?
@@ -234,6 +237,7 @@ final class ClusterStream: Sendable {
         let stream = HTTPBodyStream()
         self.gateway = gateway
         self.stream = stream
+        credentials = call.credentials
         use = gateway.node.sessionUses.begin(call.session, silence: { stream.peerSilence })
     }
 
@@ -272,6 +276,10 @@ final class ClusterStream: Sendable {
     }
 
     private func take(_ signal: WaitService.Signal) {
+        guard gateway.authenticator.isCurrent(credentials) else {
+            stream.finish(flush: false)
+            return end()
+        }
         state.withLock { state in
             guard !state.isOver, let wait = state.wait else { return }
             // If the client has not received the last state yet, send nothing now. The next signal

@@ -121,7 +121,7 @@ extension HistoricTransaction {
 
 /// Which events a client wants.
 struct EventFilter: Sendable {
-    private let paths: Set<ZnodePath>
+    let paths: Set<ZnodePath>
     /// The elements of `paths` if there are at most 8, otherwise empty; for `mayMatch`.
     private let fewPaths: [ZnodePath]
     private let subtrees: SubtreeTable<Void>

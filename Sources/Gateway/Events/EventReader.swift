@@ -12,8 +12,6 @@ struct EventBatch: Sendable {
     var next: EventCursor
     /// Whether the history continues after `next`.
     var hasMore = false
-    /// Whether the batch has ended early because the filter had to examine long paths.
-    var wasSlow = false
     /// How far the transaction at `next` has been read. With this value, it is faster to read the
     /// next batch.
     var progress = EventProgress()
@@ -31,6 +29,8 @@ struct EventReader: Sendable {
         case batch(EventBatch)
         /// The events are no longer in memory, but on disk.
         case onDisk
+        /// The events have long paths or large ACLs, and `isQuick` is set.
+        case slow
         /// This node no longer has the events: its history begins after `floor`.
         case expired(floor: Zxid)
     }
@@ -43,16 +43,27 @@ struct EventReader: Sendable {
     /// Whether a batch can end within a transaction. If false, a batch that has reached the limit
     /// still gets the remaining events of its last transaction.
     var partsTransactions = false
+    /// Whether the read runs on a thread that other clients need. If so, it gives up early.
+    var isQuick = false
+
+    /// This reader, with `isQuick` set.
+    var quick: EventReader {
+        var reader = self
+        reader.isQuick = true
+        return reader
+    }
 
     private static let mostTransactions = 1_000
-    /// A batch ends when its values have this total size. The size is limited because the answer
-    /// stays in memory until the client has read it. `longestPiece` is for batches that can end
-    /// within a transaction, and `longestBatch` is for other batches.
+    /// A batch ends when its values and paths have this total size. The size is limited because the
+    /// answer stays in memory until the client has read it. `longestPiece` is for batches that can
+    /// end within a transaction, and `longestBatch` is for other batches.
     private static let longestPiece = 256 << 10
     private static let longestBatch = 8 << 20
-    /// A batch also ends after a transaction if the filter has examined this many bytes of paths.
-    /// Otherwise long paths that the client does not want could keep the thread busy.
+    /// A batch also ends after a transaction if this many bytes of paths and ACLs were examined.
+    /// Otherwise events that the client does not get could keep the thread busy.
     private static let mostExaminedBytes = 1 << 20
+    /// Like `mostExaminedBytes`, for `isQuick`.
+    private static let mostQuickBytes = 32 << 10
 
     /// Reads events from memory.
     ///
@@ -89,16 +100,17 @@ struct EventReader: Sendable {
     ) -> Outcome {
         switch excerpt {
         case .transactions(let transactions, let through):
-            .batch(batch(transactions, through, cursor, progress))
+            batch(transactions, through, cursor, progress).map(Outcome.batch) ?? .slow
         case .onDisk: .onDisk
         case .gone(let floor): .expired(floor: floor)
         }
     }
 
+    /// - Returns: Nil if the read is too slow for `isQuick`.
     private func batch(
         _ transactions: [HistoricTransaction], _ through: Zxid, _ cursor: EventCursor,
         _ progress: EventProgress
-    ) -> EventBatch {
+    ) -> EventBatch? {
         var batch = EventBatch(next: cursor)
         var progress = progress
         var access = RememberedAccess(for: credentials.identities)
@@ -106,16 +118,27 @@ struct EventReader: Sendable {
         let mostBytes = partsTransactions ? EventReader.longestPiece : EventReader.longestBatch
         var isFull: Bool { batch.events.count >= limit || bytes >= mostBytes }
         var mustEnd: Bool { isFull || examinedBytes >= EventReader.mostExaminedBytes }
+        var isTooSlow: Bool { isQuick && examinedBytes > EventReader.mostQuickBytes }
         for transaction in transactions {
             let start = transaction.zxid == cursor.zxid ? cursor.position ?? .max : 0
             transaction.forEachEvent(from: start, &progress, where: filter.mayMatch) { event in
                 examinedBytes += event.path.bytes.count
-                if filter.matches(event), maySee(event, &access) {
+                guard !isTooSlow, filter.matches(event) else { return !isTooSlow }
+                let acls = [event.znode.acl, gateway.node.served.read { $0.acl(of: event.path) }]
+                examinedBytes += acls.reduce(0) { $0 + Gateway.work(toCheck: $1 ?? []) }
+                if isTooSlow { return false }
+                // The ACL that the znode had at the time of the event must allow reading. If the
+                // znode still exists, its present ACL must allow this too.
+                if event.path != SystemPath.secret,
+                    acls.allSatisfy({ $0.map { access.allows(.read, by: $0) } ?? true })
+                {
                     batch.events.append(event)
+                    bytes += event.path.bytes.count
                     if filter.includesValue { bytes += event.data?.count ?? 0 }
                 }
                 return !partsTransactions || !isFull
             }
+            if isTooSlow { return nil }
             if partsTransactions, isFull, let last = batch.events.last {
                 // This transaction may have more events. So the next batch begins within this
                 // transaction.
@@ -129,18 +152,7 @@ struct EventReader: Sendable {
             if mustEnd { break }
         }
         if !mustEnd { batch.next.advance(through: through) }
-        batch.wasSlow = examinedBytes >= EventReader.mostExaminedBytes
         batch.hasMore = batch.next.zxid < gateway.node.history.last
         return batch
-    }
-
-    /// Whether the client is allowed to see an event. The ACL that the znode had at the time of the
-    /// event must allow reading. If the znode still exists, its present ACL must allow this too.
-    private func maySee(_ event: Event, _ access: inout RememberedAccess) -> Bool {
-        guard event.path != SystemPath.secret, access.allows(.read, by: event.znode.acl) else {
-            return false
-        }
-        let current = gateway.node.served.read { $0.acl(of: event.path) }
-        return current.map { access.allows(.read, by: $0) } ?? true
     }
 }

@@ -135,18 +135,17 @@ final class EventStream: Sendable {
     /// made on an HTTP thread.
     private static let catchingUp = DispatchQueue(label: "aviary.streams", qos: .userInitiated)
 
-    /// Reads the next events on another thread, and sends them from the queue `catchingUp`. It can
+    /// Reads the next events and sends them on another thread. It can
     /// take long to skip the events that the client does not want, so the read holds no lock.
     private func pumpAside(_ state: inout State) {
         state.isReading = true
         EventStream.catchingUp.async { [cursor = state.cursor, progress = state.progress] in
-            self.reader.read(from: cursor, progress) { outcome in
-                EventStream.catchingUp.async { self.continueAside(outcome) }
-            }
+            // The batch is sent in the same job. Many batches in a queue could fill the memory.
+            self.reader.read(from: cursor, progress, complete: self.continueAside)
         }
     }
 
-    /// Continues the stream with what `pumpAside` has read. Runs on the queue `catchingUp`.
+    /// Continues the stream with what `pumpAside` has read.
     private func continueAside(_ outcome: EventReader.Outcome) {
         state.withLock { state in
             state.isReading = false
@@ -204,6 +203,9 @@ final class EventStream: Sendable {
     ///   - prefersAside: Whether new transactions must be read by `pumpAside`.
     private func pump(_ state: inout State, prefersAside: Bool = false) {
         guard isIdle(state), !state.isOver else { return }
+        guard gateway.authenticator.isCurrent(reader.credentials) else {
+            return dismiss("revoked", &state)
+        }
         guard state.revocations == gateway.node.history.revocations else {
             return expire(&state)
         }
@@ -212,7 +214,7 @@ final class EventStream: Sendable {
         if state.cursor.history == 0 { state.cursor.history = gateway.historyName }
         guard [0, state.cursor.history].contains(gateway.historyName) else { return expire(&state) }
         if prefersAside, state.cursor.after < gateway.node.history.last { return pumpAside(&state) }
-        proceed(reader.read(from: state.cursor, state.progress), &state, isAside: false)
+        proceed(reader.quick.read(from: state.cursor, state.progress), &state, isAside: false)
     }
 
     private func proceed(_ outcome: EventReader.Outcome, _ state: inout State, isAside: Bool) {
@@ -244,7 +246,7 @@ final class EventStream: Sendable {
             } else {
                 expire(&state)
             }
-        case .onDisk:
+        case .onDisk, .slow:
             pumpAside(&state)
         }
     }

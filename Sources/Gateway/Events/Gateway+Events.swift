@@ -22,6 +22,7 @@ extension Gateway {
         var reader = EventReader(
             filter: try EventFilter(call.query), credentials: call.credentials, gateway: self,
             limit: limit)
+        for path in reader.filter.paths { try call.credentials.requireWithinSubtree(path) }
         let accept = Accept(call.headers)
         if accept.names("text/event-stream") || accept.names("application/x-ndjson") {
             reader.limit = EventStream.pieceLimit
@@ -202,7 +203,7 @@ private final class EventPolling: Sendable {
     /// Reads events from disk until the cursor reaches the part of the history that is in memory.
     /// Then answers from memory, or waits for new events.
     func start() throws(Problem) -> HTTPResponse? {
-        guard case .onDisk = reader.read(from: cursor.withLock { $0 }) else {
+        guard case .onDisk = reader.quick.read(from: cursor.withLock { $0 }) else {
             return try gateway.hold(call, "events", reader.filter.interests) {
                 occasion throws(Problem) in
                 try self.attempt(occasion)
@@ -232,7 +233,7 @@ private final class EventPolling: Sendable {
             return try start()
         case .expired:
             return try gateway.elsewhere(cursor.withLock { $0 }, call)
-        case .onDisk:
+        case .onDisk, .slow:
             return try attempt(.deadline(quietThrough: nil))?.made()
         }
     }
@@ -257,7 +258,7 @@ private final class EventPolling: Sendable {
         cursor.withLock { $0.advance(after: occasion) }
         // Other requests wait for this thread. So only find out here whether there are events, and
         // how many. If there are many, the answer is made on another queue.
-        var first = reader
+        var first = reader.quick
         first.limit = Gateway.shortWorkZnodes
         first.partsTransactions = true
         while true {
@@ -265,21 +266,18 @@ private final class EventPolling: Sendable {
             switch first.read(from: start) {
             case .batch(let batch) where batch.events.isEmpty:
                 cursor.withLock { $0 = batch.next }
-                // After a slow batch, the client must ask again, so that other requests come first.
-                if batch.hasMore, batch.wasSlow { return .answer(answer(batch)) }
                 if batch.hasMore { continue }
                 return occasion.isLast ? .answer(answer(batch)) : nil
             case .batch(let batch):
                 // If `first` has not read all events, `next` has a position in a transaction.
                 let hasAll = batch.next.position == nil
                 let isLong = !hasAll || batch.isLong(reader.filter)
-                return .maker(isLong: isLong) { () throws(Problem) in
-                    if hasAll, batch.events.count < self.reader.limit { return self.answer(batch) }
-                    guard case .batch(let batch) = self.reader.read(from: start) else {
-                        return self.answer(EventBatch(next: start, hasMore: true))
-                    }
-                    return self.answer(batch)
+                if isLong || batch.events.count >= reader.limit {
+                    return reading(from: start, isLong: isLong)
                 }
+                return .maker { self.answer(batch) }
+            case .slow:
+                return reading(from: start, isLong: true)
             case .onDisk:
                 // While the request waited, the node removed the events after the cursor from
                 // memory. So answer without events. The client sends another request with this
@@ -296,6 +294,16 @@ private final class EventPolling: Sendable {
             case .expired:
                 return .answer(try gateway.elsewhere(start, call))
             }
+        }
+    }
+
+    /// Reads a whole batch when the answer is made. Until then, only the cursor needs memory.
+    private func reading(from start: EventCursor, isLong: Bool) -> Found {
+        .maker(isLong: isLong) {
+            guard case .batch(let batch) = self.reader.read(from: start) else {
+                return self.answer(EventBatch(next: start, hasMore: true))
+            }
+            return self.answer(batch)
         }
     }
 }

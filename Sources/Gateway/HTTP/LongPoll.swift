@@ -233,9 +233,9 @@ extension Gateway {
     ) throws(Problem) -> WaitService.ID {
         let description = WaitService.Description(
             kind: kind, interests: interests, address: call.request.head.peerAddress,
-            session: call.session)
+            network: call.request.head.peerNetwork, session: call.session)
         guard let id = node.waits.begin(description, for: duration, signal: signal) else {
-            throw Problem(.busy, "Too many requests are waiting.")
+            throw Problem(.busy, "This node, or your address, has too many waiting requests.")
         }
         return id
     }

@@ -2,7 +2,6 @@ import HTTPServer
 import JSON
 import Jute
 import Node
-import PeerTransport
 import Storage
 import ZnodeTree
 
@@ -143,24 +142,17 @@ extension Gateway {
         else { throw Problem(.badZxid) }
         let remaining = try call.query.integer("remaining", in: 1...Int64(Int32.max)) ?? 0
         let place = HistoryPlace(zxid: after, remaining: Int(remaining))
-        guard isFromMember(call, Members.message(place, through), for: .history) else {
+        guard call.credentials.isMember else {
             throw Problem(.forbidden, "This is for other members of the ensemble.")
         }
         node.history.export(after: place, through: min(through, node.history.last)) { piece in
-            self.completeLater(call) { () throws(Problem) in
+            // Signing a long answer takes too long for the waits thread.
+            self.complete(call, aside: true, isBegun: true) { () throws(Problem) in
                 guard let piece else { throw Problem(.cursorExpired) }
                 return self.response(
                     call, zxid: self.servedZxid, type: "application/octet-stream", piece)
             }
         }
         return nil
-    }
-
-    /// Whether a request has a valid proof that it comes from a member of the ensemble.
-    func isFromMember(_ call: Call, _ message: [UInt8] = [], for purpose: PeerPurpose) -> Bool {
-        guard let given = call.headers.values(PeerRequest.proofHeader).first,
-            let proof = members.proof(of: message, for: purpose)
-        else { return false }
-        return isEqualInConstantTime(Array(given), Array(proof.utf8))
     }
 }

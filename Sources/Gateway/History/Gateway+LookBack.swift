@@ -1,9 +1,11 @@
+import Dispatch
 import HTTPServer
 import JSON
 import Jute
 import Node
 import Replica
 import Storage
+import Synchronization
 import ZnodeTree
 
 /// Reads earlier states, which are computed from the present tree and the history.
@@ -45,17 +47,13 @@ extension Gateway {
                 return self.fail(call, Problem(.zxidDiverged))
             }
             let deadline = ContinuousClock.now + self.options.requestTimeout
-            // This closure runs on the replica's thread, and no other thread applies transactions.
-            // So no transaction is applied between the next two lines, and `now` is the last
-            // transaction of `present`.
-            let present = self.node.served.view()
-            let now = self.node.history.last
             self.node.history.lookBack(
                 isUrgent: call.match.traits.contains(.administrative),
                 hasLeft: { call.client.hasLeft }
             ) { reader throws(HistoryGone) -> Answer? in
                 // Many reads of earlier states may be queued. Skip those that have waited too long.
                 guard ContinuousClock.now < deadline else { return nil }
+                guard let (present, now) = self.presentState(), now >= minimum else { return nil }
                 var moment = PastMoment(zxid: minimum, now: now, present: present)
                 if case .milliseconds(let time) = point {
                     moment.zxid = min(try reader.zxid(at: time), now)
@@ -101,6 +99,25 @@ extension Gateway {
                 self.flush()
             }
         }
+    }
+
+    /// A copy of the served tree, and the last transaction of the history at the same moment. Nil
+    /// if the replica's thread does not answer. Blocks until then, so use it only on the history's
+    /// threads.
+    ///
+    /// A read must get this copy only when it begins. While a copy exists, the pages that change
+    /// need twice their memory. So many queued reads with different copies could fill the memory.
+    private func presentState() -> (DataTree, Zxid)? {
+        let state = Mutex<(DataTree, Zxid)?>(nil)
+        let done = DispatchSemaphore(value: 0)
+        node.wait(for: .zero, timeout: options.requestTimeout) { outcome in
+            // This closure runs on the replica's thread, which alone applies transactions.
+            let present = (self.node.served.view(), self.node.history.last)
+            if outcome == .ready { state.withLock { $0 = present } }
+            done.signal()
+        }
+        _ = done.wait(timeout: .now() + .seconds(1))
+        return state.withLock { $0 }
     }
 
     /// Calls `again` when another member has sent the missing history to this node. If no member
@@ -149,7 +166,7 @@ extension Gateway {
         after zxid: Zxid, _ call: Call, adding parameter: String = "",
         else gone: @autoclosure () -> Problem
     ) throws(Problem) -> HTTPResponse {
-        guard let address = members.memberReachingBack(to: zxid) else {
+        guard let url = members.memberReachingBack(to: zxid) else {
             guard members.mayBeElsewhere(historyAfter: zxid) else { throw gone() }
             throw Problem(
                 .nodeBehind, "A member that has this part of the history does not answer now.")
@@ -163,10 +180,10 @@ extension Gateway {
         guard target.utf8.count <= 8_000 else {
             throw Problem(
                 .uriTooLong,
-                "Only http://\(address) has this part of the history, and a redirect there would be too long."
+                "Only \(url) has this part of the history, and a redirect there would be too long."
             )
         }
-        headers.add("Location", "http://\(address)\(target)")
+        headers.add("Location", "\(url)\(target)")
         return HTTPResponse(status: 307, headers: headers)
     }
 

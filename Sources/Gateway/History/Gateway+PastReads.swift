@@ -153,16 +153,26 @@ struct ChildrenNames: Sendable {
             .filter { $0.existed && last?.precede($0.name) != false }
             .prefix(limit + 1).map(\.name)
         if let parent = tree.find(path) {
-            var unchanged = 0
+            var (unchanged, bytes) = (0, 0)
             tree.forEachChild(of: parent, after: last) { child in
                 let name = tree.name(of: child)
                 if changedNames.contains(name) { return true }
                 names.append(name)
                 unchanged += 1
-                return unchanged <= limit
+                defer { bytes += name.count }
+                return unchanged <= limit && bytes < ChildrenRequest.mostPageBytes
             }
         }
         names.sort { $0.precede($1) }
-        return ChildrenNames(names: Array(names.prefix(limit)), hasMore: names.count > limit)
+        var (page, bytes) = (ChildrenNames(), 0)
+        for name in names {
+            page.hasMore =
+                page.names.count == limit
+                || ChildrenRequest.isFull(bytes: bytes, lastName: page.names.last?.count ?? 0)
+            if page.hasMore { break }
+            page.names.append(name)
+            bytes += name.count
+        }
+        return page
     }
 }

@@ -57,7 +57,7 @@ extension Gateway {
         guard let stat = node.served.read({ $0.stat(of: path) }) else {
             throw Problem(.noNode, "There is no such entry any more.", path: path.parent)
         }
-        if stat.ephemeralOwner != call.session { try admin.check(call.credentials) }
+        if stat.ephemeralOwner != call.session { try call.requireAdministrator() }
         let write = Write.delete(path, .version(stat.version), recursive: false)
         node.submit(write, call.administrator, timeout: options.requestTimeout) { outcome in
             self.complete(call) { () throws(Problem) in

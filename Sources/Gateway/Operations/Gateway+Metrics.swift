@@ -15,6 +15,7 @@ extension Gateway {
         var text = PrometheusText()
         metrics.write(to: &text)
         if let server = serverStatistics { text.write(server) }
+        writeSecurityMetrics(to: &text)
         text.write(status)
         text.write(tree)
         text.single(
@@ -37,6 +38,24 @@ extension Gateway {
         return response(
             call, zxid: tree.lastApplied, type: "text/plain; version=0.0.4; charset=utf-8",
             Array(text.text.utf8))
+    }
+
+    private func writeSecurityMetrics(to text: inout PrometheusText) {
+        text.single(
+            "aviary_wrong_credentials_total", "Requests and handshakes with wrong credentials.",
+            authenticator.guesses.failures.load(ordering: .relaxed))
+        text.single(
+            "aviary_audit_lost_lines_total", "Lines that are missing in the audit log.",
+            audit.lostLines.load(ordering: .relaxed))
+        text.single(
+            "aviary_reload_errors_total", "Errors in changed files with certificates or tokens.",
+            failedReloads.load(ordering: .relaxed))
+        let expiries = options.certificateExpiries()
+        if expiries.isEmpty { return }
+        text.family(
+            "aviary_certificate_expiry_timestamp_seconds",
+            "When a certificate of this node expires.")
+        for (use, time) in expiries { text.sample(labels: [("use", use)], time) }
     }
 
     private func writePeerMetrics(to text: inout PrometheusText, _ status: NodeStatus) {

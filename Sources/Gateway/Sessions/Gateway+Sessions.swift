@@ -9,10 +9,10 @@ extension Gateway {
     /// `POST /v1/sessions`.
     func openSession(_ call: Call) throws(Problem) -> HTTPResponse? {
         let timeoutMs = Int32(clamping: try sessionTimeout(call.request.body).milliseconds)
-        if node.served.secret != nil { return try openSession(timeoutMs, call) }
+        if !node.served.secrets.isEmpty { return try openSession(timeoutMs, call) }
         // Wait for the key that signs session tokens. The first Aviary node of the ensemble creates
         // it, shortly after an election.
-        when(call, { self.node.served.secret != nil }) { () throws(Problem) in
+        when(call, { !self.node.served.secrets.isEmpty }) { () throws(Problem) in
             try self.openSession(timeoutMs, call)
         }
         return nil
@@ -127,7 +127,7 @@ extension Gateway {
     /// Checks that `Aviary-Session` is the token of the session `id`. Without this header, the
     /// client must be an administrator.
     private func checkOwner(_ id: SessionID, _ call: Call) throws(Problem) {
-        guard let session = call.session else { return try admin.check(call.credentials) }
+        guard let session = call.session else { return try call.requireAdministrator() }
         guard session == id else {
             throw Problem(.forbidden, "Aviary-Session is the token of another session.")
         }
@@ -211,7 +211,7 @@ extension Gateway {
     ///
     /// - Throws: `electing` until the first Aviary node of the ensemble has created the key.
     func sessionKey() throws(Problem) -> [UInt8] {
-        guard let key = node.served.secret, !key.isEmpty else {
+        guard let key = node.served.secrets.first else {
             throw Problem(
                 .electing, "No Aviary node has created the key for session tokens yet.")
         }
@@ -231,8 +231,9 @@ extension Gateway {
         guard let value = values.first else { return nil }
         guard values.count == 1 else { throw Problem(.badSession) }
         let token = try SessionToken(parsing: value)
-        guard token.isGenuine(key: try sessionKey()) else { throw sessionOver(nil) }
-        return token.id
+        if node.served.secrets.contains(where: token.isGenuine) { return token.id }
+        _ = try sessionKey()
+        throw sessionOver(nil)
     }
 
     /// Runs `body` if a session exists. Otherwise answers that the session is over.

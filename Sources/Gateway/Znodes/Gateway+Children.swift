@@ -72,9 +72,15 @@ struct ChildrenRequest: Sendable {
     /// A page ends early when it has this many bytes.
     private static let largestPageBytes = 4 << 20
     /// The longest name that can be the last one on a page. The cursor of the next page contains
-    /// this name, and must fit into a URL. But at four times `largestPageBytes`, a page ends after
-    /// any name, so that it cannot fill the memory.
+    /// this name, and must fit into a URL.
     private static let longestCursorName = 4 << 10
+    /// At this size, a page ends after any name, so that it cannot fill the memory.
+    static let mostPageBytes = 4 * largestPageBytes
+
+    /// Whether a page ends early, given its size and the length of its last name.
+    static func isFull(bytes: Int, lastName: Int) -> Bool {
+        bytes >= (lastName <= longestCursorName ? largestPageBytes : mostPageBytes)
+    }
 
     /// Asks for the first page, with names only.
     init() {}
@@ -119,7 +125,7 @@ struct ChildrenRequest: Sendable {
                 let size = json.bytes.count - start
                 if count >= limit || size >= Self.largestPageBytes, let last,
                     tree.withName(of: last, \.count) <= Self.longestCursorName
-                        || size >= 4 * Self.largestPageBytes
+                        || size >= Self.mostPageBytes
                 {
                     next = ChildrenCursor(zxid: tree.lastApplied, name: tree.name(of: last))
                     return false

@@ -45,6 +45,7 @@ extension Gateway {
         }
         try object.checkNames(["operations"])
         let operations = try values.map { value throws(Problem) in try ReadOperation(value) }
+        for operation in operations { try call.credentials.requireWithinSubtree(operation.path) }
         return try whenFresh(call, isShort: { self.areShort(operations) }) { () throws(Problem) in
             self.perform(operations, call)
         }
@@ -58,6 +59,7 @@ extension Gateway {
             var isShort: Bool { znodes <= Self.shortWorkZnodes && bytes <= Self.shortWorkBytes }
             for operation in operations where isShort {
                 guard let znode = tree.find(operation.path) else { continue }
+                bytes += Self.work(toCheck: tree.acl(of: znode))
                 if operation.listsChildren {
                     tree.forEachChild(of: znode) { child in
                         znodes += 1

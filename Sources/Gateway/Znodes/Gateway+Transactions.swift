@@ -145,11 +145,14 @@ struct TransactionRequest: Sendable {
         }
         let path = try ZnodePath.checked(pathBytes)
         try SystemPath.checkWritable(path)
+        try call.credentials.requireWithinSubtree(path)
         switch kind {
         case .create:
             try object.checkNames(
                 ["op", "path", "text", "base64", "mode", "sequential", "acl", "ttl"])
             let sequential = try object.flag("sequential")
+            // A number is appended to the name, so the new znode is beside `path`.
+            if sequential { try call.credentials.requireWithinSubtree(path.parent ?? .root) }
             let mode = try gateway.mode(
                 object.mode(), ttl: object.duration("ttl"), sequential: sequential, call)
             let data = try object.data() ?? []

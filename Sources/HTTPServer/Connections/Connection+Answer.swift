@@ -11,6 +11,7 @@ extension Connection {
         if response.closesConnection || loop.isStopping { endsConnection = true }
         response.closesConnection = endsConnection
         guard let handle else { return false }
+        takeBack = response.onUndelivered
         guard let stream = response.stream else { return handle.queue(response) }
         if isHead {
             stream.close()
@@ -29,7 +30,7 @@ extension Connection {
     func deliverable(_ response: HTTPResponse) -> HTTPResponse {
         let isUnwatchable = hasPeerFinished && !isHead && response.stream != nil
         let mustArrive = response.onUndelivered != nil
-        if isUnwatchable || mustArrive && (hasPeerFinished || isClosedByPeer(socket)) {
+        if isUnwatchable || mustArrive && (hasPeerFinished || hasClientClosed) {
             response.discard()
             return refuse(.abandoned, head: nil)
         }

@@ -26,7 +26,8 @@ extension Connection {
         let bytes = response.body.count
         guard bytes > Connection.reservedBodyBytes else { return true }
         let total = loop.counters.answers.add(bytes, ordering: .relaxed).newValue
-        if total > loop.configuration.answerMemoryBytes, isRead || response.isRepeatable {
+        let mayBeRefused = (isRead || response.isRepeatable) && !response.isEssential
+        if total > loop.configuration.answerMemoryBytes, mayBeRefused {
             loop.counters.answers.subtract(bytes, ordering: .relaxed)
             return false
         }

@@ -16,7 +16,7 @@ internal import Synchronization
 ///
 /// A connection can leave only if the library has read nothing after this request. The bytes of the
 /// next request are then still in the kernel, and the library reads them when the connection has
-/// returned.
+/// returned. A connection with TLS never leaves, because the library would free its keys.
 extension Connection {
     /// Takes a suspended connection out of libmicrohttpd, if this is possible now.
     func leave() {
@@ -173,7 +173,7 @@ extension Connection {
     func inspectOutside() {
         guard isBusy else { return }
         let limit = nanoseconds(loop.configuration.idleTimeout)
-        if loop.now > outbox.movedAt + limit || blocksAnswerMemory {
+        if loop.now > outbox.movedAt + limit || blocksAnswerMemory || readsTooSlowly {
             loop.drop(self)
         } else if !isWatched {
             sendOn()

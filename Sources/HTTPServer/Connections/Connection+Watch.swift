@@ -6,11 +6,17 @@ internal import Synchronization
 extension Connection {
     // MARK: The peer
 
+    /// Whether the client has closed the connection, its sending side, or TLS. Asks the kernel.
+    /// Other threads must hold the lock of `exchange`.
+    var hasClientClosed: Bool {
+        isClosedByPeer(socket) || loop.hasTLS && hasAlert(socket)
+    }
+
     /// Makes the loop call `hungUp` when the client disconnects.
     func watchPeer() {
         isWatched = loop.hangups.add(self)
         // Perhaps the client has already closed its sending side, right after its request.
-        if isClosedByPeer(socket) { hasPeerFinished = true }
+        if hasClientClosed { hasPeerFinished = true }
     }
 
     /// Called when the client has closed its sending side, or when the connection is broken.
@@ -71,7 +77,13 @@ extension Connection {
         loop.waiting -= 1
         stage = .answered
         response.stream?.close()
-        sendAndShutDown(socket, deliverable(response).lastMessage(withBody: !isHead))
+        sendAndShutDown(socket, deliverable(response).lastMessage(withBody: !isHead), through: tls)
+    }
+
+    /// Ends the connection. libmicrohttpd closes it when it next tries to use it.
+    func shutDown() {
+        isClosing = true
+        shutdown(socket, Int32(SHUT_RDWR))
     }
 
     /// Whether our code serves the client without libmicrohttpd; see `Connection+Outside.swift`.
@@ -91,7 +103,7 @@ extension Connection {
     }
 
     /// Whether the connection waits for bytes from the client.
-    private var awaitsData: Bool {
+    var awaitsData: Bool {
         switch stage {
         case .idle, .readingHead, .receiving, .forwarding, .discarding: true
         case .handling, .answered, .streaming: false
@@ -101,11 +113,13 @@ extension Connection {
     /// Closes the connection if its client is too slow. Called once a second, unless `isSettled` is
     /// true. For a settled connection, the system reports when the client disconnects.
     func inspect() {
+        if loop.hasTLS { inspectTLS() }
         if isSuspended {
             if !isWatched {
-                if !hasPeerFinished, isClosedByPeer(socket) { hungUp(isBroken: false) }
+                if !hasPeerFinished, hasClientClosed { hungUp(isBroken: false) }
             } else if wasSuspended {
-                if !isOutside { leave() }
+                // A client can end TLS without closing its socket.
+                if loop.hasTLS { loop.hangups.awaitBytes(self) } else if !isOutside { leave() }
                 loop.move(self, toSettled: true)
             }
             wasSuspended = true
@@ -125,23 +139,25 @@ extension Connection {
                 now: loop.now, limit: limits.headTimeout, received: receivedByteCount(socket))
             {
             case .inTime: break
-            case .silent: sendAndShutDown(socket, [])
-            case .dribbling: timeOut(.headTimeout)
+            case .silent: shutdown(socket, Int32(SHUT_RDWR))
+            case .dribbling: refuseAndEnd(.headTimeout)
             }
         case .readingHead:
             if progress.isHeadLate(now: loop.now, limit: limits.headTimeout) {
-                timeOut(.headTimeout)
+                refuseAndEnd(.headTimeout)
             }
         case .receiving, .forwarding, .discarding:
             if progress.isBodyLate(
                 now: loop.now, limit: limits.bodyTimeout, rate: limits.bodyBytesPerSecond)
                 || blocksBodyMemory
             {
-                timeOut(.bodyTimeout)
+                refuseAndEnd(.bodyTimeout)
             }
         case .answered:
-            if blocksAnswerMemory { shutdown(socket, Int32(SHUT_RDWR)) }
-        case .handling, .streaming:
+            if blocksAnswerMemory || readsTooSlowly { shutdown(socket, Int32(SHUT_RDWR)) }
+        case .streaming:
+            if readsTooSlowly { shutdown(socket, Int32(SHUT_RDWR)) }
+        case .handling:
             break
         }
     }
@@ -153,6 +169,7 @@ extension Connection {
     /// - Parameter isLast: False in the first call, true in the second call, when the time for
     ///   writes is over.
     func cancel(isLast: Bool) {
+        resumeHandshake()
         if case .streaming(let stream) = stage { stream.stop() }
         if case .forwarding(let head, let receiver, _) = stage {
             receiver.abandon()
@@ -172,9 +189,11 @@ extension Connection {
         if resume { self.resume() }
     }
 
-    /// Writes a refusal to libmicrohttpd's socket. This is safe, because the library sends nothing
-    /// while it reads a request. The library then notices that the connection has ended.
-    private func timeOut(_ refusal: HTTPRefusal) {
-        sendAndShutDown(socket, refuse(refusal, head: nil).lastMessage())
+    /// Whether the client reads its answer too slowly.
+    var readsTooSlowly: Bool {
+        let limits = loop.configuration
+        return progress.isAnswerLate(
+            now: loop.now, limit: limits.bodyTimeout, rate: limits.bodyBytesPerSecond,
+            acknowledged: acknowledgedByteCount(socket))
     }
 }

@@ -1,4 +1,5 @@
 internal import Synchronization
+internal import TLS
 
 /// One client connection and the request on it.
 ///
@@ -38,10 +39,16 @@ final class Connection: @unchecked Sendable {
     /// library; see `Connection+Outside.swift`. The library may still make callbacks with the old
     /// pointer. They are ignored.
     var handle: ConnectionHandle?
-    private let peerAddress: String
-    /// Whether the server had already reached its limit when this connection was opened. If so,
-    /// this connection gets only one answer: the server is busy.
-    private let isSurplus: Bool
+    /// Nil without TLS, and after libmicrohttpd has closed the connection.
+    var tls: TLSSession?
+    /// How often the TLS handshake has found no bytes since it last found some.
+    var emptyReads = 0
+    /// Whether the connection is suspended until more of its TLS handshake arrives.
+    var awaitsHandshake = false
+    let peerAddress: String
+    /// The refusal for this connection if it was opened above a limit of connections. It then gets
+    /// only one answer, which is this refusal unless the request is essential.
+    var surplus: HTTPRefusal?
     /// Whether the connection has been suspended for more than a second. If so, it is not inspected
     /// every second.
     var isSettled = false
@@ -63,7 +70,7 @@ final class Connection: @unchecked Sendable {
     /// Whether the method is GET or HEAD. Such a request changes nothing.
     private(set) var isRead = false
     private(set) var speaksVersion11 = false
-    /// Whether this idle connection is being closed to make room for a new one.
+    /// Whether our code has ended the connection, and libmicrohttpd has not noticed it yet.
     var isClosing = false
     /// Whether the connection ends after this answer, because the client or the server wants it.
     var endsConnection = false
@@ -81,6 +88,8 @@ final class Connection: @unchecked Sendable {
     /// The size of the answer that is being sent, and the time when the sending began. Nil if the
     /// answer is not large.
     var largeAnswer: (bytes: Int, since: UInt64)?
+    /// The action `onUndelivered` of the answer that libmicrohttpd is sending.
+    var takeBack: (@Sendable () -> Void)?
     /// The bytes that our code is sending without libmicrohttpd.
     var outbox = Outbox()
     /// Whether `HangupPoller` calls `sendOn` when there is room to send.
@@ -96,10 +105,9 @@ final class Connection: @unchecked Sendable {
     var bytesLeft: Int?
     let exchange = Mutex(ExchangeState())
 
-    init(_ handle: ConnectionHandle, loop: EventLoop, isSurplus: Bool) {
+    init(_ handle: ConnectionHandle, loop: EventLoop) {
         self.handle = handle
         self.loop = loop
-        self.isSurplus = isSurplus
         socket = handle.socket
         peerAddress = handle.peerAddress
         progress = Progress(now: loop.now)
@@ -113,28 +121,25 @@ extension Connection {
         self.target.removeAll(keepingCapacity: true)
         self.target.append(contentsOf: target)
         targetAddress = UInt(bitPattern: target.baseAddress)
+        tls?.contentArrived()
         stage = .readingHead
         progress.headBegan(now: loop.now)
     }
 
-    /// Whether libmicrohttpd has read a whole head, but has not called `proceed` for it.
-    var hasUnreportedHead: Bool {
-        if case .readingHead = stage, let handle { handle.hasHead } else { false }
-    }
-
-    /// Refuses a request before libmicrohttpd refuses it. The library would send an HTML page, and
-    /// its version 0.9 would send the head of the answer twice. This method also ends the
-    /// connection, so the library cannot send its own answer.
-    func refuseHead(status: Int) {
-        stage = .answered
-        let refusal: HTTPRefusal = status == 413 ? .bodyTooLarge : .head
-        sendAndShutDown(socket, refuse(refusal, head: nil).lastMessage())
+    /// Sends a refusal without libmicrohttpd, and ends the connection. This is safe while the
+    /// library reads a request, because it sends nothing then. The library notices that the
+    /// connection has ended.
+    func refuseAndEnd(_ refusal: HTTPRefusal) {
+        isClosing = true
+        sendAndShutDown(socket, refuse(refusal, head: nil).lastMessage(), through: tls)
     }
 
     /// Called when a head or a whole request is complete, and when a waiting request was resumed.
     ///
     /// - Returns: False to close the connection without an answer.
     func proceed(method: UnsafePointer<CChar>, version: UnsafePointer<CChar>) -> Bool {
+        // libmicrohttpd may have read the rest of a request that was already refused.
+        if isClosing { return false }
         switch stage {
         case .readingHead:
             guard let handle else { return false }
@@ -163,6 +168,7 @@ extension Connection {
     ///
     /// - Returns: False to close the connection. An answer may already have been sent.
     func receive(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        tls?.contentArrived()
         progress.bodyBytes += bytes.count
         consumedBytes += bytes.count
         progress.lastByteAt = loop.now
@@ -184,7 +190,7 @@ extension Connection {
             // libmicrohttpd accepts no answer before it has read the whole body. So our code writes
             // the answer to the socket. This is safe, because the library is not sending anything
             // now.
-            sendAndShutDown(socket, response.lastMessage())
+            sendAndShutDown(socket, response.lastMessage(), through: tls)
             return false
         case .idle, .readingHead, .handling, .answered, .streaming:
             return false
@@ -265,6 +271,7 @@ extension Connection {
     // MARK: From head to answer
 
     private func headCompleted(_ raw: RawHead) -> Bool {
+        guard tls?.isAcceptable != false else { return false }
         loop.counters.requests.add(1, ordering: .relaxed)
         speaksVersion11 = raw.isVersion11
         endsConnection = raw.asksToClose
@@ -281,10 +288,19 @@ extension Connection {
         // library accepts line ends without CR. So the connection is closed after the answer, and
         // the bytes after the body are never read as a request.
         if length == nil { endsConnection = true }
-        let head = raw.copied(peerAddress: peerAddress, contentLength: length)
+        var head = raw.copied(peerAddress: peerAddress, contentLength: length)
+        head.isVersion10 = !speaksVersion11
+        if let tls, let peer = tls.peer {
+            head.certificate = ClientCertificate(subject: peer.subject, isOfMember: tls.isOfMember)
+        }
         isHead = head.method == .head
         isRead = isHead || head.method == .get
-        if isSurplus { return answer(refuse(.busy, head: head)) }
+        if let surplus {
+            endsConnection = true
+            guard length == 0, loop.handler.isEssential(head) else {
+                return answer(refuse(surplus, head: head))
+            }
+        }
         if loop.isStopping { return answer(refuse(.stopping, head: head)) }
         switch loop.handler.bodyPolicy(for: head) {
         case .accept(let limit):
@@ -332,7 +348,7 @@ extension Connection {
         if request.head.contentLength == nil, handle?.trailerBytes ?? 0 > Connection.trailerLimit {
             request.receiver?.abandon()
             stage = .answered
-            sendAndShutDown(socket, refuse(.headersTooLarge, head: request.head).lastMessage())
+            refuseAndEnd(.headersTooLarge)
             return false
         }
         if loop.isStopping {
@@ -367,5 +383,7 @@ extension Connection {
     func beSuspended() {
         isSuspended = true
         wasSuspended = false
+        // A stream is suspended when the client has caught up with it.
+        progress.answerStart = nil
     }
 }

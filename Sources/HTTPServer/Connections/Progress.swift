@@ -17,6 +17,9 @@ struct Progress {
     private(set) var bodySince: UInt64 = 0
     var lastByteAt: UInt64 = 0
     var bodyBytes = 0
+    /// The first inspection of the answer: its time, and how many bytes the client had
+    /// acknowledged.
+    var answerStart: (time: UInt64, acknowledged: UInt64)?
 
     init(now: UInt64) {
         idleSince = now
@@ -37,6 +40,7 @@ struct Progress {
         hasServed = true
         idleReceived = nil
         dribblingSince = nil
+        answerStart = nil
     }
 
     enum Idleness {
@@ -79,6 +83,19 @@ struct Progress {
         if elapsed(from: lastByteAt, to: now) > limit { return true }
         let total = elapsed(from: bodySince, to: now)
         return total > limit && bodyBytes < rate * Int(total.components.seconds)
+    }
+
+    /// Whether the answer has taken longer than `limit`, and the client has read fewer than `rate`
+    /// bytes each second, on average.
+    mutating func isAnswerLate(
+        now: UInt64, limit: Duration, rate: Int, acknowledged: UInt64?
+    ) -> Bool {
+        guard let acknowledged else { return false }
+        let start = answerStart ?? (now, acknowledged)
+        answerStart = start
+        let total = elapsed(from: start.time, to: now)
+        return total > limit
+            && Int(acknowledged &- start.acknowledged) < rate * Int(total.components.seconds)
     }
 
     private func elapsed(from start: UInt64, to now: UInt64) -> Duration {

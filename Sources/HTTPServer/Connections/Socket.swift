@@ -1,4 +1,5 @@
 internal import Glibc
+internal import TLS
 
 /// Opens a listening socket.
 ///
@@ -96,12 +97,42 @@ func numericAddress(_ address: UnsafeRawPointer) -> String {
         ? String(string.dropFirst(mapped.count)) : string
 }
 
+/// See `HTTPRequestHead.peerNetwork`.
+func network(of address: String) -> String {
+    guard address.utf8.contains(UInt8(ascii: ":")) else { return address }
+    var halves: (UInt64, UInt64) = (0, 0)
+    guard inet_pton(AF_INET6, address, &halves) == 1 else { return address }
+    return String(halves.0.bigEndian, radix: 16)
+}
+
+/// The numeric addresses of this machine's network interfaces.
+package func ownAddresses() -> [String] {
+    var list: UnsafeMutablePointer<ifaddrs>?
+    guard getifaddrs(&list) == 0, let first = list else { return [] }
+    defer { freeifaddrs(list) }
+    return sequence(first: first) { $0.pointee.ifa_next }
+        .compactMap { $0.pointee.ifa_addr.map { numericAddress($0) } }.filter { !$0.isEmpty }
+}
+
 /// Whether the peer has closed its sending side, or whether the connection is broken. This function
 /// reads the TCP state. Reading from the socket might not show the end of the connection, because
 /// the peer may have sent another request before it closed its side.
 func isClosedByPeer(_ socket: Int32) -> Bool {
     let established: UInt8 = 1
     return tcpInformation(socket, at: 0, as: UInt8.self) != established
+}
+
+/// Whether the next bytes in the socket are a TLS alert, with which the peer ends TLS. The bytes
+/// stay in the socket.
+///
+/// GnuTLS cannot look at a record without taking it from libmicrohttpd. So this function reads only
+/// the record's header. TLS 1.3 hides the type of a record, but an alert has 2 bytes, and with the
+/// type and the tag 19. A record with 2 bytes of the next request looks the same. Its client then
+/// gets an answer as if it had closed its sending side.
+func hasAlert(_ socket: Int32) -> Bool {
+    var header = [UInt8](repeating: 0, count: 5)
+    guard recv(socket, &header, 5, Int32(MSG_PEEK | MSG_DONTWAIT)) == 5 else { return false }
+    return header.starts(with: [21, 3, 3]) || header == [23, 3, 3, 0, 19]
 }
 
 /// Whether there are no bytes to read from the socket, and no more will arrive.
@@ -117,6 +148,12 @@ func receivedByteCount(_ socket: Int32) -> UInt64? {
     // `tcpi_bytes_received` of Linux's `struct tcp_info`, which is missing in glibc's header.
     // Before it, there are 8 bytes of small fields, 24 fields of 4 bytes and 3 fields of 8 bytes.
     tcpInformation(socket, at: 8 + 24 * 4 + 3 * 8, as: UInt64.self)
+}
+
+/// How many of the sent bytes the peer has acknowledged; nil if the kernel does not report it.
+func acknowledgedByteCount(_ socket: Int32) -> UInt64? {
+    // `tcpi_bytes_acked`, the field before `tcpi_bytes_received`.
+    tcpInformation(socket, at: 8 + 24 * 4 + 2 * 8, as: UInt64.self)
 }
 
 /// A number that no other socket of this system gets.
@@ -183,12 +220,16 @@ func sendAtOnce(_ socket: Int32) {
 }
 
 /// Sends as many bytes as possible without waiting, then ends the connection in both directions.
-func sendAndShutDown(_ socket: Int32, _ bytes: [UInt8]) {
+func sendAndShutDown(_ socket: Int32, _ bytes: [UInt8], through tls: TLSSession?) {
     if !bytes.isEmpty {
         // Make the send buffer large enough for all bytes, if the system allows it. The kernel
         // sends the buffer even after the shutdown.
         setOption(socket, SOL_SOCKET, SO_SNDBUF, Int32(clamping: bytes.count + 65_536))
-        send(socket, bytes, bytes.count, Int32(MSG_DONTWAIT | MSG_NOSIGNAL))
+        if let tls {
+            if bytes.withUnsafeBytes(tls.send) { tls.finish() }
+        } else {
+            send(socket, bytes, bytes.count, Int32(MSG_DONTWAIT | MSG_NOSIGNAL))
+        }
     }
     shutdown(socket, Int32(SHUT_RDWR))
 }

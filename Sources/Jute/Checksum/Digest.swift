@@ -39,6 +39,13 @@ package struct Digest: Hashable, Sendable {
         }
     }
 
+    /// Reads a SHA-256 hash from its 64 hex digits; nil for any other text.
+    package init?(sha256 text: [UInt8]) {
+        let digits = text.compactMap(hexValue)
+        guard text.count == 64, digits.count == 64 else { return nil }
+        bytes = stride(from: 0, to: 64, by: 2).map { digits[$0] << 4 | digits[$0 + 1] }
+    }
+
     fileprivate init(count: Int, _ write: (Int, UnsafeMutablePointer<UInt8>?) -> Void) {
         bytes = Array(unsafeUninitializedCapacity: count) { buffer, initialized in
             write(count, buffer.baseAddress)

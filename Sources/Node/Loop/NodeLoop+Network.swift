@@ -77,7 +77,8 @@ extension NodeLoop {
             step(.disconnectedFromLeader)
         }
         connection.connect(
-            to: address, timeout: .milliseconds(settings.timing.tickTime * 2))
+            to: address, timeout: .milliseconds(settings.timing.tickTime * 2),
+            tls: settings.election?.tls)
     }
 
     /// Stops reading from the leader until enough of the received data are on the disk. Otherwise

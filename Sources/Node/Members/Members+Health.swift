@@ -74,7 +74,13 @@ extension Members {
             if let known = parsed[peer], known.receivedAt == report.receivedAt {
                 return known.report
             }
-            let told = report.body.flatMap { PeerReport($0, of: peer) }
+            var told = report.body.flatMap { PeerReport($0, of: peer) }
+            // Ignore digests and history in an unsigned report. Forged ones could start a repair or
+            // a redirect.
+            if !report.isProven {
+                told?.digests = [:]
+                told?.historyFloor = nil
+            }
             parsed[peer] = ParsedReport(receivedAt: report.receivedAt, report: told)
             return told
         }

@@ -1,6 +1,6 @@
 package import Jute
 import PeerTransport
-package import Storage
+import Storage
 import Synchronization
 
 // When a node receives a leader's whole state, its history gets a hole: the transactions that led
@@ -8,16 +8,19 @@ import Synchronization
 // missing part.
 
 extension Members {
+    /// A member that may have missing history.
+    private struct Source {
+        var id: PeerID
+        var url: String
+        /// Where its history begins.
+        var floor: Zxid
+    }
+
     /// The largest answer in bytes. A member ends a piece after 4 MiB, but the last record of the
     /// piece can be much longer.
     private static let longestPiece = 300 << 20
     /// After a failure, `completeHistory` usually does nothing for at most this many calls.
     private static let longestPause = 60
-
-    package static func message(_ place: HistoryPlace, _ through: Zxid) -> [UInt8] {
-        let rest = place.remaining == 0 ? "" : " \(place.remaining)"
-        return Array("\(place.zxid) \(through)\(rest)".utf8)
-    }
 
     /// Fetches missing history from the member whose history begins earliest. This function is
     /// called every second. After a failure, it pauses for some calls. Each further failure doubles
@@ -32,8 +35,7 @@ extension Members {
             return pause.left < 0
         }
         guard isDue else { return }
-        let hasFailed = await !complete(
-            hole, from: source.address, reachingBackTo: source.floor)
+        let hasFailed = await !complete(hole, from: source)
         historyPause.withLock { pause in
             pause.length = hasFailed ? min(Members.longestPause, max(1, 2 * pause.length)) : 0
             // The history did not fit on the disk. Each attempt may transfer nearly all of it
@@ -47,25 +49,25 @@ extension Members {
     ///
     /// - Returns: False after a failure, so that the next attempt is delayed.
     private func complete(
-        _ hole: ChangeHistory.Hole, from address: String, reachingBackTo floor: Zxid
+        _ hole: ChangeHistory.Hole, from source: Source
     ) async -> Bool {
         // The other member can confirm the last transaction before the hole only if its own history
         // contains this transaction.
-        let isConfirmed = hole.lastBefore.map { floor < $0.zxid } ?? true
+        let isConfirmed = hole.lastBefore.map { source.floor < $0.zxid } ?? true
         if let last = hole.lastBefore?.zxid, isConfirmed {
             let place = HistoryPlace(zxid: last.previous)
-            guard let piece = await historyPiece(after: place, through: last, from: address),
+            guard let piece = await historyPiece(after: place, through: last, from: source),
                 let isSame = node.history.confirm(hole, with: piece)
             else { return false }
             // The history files from before the hole belonged to another history, so they were
             // removed. The next attempt fetches all of the missing history.
             if !isSame { return true }
         }
-        var place = HistoryPlace(zxid: max(floor, hole.after ?? floor))
+        var place = HistoryPlace(zxid: max(source.floor, hole.after ?? source.floor))
         while place.zxid < hole.through, !Task.isCancelled {
             guard
                 let piece = await historyPiece(
-                    after: place, through: hole.through, from: address),
+                    after: place, through: hole.through, from: source),
                 let end = node.history.fill(hole, with: piece, after: place)
             else { break }
             place = end
@@ -75,17 +77,15 @@ extension Members {
     }
 
     private func historyPiece(
-        after place: HistoryPlace, through: Zxid, from address: String
+        after place: HistoryPlace, through: Zxid, from source: Source
     ) async -> [UInt8]? {
         let rest = place.remaining == 0 ? "" : "&remaining=\(place.remaining)"
-        guard let proof = proof(of: Members.message(place, through), for: .history) else {
-            return nil
-        }
         var request = PeerRequest("/v1/peer/history?after=\(place.zxid)&through=\(through)\(rest)")
-        request.proof = proof
         request.timeout = .seconds(30)
         request.largestBody = Members.longestPiece
-        return await request.ask(address).body
+        guard case .body(let piece) = await client.ask(request, of: source.id, at: source.url)
+        else { return nil }
+        return piece
     }
 
     /// Whether the history after a zxid is missing on this node, and another member could still
@@ -94,9 +94,9 @@ extension Members {
         zxid < node.history.floor && mayBeElsewhere(historyAfter: zxid)
     }
 
-    /// The address of a member that has the whole history after `zxid`.
+    /// The URL of a member that has the whole history after `zxid`.
     package func memberReachingBack(to zxid: Zxid) -> String? {
-        sources(through: zxid).first { $0.floor <= zxid }?.address
+        sources(through: zxid).first { $0.floor <= zxid }?.url
     }
 
     /// Whether another member could have the history after a zxid. True if a member has reported
@@ -121,14 +121,14 @@ extension Members {
     /// If a member's last answer is older than this, the node does not expect history from it.
     private static let longestSilence = Duration.seconds(60)
 
-    /// The members that have applied `zxid`, and where their histories begin.
-    private func sources(through zxid: Zxid) -> [(address: String, floor: Zxid)] {
+    /// The members that have applied `zxid`.
+    private func sources(through zxid: Zxid) -> [Source] {
         let addresses = self.addresses
         return datedReports.sorted { $0.key < $1.key }.compactMap { id, dated in
             guard dated.poll.isReachable, let address = addresses[id],
                 let floor = dated.report.historyFloor, dated.report.zxid >= zxid
             else { return nil }
-            return (address, floor)
+            return Source(id: id, url: address, floor: floor)
         }
     }
 }

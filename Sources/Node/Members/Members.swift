@@ -1,5 +1,5 @@
 package import Jute
-import PeerTransport
+package import PeerTransport
 import Replica
 package import Storage
 package import Synchronization
@@ -25,6 +25,8 @@ package final class Members: Sendable {
         package var alarmTime = Duration.seconds(60)
         /// The directory whose free space is reported.
         package var dataDirectory = "."
+        /// Nil if the members do not use TLS.
+        package var tls: MemberTLS?
 
         package init() {}
 
@@ -49,6 +51,7 @@ package final class Members: Sendable {
     let options: Options
     let backups: BackupSchedule?
     let poller: PeerPoller
+    let client: PeerClient
     package let watch: PeerMonitor
     let repair: Mutex<Repair>
     /// How often the digest of the whole state was computed again.
@@ -70,6 +73,7 @@ package final class Members: Sendable {
         self.options = options
         self.backups = backups
         repair = Mutex(Repair(id: node.id, quorum: options.quorum))
+        client = PeerClient(tls: options.tls) { node.served.secrets.first }
         poller = PeerPoller(path: "/v1/node", patience: options.quorumPatience)
         watch = PeerMonitor(patience: options.quorumPatience)
     }
@@ -85,7 +89,7 @@ package final class Members: Sendable {
                 return self.lastKnown.isUnsettled(self.node.standing.role)
                     || self.watch.detector.suspectsFailure
             },
-            proof: { [weak self] in self?.proof(of: [], for: .status) })
+            client: client)
     }
 
     package func stop() async {
@@ -95,12 +99,12 @@ package final class Members: Sendable {
 
     // MARK: Addresses
 
-    /// The addresses that the other members publish, as `host:port`.
+    /// The addresses that the other members publish, as URLs.
     var addresses: [PeerID: String] {
         var addresses: [PeerID: String] = [:]
         let announcements = node.served.read { Members.announcements(in: $0) }
         for (id, announcement) in announcements where id != node.id {
-            addresses[id] = reachable(announcement.http, id)
+            addresses[id] = url(of: id, announcement)
         }
         return addresses
     }
@@ -118,6 +122,11 @@ package final class Members: Sendable {
             found[id] = NodeAnnouncement(data)
         }
         return found
+    }
+
+    /// The URL of a member's HTTP port, such as `https://10.0.0.1:7181`.
+    package func url(of id: PeerID, _ announcement: NodeAnnouncement) -> String {
+        (announcement.hasTLS ? "https://" : "http://") + reachable(announcement.http, id)
     }
 
     /// A member's HTTP address in a form that other machines can use. The host `0.0.0.0` is

@@ -89,6 +89,7 @@ package struct PeerReport: Equatable, Sendable {
 package struct NodeAnnouncement: Equatable, Sendable {
     /// `host:port`.
     package var http: String
+    package var hasTLS: Bool
     package var version: String?
 
     package init?(_ data: [UInt8]) {
@@ -96,6 +97,7 @@ package struct NodeAnnouncement: Equatable, Sendable {
             let http = object["http"]?.text, NodeAnnouncement.isAddress(http)
         else { return nil }
         self.http = http
+        hasTLS = object["tls"] == .bool(true)
         version = object["version"]?.text
     }
 

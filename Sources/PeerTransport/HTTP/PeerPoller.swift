@@ -10,6 +10,8 @@ package final class PeerPoller: Sendable {
     package struct Report: Equatable, Sendable {
         /// The member's last answer; nil if it has never answered.
         package var body: [UInt8]?
+        /// Whether the last answer certainly comes from a member.
+        package var isProven = false
         /// When the last answer arrived.
         package var receivedAt: ContinuousClock.Instant?
         /// When the last answer was requested, and when it arrived. Both are wall clock times since
@@ -61,16 +63,15 @@ package final class PeerPoller: Sendable {
     /// `pollInterval`.
     ///
     /// - Parameters:
-    ///   - addresses: Returns the addresses of the other members, as `host:port`. Called ten times
+    ///   - addresses: Returns the addresses of the other members, as URLs. Called ten times
     ///     a second.
     ///   - isInHurry: Returns whether to poll ten times a second now. Called as often as
     ///     `addresses`.
-    ///   - proof: Returns the proof that the request comes from a member; nil if the ensemble has
-    ///     no secret yet.
+    ///   - client: Sends the requests.
     package func start(
         addresses: @escaping @Sendable () -> [PeerID: String],
         isInHurry: @escaping @Sendable () -> Bool,
-        proof: @escaping @Sendable () -> String? = { nil }
+        client: PeerClient = PeerClient()
     ) {
         let task = Task { [weak self, path, pollInterval] in
             await withDiscardingTaskGroup { group in
@@ -80,9 +81,9 @@ package final class PeerPoller: Sendable {
                         group.addTask {
                             var request = PeerRequest(path)
                             request.timeout = pollInterval
-                            request.proof = proof()
                             let asked = WallClock.now
-                            self.ended(peer, await request.ask(address), asked: asked)
+                            let answer = await client.ask(request, of: peer, at: address)
+                            self.ended(peer, answer, asked: asked)
                         }
                     }
                     guard (try? await Task.sleep(for: PeerPoller.tick)) != nil else { break }
@@ -123,13 +124,17 @@ package final class PeerPoller: Sendable {
         state.withLock { state in
             state.underWay.remove(peer)
             var report = state.reports[peer] ?? Report()
-            report.isReachable = answer.body != nil
             report.isRefused = answer == .refused
-            if let body = answer.body {
+            switch answer {
+            case .body(let body), .unproven(let body):
+                report.isReachable = true
+                report.isProven = if case .body = answer { true } else { false }
                 report.body = body
                 report.receivedAt = now
                 report.askedAtWallClock = asked
                 report.receivedAtWallClock = WallClock.now
+            case .useless, .refused, .silence:
+                report.isReachable = false
             }
             state.reports[peer] = report
         }

@@ -51,8 +51,16 @@ extension DataDirectory {
         let snapshot = try loadSnapshot(beginSnapshot, body, failed: &failed, damage: &damage)
         let recovery = try LogRecovery(on: disk, in: logPath)
         if snapshot == nil, recovery.beginsWithForeignLog {
-            throw damage.first
+            let problem =
+                damage.first
                 ?? .layout("\(logPath) has log files, but there is no snapshot to begin with")
+            // In Aviary's own directory, the log's sidecar may be lost too. A leader's state
+            // replaces all of this.
+            guard isOurs, isReplicated, !isReadOnly else { throw problem }
+            if openingLoss == nil { try store(.unknown) }
+            return RecoveredState(
+                snapshot: nil, lastLogged: .zero, committed: .zero, contiguousFrom: .zero,
+                damage: [problem], loss: .unknown)
         }
         let outcome = try recovery.run(from: snapshot?.name.zxid ?? .zero, record)
         if let found = outcome.damage { damage.append(.damagedLog(found)) }

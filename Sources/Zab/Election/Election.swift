@@ -46,6 +46,8 @@ struct Election: Sendable {
     /// reach. This server is included. ZooKeeper servers are not, because they do not send a
     /// standing.
     var standings: [PeerID: Notification.Standing] = [:]
+    /// The voters in `standings` that have restored data which no leader has used yet.
+    var restored: Set<PeerID> = []
     /// If the election is not decided by this time, some voters probably cannot reach each other.
     /// From then on, this server looks for a candidate that a quorum can reach.
     private let patienceEnds: Milliseconds
@@ -183,9 +185,11 @@ struct Election: Sendable {
     /// Perhaps most servers cannot reach the candidate with the newest history. But other servers
     /// send them votes for this candidate, so they would elect this candidate again and again. So
     /// if the election takes long, this server ignores `votes`, and votes for the best candidate
-    /// that a quorum can follow, if there is one.
+    /// that a quorum can follow, if there is one. It does this immediately if one of the candidates
+    /// asks the voters to prefer others.
     private mutating func choose(among votes: [Vote], _ now: Milliseconds) {
-        if now >= patienceEnds, let vote = bestReachableCandidate,
+        let isPaused = (votes + [proposal]).contains { standings[$0.leader]?.canLead == false }
+        if now >= patienceEnds || isPaused, let vote = bestReachableCandidate,
             initialVote.zxid != .untrusted || mayBeSupported(vote)
         {
             if proposal != vote { propose(vote) }
@@ -208,13 +212,15 @@ struct Election: Sendable {
     }
 
     /// The best candidate that a quorum can follow. A server can follow a candidate if the two can
-    /// reach each other, and if the server is not ahead of the candidate.
+    /// reach each other, and if the server is not ahead of the candidate. A server with restored
+    /// data can follow only a candidate with the same data, see `Leader.promise`.
     private var bestReachableCandidate: Vote? {
         var best: Vote?
         for (candidate, its) in standings where its.canLead {
             let followers = standings.filter { follower, other in
-                canReachEachOther(follower, candidate)
-                    && (other.epoch, other.zxid) <= (its.epoch, its.zxid)
+                let (own, led) = ((other.epoch, other.zxid), (its.epoch, its.zxid))
+                return canReachEachOther(follower, candidate)
+                    && (restored.contains(follower) ? own == led : own <= led)
             }
             let vote = Vote(leader: candidate, zxid: its.zxid, peerEpoch: its.epoch)
             if quorum.isQuorum(Set(followers.keys)), vote.beats(best ?? .none, in: quorum) {

@@ -74,6 +74,7 @@ extension Leader {
         } catch {
             return close(connection, "malformed ACKEPOCH", &state)
         }
+        followers[connection]?.isOriginal = told.isOriginals
         if told.currentEpoch != -1, case .promising = phase {
             let end = Bound(epoch: told.currentEpoch, zxid: packet.zxid)
             guard end <= initialEnd else {
@@ -92,33 +93,34 @@ extension Leader {
                 countPromise(of: id, connection, &state)
             }
         }
-        followers[connection]?.isOriginal = told.isOriginals
         followers[connection]?.stage = .promised(last: packet.zxid, told)
     }
 
-    /// Counts a new promise, and asks the voters that have promised earlier to confirm theirs.
+    /// Handles a new promise. As soon as a quorum has promised, asks these voters to confirm their
+    /// promises.
     ///
     /// The reason: a voter can promise, lose its disk, and follow the old leader again, as long as
     /// a quorum of the other voters has not promised. The old leader can then commit transactions
-    /// that this leader lacks. So a promise counts only if the voter still has it after the last
-    /// promise of the quorum was given. ZooKeeper servers cannot confirm a promise, so their
-    /// promises count as long as they are connected.
+    /// that this leader lacks. So a promise counts only if the voter still has it after all
+    /// promises of the quorum have arrived. This applies to the last one too, which may have been
+    /// delayed. ZooKeeper servers cannot confirm a promise, so their promises count without it.
     private mutating func countPromise(
         of id: PeerID, _ connection: LearnerConnection, _ state: inout PeerState
     ) {
-        promiseRound += 1
-        promised = [state.id, id]
-        for other in connections {
-            guard let follower = followers[other], follower.hasPromised, let id = follower.id
-            else { continue }
-            if follower.isOriginal {
-                promised.insert(id)
-            } else {
-                let round = Zxid(epoch: 0, counter: promiseRound)
-                state.perform(.send(QuorumPacket(.ping, zxid: round), other))
-            }
-        }
         followers[connection]?.hasPromised = true
+        // If these two are a quorum, the old leader has no quorum without the voter, even before
+        // its promise. So the voter cannot follow the old leader again.
+        promised = [state.id, id]
+        if state.ensemble.quorum.isQuorum(promised) { return }
+        promiseRound += 1
+        let all = followers.values.filter(\.hasPromised)
+        promised = Set([state.id] + all.filter(\.isOriginal).compactMap(\.id))
+        guard state.ensemble.quorum.isQuorum(promised.union(all.compactMap(\.id))) else { return }
+        let ping = QuorumPacket(.ping, zxid: Zxid(epoch: 0, counter: promiseRound))
+        for other in connections
+        where followers[other].map({ $0.hasPromised && !$0.isOriginal }) == true {
+            state.perform(.send(ping, other))
+        }
     }
 
     /// Handles the answer to a PING of `countPromise`.

@@ -49,11 +49,17 @@ extension Leader {
 
     private mutating func pingFollowers(_ state: inout PeerState) {
         for connection in connections {
-            guard followers[connection]?.isForwarding == true else { continue }
+            guard let follower = followers[connection], follower.isForwarding else { continue }
             if isOverdue(connection, state) {
                 close(connection, "it is too slow", &state)
+            } else if follower.pingsAnswered < follower.lastLargePing {
+                // More large PINGs would use up a slow network.
+                ping(connection, &state)
             } else {
                 ping(connection, identities: Leader.filler, &state)
+                if follower.stage == .active {
+                    followers[connection]?.lastLargePing = follower.pingsSent + 1
+                }
             }
         }
     }

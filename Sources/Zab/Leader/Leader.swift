@@ -59,6 +59,8 @@ struct Leader: Sendable {
         /// Number of PINGs since UPTODATE. A learner does not answer earlier PINGs.
         var pingsSent = 0
         var pingsAnswered = 0
+        /// The number of the last PING with `Leader.filler`.
+        var lastLargePing = 0
         /// In its answers to PINGs, the learner reports which sessions its clients have used. The
         /// reports of this learner are complete up to this time.
         var reportedAt: Milliseconds = 0

@@ -13,6 +13,8 @@ package struct SubtreeTable<Value: Sendable>: Sendable {
     /// The entries by the hash of their top.
     private var entries: [Int: [Entry]] = [:]
     package private(set) var count = 0
+    /// The memory for the paths of all subtrees, roughly.
+    private(set) var liveBytes = 0
 
     package init() {}
 
@@ -27,10 +29,11 @@ package struct SubtreeTable<Value: Sendable>: Sendable {
         set {
             let (hash, top) = Self.key(top)
             var same = entries[hash] ?? []
-            count -= same.count
+            let before = same.count
             same.removeAll { $0.top == top }
             if let newValue { same.append(Entry(top: top, value: newValue)) }
-            count += same.count
+            count += same.count - before
+            liveBytes += (same.count - before) * (top.count + 128)
             entries[hash] = same.isEmpty ? nil : same
         }
     }

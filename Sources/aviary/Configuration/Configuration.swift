@@ -1,6 +1,7 @@
 import Gateway
 import Jute
 import Storage
+import TLS
 
 /// The configuration of one member. All values have been checked, and missing values are replaced
 /// by their defaults.
@@ -20,6 +21,7 @@ struct Configuration: Sendable {
     var sessions = Sessions()
     var ensemble = Ensemble()
     var http = HTTP()
+    var quorumTLS = QuorumTLS()
     /// The gateway's options that have their own keys. `GatewayOptions.init(_:)` computes the other
     /// options from the rest of the configuration.
     var gateway = GatewayOptions()
@@ -73,13 +75,72 @@ extension Configuration {
         var address = HostPort(host: "127.0.0.1", port: 7181)
         /// The bearer token of administrators.
         var token: String?
-        /// Whether other machines are allowed to connect although there is no token
-        /// (`http.insecure`).
+        /// The file with the roles of other tokens and of certificates.
+        var tokensFile: String?
+        /// The role of clients without credentials; nil for the default.
+        var anonymous: Role?
+        /// The paths of the files for HTTPS.
+        var certificate: String?
+        var key: String?
+        var clientAuthorities: String?
+        /// Nil for the default.
+        var clientAuth: ClientAuth?
+        /// Whether other machines are allowed to connect without TLS (`http.insecure`).
         var isInsecure = false
         /// How many long polls may wait at the same time.
         var maximumWaits = 8000
         /// How many connections may be open at the same time.
         var maximumConnections = 10_000
+        /// The same two limits for each address of a client; nil for the defaults.
+        var waitsPerAddress: Int?
+        var connectionsPerAddress: Int?
+        /// The memory for the bodies and the answers of all clients.
+        var memoryBytes = 512 << 20
+        /// A body or an answer that takes longer than `slowTime` must move `slowRate` bytes in a
+        /// second.
+        var slowTime = Duration.seconds(30)
+        var slowRate = 1_024
+
+        var clientCheck: PeerCheck {
+            switch clientAuth ?? (clientAuthorities == nil ? .none : .want) {
+            case .none: .none
+            case .want: .client(isRequired: false)
+            case .need: .client(isRequired: true)
+            }
+        }
+    }
+
+    /// Whether HTTP clients must have a certificate.
+    enum ClientAuth: String, CaseIterable, Sendable {
+        case none, want, need
+    }
+
+    /// TLS between the members.
+    struct QuorumTLS: Sendable {
+        /// `sslQuorum`.
+        var isOn = false
+        /// Whether members with and without TLS are accepted (`portUnification`).
+        var acceptsBoth = false
+        /// Whether other machines are allowed to connect without TLS (`quorum.insecure`).
+        var isInsecure = false
+        var keyStore = Store()
+        var trustStore = Store()
+        var checksHosts = true
+        var newestVersion = TLSContext.Version.thirteen
+        var versions = TLSContext.Version.allCases
+
+        var isUsed: Bool { isOn || acceptsBoth }
+        var usableVersions: Set<TLSContext.Version> {
+            Set(versions.filter { $0 == .twelve || newestVersion == .thirteen })
+        }
+    }
+
+    /// A key store or a trust store of ZooKeeper.
+    struct Store: Sendable {
+        var path: String?
+        var password: String?
+        /// A file whose first line replaces `password`.
+        var passwordPath: String?
     }
 
     /// The transaction log.

@@ -6,7 +6,7 @@ extension ConfigurationKey {
     /// Every key with a fixed name, in the order of `--help`. The keys `server.N`, `group.G` and
     /// `weight.N` are not in this list.
     static let all: [ConfigurationKey] =
-        identity + timing + storage + http + history + backup + clientPort + unsupported
+        identity + timing + storage + http + security + history + backup + clientPort + unsupported
 
     private static let identity: [ConfigurationKey] = [
         .init(
@@ -86,7 +86,7 @@ extension ConfigurationKey {
             "extendedTypesEnabled", .flag, \.gateway.extendedTypes, default: "true",
             "znodes with a time to live"),
         .init(
-            "DigestAuthenticationProvider.superDigest", .superDigest, \.gateway.superDigest,
+            "DigestAuthenticationProvider.superDigest", .superDigest, \.gateway.access.superDigest,
             secret: true,
             "user:base64(sha1(user:password)) of the super user"),
     ]
@@ -98,18 +98,6 @@ extension ConfigurationKey {
         .init(
             "http.port", .listeningPort, \.http.address.port, default: "7181",
             "HTTP port; 0: any free one"),
-        .init(
-            "http.token", .token, \.http.token, secret: true,
-            "bearer token for administration; znodes are protected by their ACLs"),
-        .init(
-            "http.insecure", .flag, \.http.isInsecure, default: "false",
-            "allow others to connect without TLS or token"),
-        .init(
-            "http.hosts", .hosts, \.gateway.hosts, default: "",
-            "names by which clients may address this node"),
-        .init(
-            "http.cors.origins", .origins, \.gateway.origins, default: "",
-            "origins of pages that may use this node"),
         .init(
             "http.request.timeout", .duration, \.gateway.requestTimeout, default: "10s",
             "deadline of a request that is not a long poll"),
@@ -172,11 +160,6 @@ extension ConfigurationKey {
     ]
 
     private static let unsupported: [ConfigurationKey] = [
-        .init("http.tls.certificate", onlySupporting: nil, "certificate of the HTTP port"),
-        .init("http.tls.key", onlySupporting: nil, "key of that certificate"),
-        .init("http.tls.clientCA", onlySupporting: nil, "CA that signs client certificates"),
-        .init("sslQuorum", onlySupporting: "false", "TLS between servers"),
-        .init("portUnification", onlySupporting: "false", "TLS and plain text between servers"),
         .init("quorum.auth.enableSasl", onlySupporting: "false", "SASL between servers"),
         .init("dynamicConfigFile", onlySupporting: nil, "file of the server lines"),
         .init("reconfigEnabled", onlySupporting: "false", "change of the server lines"),

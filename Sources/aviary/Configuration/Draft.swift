@@ -25,7 +25,7 @@ extension Draft {
         try finishSessions()
         try finishEnsemble()
         warnOfClientPort()
-        try finishHTTP()
+        try checkSecurity()
         try checkOwnPorts()
         return configuration
     }
@@ -176,37 +176,6 @@ extension Draft {
             if let other = taken.updateValue(key, forKey: port) {
                 throw error(key, "\(port) is already used by \(other)")
             }
-        }
-    }
-
-    /// Warns if other members cannot reach the HTTP port. They need it to ask for this server's
-    /// alarms.
-    private mutating func warnOfLoopback() {
-        guard let me = configuration.me else { return }
-        let areElsewhere = configuration.ensemble.members.contains {
-            $0.host != me.host && !$0.quorumAddress.isLoopback
-        }
-        guard areElsewhere else { return }
-        warnings.append(
-            "http.address is \(configuration.http.address.host): members on other machines cannot "
-                + "reach it, so they do not learn when a disk of this server is full")
-    }
-
-    /// Checks that the HTTP port is protected. If other machines can reach it, the operator must
-    /// set `http.token`, or allow access without a token with `http.insecure`.
-    private mutating func finishHTTP() throws(ConfigurationError) {
-        let http = configuration.http
-        if http.address.isLoopback { return warnOfLoopback() }
-        if http.token != nil {
-            warnings.append("http.address is \(http.address.host): tokens travel in clear text")
-        } else if http.isInsecure {
-            warnings.append(
-                "http.insecure: anyone who reaches \(http.address) may read and change everything")
-        } else {
-            throw error(
-                "http.address",
-                "other machines reach \(http.address.host): this needs http.token, or "
-                    + "http.insecure=true if everyone may read and change everything")
         }
     }
 }

@@ -7,12 +7,13 @@ import Node
 import PeerTransport
 import Replica
 import Storage
+import TLS
 import Zab
 
 // Translates the operator's configuration into the settings of each layer.
 
 extension NodeSettings {
-    init(_ configuration: Configuration) {
+    init(_ configuration: Configuration, tls: MemberTLS? = nil) {
         let members = configuration.ensemble.members
         let me = configuration.me
         let listensEverywhere = configuration.ensemble.listensOnAllAddresses
@@ -56,17 +57,22 @@ extension NodeSettings {
                     uniqueKeysWithValues: members.map { ($0.id, PeerAddress($0.electionAddress)) }))
         }
         election?.advertisedAddress = me.map { PeerAddress($0.electionAddress) }
+        election?.tls = tls
         election?.connectTimeout = configuration.timing.electionConnectTimeout
         election?.helloTimeout = configuration.timing.syncTimeout
         election?.bindAttempts = configuration.ensemble.bindAttempts ?? .max
         quorumListenAddress = me.map { listening($0.quorumAddress) }
         quorumAddresses = Dictionary(
             uniqueKeysWithValues: members.map { ($0.id, PeerAddress($0.quorumAddress)) })
+        let secure = configuration.http.certificate == nil ? "" : #""tls":true,"#
         announcement = Array(
             """
-            {"http":"\(configuration.http.address)","version":"\(Aviary.version)"}
+            {"http":"\(configuration.http.address)",\(secure)"version":"\(Aviary.version)"}
             """.utf8)
         waitLimit = configuration.http.maximumWaits
+        waitsPerAddress =
+            configuration.http.waitsPerAddress
+            ?? (configuration.http.address.isLoopback ? .max : 800)
         clusterName = configuration.gateway.clusterID
         slowSync = configuration.log.slowSync
         alarmTime = configuration.gateway.cluster.alarmTime
@@ -74,11 +80,45 @@ extension NodeSettings {
     }
 }
 
+extension HTTPServerConfiguration {
+    init(_ http: Configuration.HTTP, _ security: Security) {
+        self.init()
+        address = http.address.host
+        port = http.address.port
+        tls = security.https
+        memberTLS = security.members?.anyMember
+        connectionLimit = http.maximumConnections
+        connectionsPerAddress =
+            http.connectionsPerAddress ?? (http.address.isLoopback ? .max : 1_000)
+        bodyMemoryBytes = http.memoryBytes / 2
+        answerMemoryBytes = http.memoryBytes / 2
+        bodyTimeout = http.slowTime
+        bodyBytesPerSecond = http.slowRate
+    }
+}
+
 extension GatewayOptions {
+    /// Adds what the files of `security` say.
+    mutating func apply(_ security: Security, adminToken: String?) {
+        access.adminToken = adminToken.map { Principal.Proof(token: $0.utf8) }
+        access.principals = security.principals
+        hasTLS = security.https != nil
+        hosts += security.https?.context.certificate?.hosts ?? []
+        cluster.tls = security.members
+        certificateExpiries = { security.expiries }
+    }
+
     init(_ configuration: Configuration) {
         self = configuration.gateway
-        token = configuration.http.token.map(AdminToken.init)
-        isLoopback = configuration.http.address.isLoopback
+        audit.directory = audit.directory ?? configuration.dataDirectory + "/audit"
+        let http = configuration.http
+        // With `http.hosts`, a proxy probably forwards the requests of other machines.
+        let isPrivate = http.address.isLoopback && http.tokensFile == nil && hosts.isEmpty
+        access.anonymous = http.anonymous ?? (isPrivate ? .write : Role.none)
+        access.trustsLocalClients =
+            isPrivate && http.anonymous == nil && http.token == nil && http.clientAuthorities == nil
+        hosts += [http.address.host, machineName()] + configuration.ensemble.members.map(\.host)
+        if !http.address.isLoopback { hosts += ownAddresses() }
         sessionTimeout =
             configuration.sessions.minimumTimeout...configuration.sessions.maximumTimeout
         cluster.quorumPatience = configuration.timing.syncTimeout
@@ -89,6 +129,7 @@ extension GatewayOptions {
             ("libmicrohttpd", HTTPServer.libraryVersion),
             ("libdeflate", String(cString: CDeflateVersion())),
             ("jemalloc", Allocator.version),
+            ("gnutls", gnutlsVersion),
             ("nettle", nettleVersion),
         ]
         cluster.members = configuration.ensemble.members.map { member in
@@ -100,6 +141,12 @@ extension GatewayOptions {
             cluster.members = [Members.Options.Member(id: configuration.myID)]
         }
     }
+}
+
+private func machineName() -> String {
+    var name = [UInt8](repeating: 0, count: 256)
+    gethostname(&name, name.count - 1)
+    return String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
 }
 
 extension PeerAddress {

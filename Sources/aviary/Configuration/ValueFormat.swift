@@ -53,6 +53,12 @@ extension ValueFormat where Value == Int {
 
     static var kibibytes: Self { number(0...Int(Int32.max), of: "KiB").map { $0 * 1024 } }
 
+    static func bytes(atLeast minimum: Int) -> Self {
+        ValueFormat(allowed: "a size of at least \(minimum >> 20)MiB") { text in
+            bytes.read(text).flatMap { (minimum...1 << 50).contains($0) ? $0 : nil }
+        }
+    }
+
     static var bytes: Self {
         let units = [
             ("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("TiB", 1 << 40), ("", 1),

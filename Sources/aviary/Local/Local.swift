@@ -23,16 +23,20 @@ struct Local: AsyncParsableCommand {
     @Option(help: "First port for elections.")
     var electionPort = 3888
 
+    @Option(help: "Use TLS, with a folder of `aviary certificates DIR --nodes node1,node2,…`.")
+    var tls: String?
+
     func run() async throws {
-        let signals = TerminationSignals()
+        let signals = Signals(SIGINT, SIGTERM)
         guard let executable = Bundle.main.executablePath else {
             throw ValidationError("cannot find out where this program is")
         }
         let stoppedAsAsked: Bool
         do {
-            let ensemble = try LocalEnsemble(
+            var ensemble = try LocalEnsemble(
                 nodes: nodes, root: data, httpPort: httpPort, quorumPort: quorumPort,
                 electionPort: electionPort)
+            if let tls { try ensemble.useTLS(from: tls) }
             try ensemble.prepare()
             stoppedAsAsked = try await ensemble.run(
                 executable: executable, until: { await signals.wait() },

@@ -82,7 +82,7 @@ extension LocalEnsemble {
     /// - Returns: True when all members are ready; false if the task is cancelled first.
     private func waitUntilReady() async -> Bool {
         for member in members {
-            while await PeerRequest("/readyz").ask("127.0.0.1:\(member.httpPort)").body == nil {
+            while await PeerRequest("/readyz").send(to: member.url).map(\.status) != .success(200) {
                 guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { return false }
             }
         }

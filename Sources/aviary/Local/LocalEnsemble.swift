@@ -12,12 +12,14 @@ struct LocalEnsemble: Equatable, Sendable {
         let httpPort: Int
         let quorumPort: Int
         let electionPort: Int
+        /// The folder with the member's certificate; nil without TLS.
+        var certificates: String?
 
         var configurationFile: String { folder + "/aviary.cfg" }
-        var url: String { "http://127.0.0.1:\(httpPort)" }
+        var url: String { "\(certificates == nil ? "http" : "https")://127.0.0.1:\(httpPort)" }
     }
 
-    let members: [Member]
+    private(set) var members: [Member]
     private let root: String
 
     /// Chooses the folders and ports of an ensemble. Does not write or start anything.
@@ -41,6 +43,17 @@ struct LocalEnsemble: Equatable, Sendable {
                 id: id, folder: "\(root)/\(id)", httpPort: httpPort + id - 1,
                 quorumPort: quorumPort + id - 1, electionPort: electionPort + id - 1)
         }
+    }
+
+    /// Lets all members use TLS, with the files of `aviary certificates`.
+    mutating func useTLS(from folder: String) throws(LocalEnsembleError) {
+        let names = members.map { "node\($0.id)" }
+        guard names.allSatisfy({ FileManager.default.fileExists(atPath: "\(folder)/\($0).pem") })
+        else {
+            let list = names.joined(separator: ",")
+            throw .init("certificates are missing: aviary certificates \(folder) --nodes \(list)")
+        }
+        for index in members.indices { members[index].certificates = folder }
     }
 
     /// Writes the configuration and the `myid` file of every member.
@@ -93,11 +106,14 @@ struct LocalEnsemble: Equatable, Sendable {
         let servers = members.map {
             "server.\($0.id)=127.0.0.1:\($0.quorumPort):\($0.electionPort):participant\n"
         }
+        let tls = member.certificates.map {
+            CertificatesCommand.settings(of: "node\(member.id)", in: $0)
+        }
         return """
             # Written by `aviary local` at each start.
             dataDir=\(member.folder.replacing("\\", with: "\\\\"))
             http.port=\(member.httpPort)
-            \(servers.joined())
+            \(servers.joined())\(tls ?? "")
             """
     }
 
@@ -105,6 +121,9 @@ struct LocalEnsemble: Equatable, Sendable {
     var welcome: String {
         let urls = members.map(\.url)
         let addresses = members.map { "  node \($0.id)  \($0.url)" }.joined(separator: "\n")
+        let curl =
+            members[0].certificates.map { "curl --cacert \($0)/ca.pem --cert \($0)/admin.pem" }
+            ?? "curl"
         return """
             The ensemble is up:
 
@@ -112,9 +131,9 @@ struct LocalEnsemble: Equatable, Sendable {
 
             Write on one node, read on another, and see who leads:
 
-              curl -X PUT -d 'hello, world' '\(urls[0])/v1/znodes/greeting'
-              curl \(urls[1 % urls.count])/v1/znodes/greeting
-              curl \(urls[2 % urls.count])/v1/cluster
+              \(curl) -X PUT -d 'hello, world' '\(urls[0])/v1/znodes/greeting'
+              \(curl) \(urls[1 % urls.count])/v1/znodes/greeting
+              \(curl) \(urls[2 % urls.count])/v1/cluster
 
             Ctrl-C stops it. The data stays in \(root).
             """

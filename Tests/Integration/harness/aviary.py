@@ -42,6 +42,8 @@ class AviaryMember:
     """One member: `aviary serve --config FILE`, with everything it owns in one folder."""
 
     kind = "aviary"
+    # The `ssl.SSLContext` of its clients; None for plain HTTP.
+    tls = None
 
     def __init__(self, seat, folder, server_lines, settings):
         self.seat = seat
@@ -62,6 +64,7 @@ class AviaryMember:
 
     def write_config(self, server_lines):
         """The files that make it member number `seat.id`."""
+        self._server_lines = server_lines
         settings = {
             "tickTime": 2000,
             "initLimit": 10,
@@ -74,6 +77,12 @@ class AviaryMember:
         self.config.write_text("\n".join(lines) + "\n")
         if server_lines:
             (self.data / "myid").write_text(f"{self.seat.id}\n")
+
+    def configure(self, settings):
+        """Changes settings of this member only, for its next start. None removes a setting."""
+        merged = {**self._settings, **settings}
+        self._settings = {key: value for key, value in merged.items() if value is not None}
+        self.write_config(self._server_lines)
 
     @property
     def id(self):
@@ -88,7 +97,7 @@ class AviaryMember:
 
     def client(self, **options):
         """A connection of its own."""
-        return Client(self.seat.http, **options)
+        return Client(self.seat.http, **{"tls": self.tls, **options})
 
     def start(self):
         # What was connected to an earlier process is not connected to this one.

@@ -59,12 +59,15 @@ class Answer:
 
 
 class Client:
-    """One keep-alive connection to one member."""
+    """One keep-alive connection to one member. With `tls`, an `ssl.SSLContext`, it uses HTTPS."""
 
-    def __init__(self, port, host="127.0.0.1", timeout=20, headers=None):
+    def __init__(self, port, host="127.0.0.1", timeout=20, headers=None, tls=None):
         self.host, self.port = host, port
         self._headers = headers or {}
-        self._connection = http.client.HTTPConnection(host, port, timeout=timeout)
+        if tls:
+            self._connection = http.client.HTTPSConnection(host, port, timeout=timeout, context=tls)
+        else:
+            self._connection = http.client.HTTPConnection(host, port, timeout=timeout)
 
     def request(self, method, target, body=None, headers=None):
         """Sends one request. `target` goes out as it is; an error closes the connection."""

@@ -75,6 +75,7 @@ class JavaServer:
         )
 
     def write_config(self, server_lines):
+        self._server_lines = server_lines
         settings = {
             "tickTime": 2000,
             "initLimit": 10,
@@ -92,6 +93,11 @@ class JavaServer:
             settings |= {"clientPort": self.seat.client, "clientPortAddress": "127.0.0.1"}
         lines = [f"{key}={value}" for key, value in settings.items()] + server_lines
         self.config.write_text("\n".join(lines) + "\n")
+
+    def configure(self, settings):
+        """Changes settings of this server only, for its next start."""
+        self._settings |= {key: v for key, v in settings.items() if not _is_ours(key)}
+        self.write_config(self._server_lines)
 
     @property
     def id(self):

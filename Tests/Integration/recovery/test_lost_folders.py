@@ -77,6 +77,17 @@ def test_two_of_three_are_wiped_one_after_the_other(make_ensemble):
     check(ensemble, *written, "/last")
 
 
+def test_a_member_without_its_snapshot_and_its_sidecar_gets_the_state(make_ensemble):
+    ensemble = make_ensemble()
+    member = ensemble.followers()[0]
+    write(ensemble, "/first", member)
+    member.kill()
+    for file in [*member.snapshot_files(), *member.data.glob("version-2/aviary.log.*")]:
+        file.unlink()
+    member.start()
+    check(ensemble, "/first")
+
+
 def test_whole_folders_that_are_swapped_are_what_they_say(make_ensemble):
     ensemble = make_ensemble()
     write(ensemble, "/ours")

@@ -110,6 +110,12 @@ def test_a_bad_configuration_names_file_line_key_and_what_is_allowed(tmp_path, l
     assert allowed in told
 
 
+def test_members_on_other_machines_need_tls_or_a_setting_that_says_insecure(tmp_path):
+    (tmp_path / "n1.cfg").write_text("myid=1\nserver.1=127.0.0.1:1:2\nserver.2=192.0.2.9:1:2\n")
+    told = refused("serve", "--config", "n1.cfg", cwd=tmp_path, naming="n1.cfg:3")
+    assert "sslQuorum=true" in told and "quorum.insecure=true" in told
+
+
 def test_a_configuration_that_is_missing_is_one_line(tmp_path):
     refused("serve", "--config", "none.cfg", cwd=tmp_path, naming="none.cfg")
 

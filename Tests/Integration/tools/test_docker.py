@@ -76,10 +76,17 @@ def test_the_image_runs_as_nobody_special_and_knows_its_health():
     assert position("USER") < position("ENTRYPOINT")
 
 
-def test_the_health_check_asks_whether_the_node_is_ready(tmp_path):
+@pytest.mark.parametrize("client_auth", [None, "none", "need"], ids=["plain", "tls", "mutual tls"])
+def test_the_health_check_asks_whether_the_node_is_ready(tmp_path, client_auth):
     port = free_port()
     check = [ROOT / "docker/healthcheck"]
     environment = {**aviary.environment(), "AVIARY_HTTP_PORT": str(port)}
+    if client_auth:
+        made = aviary.run("certificates", tmp_path / "tls", "--nodes", "a.example.org")
+        assert made.returncode == 0, made.stderr
+        environment["AVIARY_HTTP_TLS_CERTIFICATE"] = str(tmp_path / "tls/a.example.org.pem")
+        environment["AVIARY_HTTP_TLS_CLIENT_CA"] = str(tmp_path / "tls/ca.pem")
+        environment["AVIARY_HTTP_TLS_CLIENT_AUTH"] = client_auth
     assert subprocess.run(check, env=environment, capture_output=True, check=False).returncode != 0
     node = Process(
         "aviary", [aviary.binary(), "serve"], tmp_path / "log", env=environment, cwd=tmp_path
@@ -108,6 +115,8 @@ def test_the_three_services_find_each_other(tmp_path):
             for host, (quorum, election, _) in ports.items():
                 text = text.replace(f"{host}:2888:3888", f"127.0.0.1:{quorum}:{election}")
             environment[key] = text
+        # As in a container, other machines can reach the ports of the members.
+        environment["AVIARY_QUORUM_LISTEN_ON_ALL_IPS"] = "true"
         environment["AVIARY_HTTP_PORT"] = str(ports[name][2])
         environment["AVIARY_DATA_DIR"] = str(tmp_path / name)
         assert service["volumes"] == [f"{name}:/var/lib/aviary"]
@@ -121,6 +130,9 @@ def test_the_three_services_find_each_other(tmp_path):
         zxid = clients[0].put(znode("/composed"), b"x").expect(201).json["zxid"]
         for client in clients:
             client.get(znode("/composed"), Aviary_Min_Zxid=zxid).expect(200)
+        clients[0].get("/v1/snapshots").problem(401, "unauthenticated")
+        token = (tmp_path / "node1/admin-token").read_text().strip()
+        clients[0].get("/v1/snapshots", Authorization=f"Bearer {token}").expect(200)
     finally:
         for node in nodes.values():
             node.kill()

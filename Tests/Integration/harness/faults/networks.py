@@ -131,7 +131,9 @@ class NetworkedEnsemble(Ensemble):
             self.network.add(number)
             own = {
                 "http.address": address(number), "http.insecure": "true",
-                "http.token": "of-the-administrator",
+                "http.token": "of-the-administrator", "http.anonymous": "write",
+                "quorum.insecure": "true", "http.connections.perAddress": 10_000,
+                "http.waits.perAddress": 10_000,
             }
             self.members[number] = _MemberOnNetwork(
                 self.network, number, self.folder / str(number), lines, {**(settings or {}), **own}

@@ -2,17 +2,17 @@ import Dispatch
 import Glibc
 
 // `@unchecked Sendable` is correct, because only `init` and `deinit` use the sources.
-/// Lets a task wait for SIGINT and SIGTERM.
-final class TerminationSignals: @unchecked Sendable {
+/// Lets a task wait for signals.
+final class Signals: @unchecked Sendable {
     private let sources: [any DispatchSourceSignal]
     private let arrivals: AsyncStream<Void>
 
-    /// From now on, SIGINT and SIGTERM do not end the process.
-    init() {
+    /// From now on, these signals do not end the process.
+    init(_ numbers: Int32...) {
         let (arrivals, continuation) = AsyncStream.makeStream(of: Void.self)
         self.arrivals = arrivals
         let queue = DispatchQueue(label: "aviary.signals")
-        sources = [SIGINT, SIGTERM].map { number in
+        sources = numbers.map { number in
             // On Linux, Dispatch sets its own signal handler here, which child processes do not
             // inherit. Do not set another handler or SIG_IGN, because this would replace Dispatch's
             // handler.
@@ -32,8 +32,11 @@ final class TerminationSignals: @unchecked Sendable {
         for source in sources { source.cancel() }
     }
 
-    /// Returns at the first signal, or when the task is cancelled.
-    func wait() async {
-        for await _ in arrivals { return }
+    /// Waits for the next signal.
+    ///
+    /// - Returns: False if the task is cancelled first.
+    @discardableResult
+    func wait() async -> Bool {
+        await arrivals.first { true } != nil
     }
 }

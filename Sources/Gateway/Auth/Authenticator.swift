@@ -1,0 +1,182 @@
+package import HTTPServer
+import JSON
+import Jute
+import Synchronization
+
+/// The settings that decide who a client is, and what it may do.
+package struct AccessOptions: Sendable {
+    /// The hash of the administrator's token.
+    package var adminToken: Principal.Proof?
+    /// The content of the file `http.tokens` at the start.
+    package var principals = Principals()
+    /// The role of clients without a token or a listed certificate (`http.anonymous`).
+    package var anonymous = Role.write
+    /// Whether anonymous clients are administrators, unless a proxy has forwarded their request.
+    /// True only for a node on loopback that has no settings for access at all.
+    package var trustsLocalClients = true
+    /// ZooKeeper's super user, as `user:base64(sha1("user:password"))`; nil if there is none.
+    package var superDigest: String?
+    /// How many requests each client may send in a second (`http.rate.max`); nil for no limit.
+    package var requestsPerSecond: Int?
+
+    package init() {}
+}
+
+/// Reads the credentials of requests.
+///
+/// - Source: docs/security.md, "Who may do what".
+package final class Authenticator: Sendable {
+    private let options: AccessOptions
+    private let principals: Mutex<Principals>
+    let guesses = GuessLimit()
+
+    package init(_ options: AccessOptions) {
+        self.options = options
+        principals = Mutex(options.principals)
+    }
+
+    /// Replaces the content of the file `http.tokens`.
+    ///
+    /// - Returns: The earlier content.
+    package func replace(_ new: Principals) -> Principals {
+        principals.withLock { exchange(&$0, with: new) }
+    }
+
+    /// Whether the credentials still give the same rights. Streams check this while they are open.
+    func isCurrent(_ credentials: Credentials) -> Bool {
+        guard let principal = credentials.principal else { return true }
+        return find(principal.proof) == principal
+    }
+
+    /// Reads the credentials in the head of a request.
+    ///
+    /// - Throws: `unauthenticated` if the credentials are malformed, or if a token is unknown.
+    ///   `throttled` if the client's address has tried too many wrong credentials.
+    package func identify(_ head: HTTPRequestHead) throws(Problem) -> Credentials {
+        var credentials = Credentials(identities: [Identity(scheme: "ip", id: head.peerAddress)])
+        if let certificate = head.certificate {
+            credentials.hasMemberCertificate = certificate.isOfMember
+            if !certificate.isOfMember, !certificate.subject.isEmpty {
+                credentials.identities.append(Identity(scheme: "x509", id: certificate.subject))
+                credentials.principal = find(.subject(certificate.subject))
+            }
+        }
+        if let principal = strongToken(in: head.headers) {
+            credentials.principal = principal
+        } else if head.headers.contains("Authorization") || head.headers.contains("Aviary-Auth") {
+            try readGuessable(head, into: &credentials)
+        }
+        if credentials.principal?.role == .admin || isSuperUser(credentials) {
+            credentials.role = .admin
+            credentials.identities.append(Identity(scheme: "super", id: ""))
+        } else {
+            credentials.role = credentials.principal?.role ?? anonymousRole(head)
+        }
+        return credentials
+    }
+
+    /// The owner of a token that is too long to be guessed, if the request has no other credentials
+    /// in its headers. Such a request is never slowed down, so strangers behind the same proxy
+    /// cannot lock its client out.
+    private func strongToken(in headers: HTTPHeaders) -> Principal? {
+        guard headers.contains("Authorization"), !headers.contains("Aviary-Auth") else {
+            return nil
+        }
+        let values = headers.values("Authorization")
+        guard values.count == 1, isSame(values[0].prefix(7), as: "bearer ") else { return nil }
+        let token = trimmed(values[0].dropFirst(7))
+        return token.count >= 32 ? find(Principal.Proof(token: token)) : nil
+    }
+
+    /// Reads credentials within the limit for guesses.
+    private func readGuessable(
+        _ head: HTTPRequestHead, into credentials: inout Credentials
+    ) throws(Problem) {
+        do throws(Problem) {
+            try guesses.admit(head)
+            try readHeaders(head.headers, into: &credentials)
+        } catch {
+            guesses.failures.add(1, ordering: .relaxed)
+            if error.code != .throttled { guesses.countGuess(head) }
+            throw error
+        }
+        if credentials.hasPassword { guesses.countGuess(head) } else { guesses.rememberToken(head) }
+    }
+
+    private func readHeaders(
+        _ headers: HTTPHeaders, into credentials: inout Credentials
+    ) throws(Problem) {
+        if let (scheme, value) = try Authenticator.split(headers.values("Authorization")) {
+            if isSame(scheme, as: "bearer") {
+                guard let principal = find(Principal.Proof(token: value)) else {
+                    throw Problem(.unauthenticated, "This node does not know the token.")
+                }
+                credentials.principal = principal
+            } else if isSame(scheme, as: "basic"), let pair = Base64.decode(value) {
+                credentials.identities.append(try Authenticator.digestIdentity(pair))
+            } else {
+                throw Authenticator.refused
+            }
+        }
+        if let (scheme, value) = try Authenticator.split(headers.values("Aviary-Auth")) {
+            guard isSame(scheme, as: "digest") else { throw Authenticator.refused }
+            credentials.identities.append(try Authenticator.digestIdentity(Array(value)))
+        }
+    }
+
+    /// Looks up hashes and not tokens, so the time of a lookup does not help to guess a token.
+    private func find(_ proof: Principal.Proof) -> Principal? {
+        if proof == options.adminToken {
+            return Principal(name: "admin-token", role: .admin, proof: proof)
+        }
+        return principals.withLock { $0[proof] }
+    }
+
+    private func isSuperUser(_ credentials: Credentials) -> Bool {
+        guard let digest = options.superDigest else { return false }
+        return credentials.identities.contains {
+            $0.scheme == "digest" && isEqualInConstantTime(Array($0.id.utf8), Array(digest.utf8))
+        }
+    }
+
+    private func anonymousRole(_ head: HTTPRequestHead) -> Role {
+        options.trustsLocalClients && !Authenticator.mayBeForwarded(head)
+            ? .admin : options.anonymous
+    }
+
+    /// Whether a proxy may have forwarded the request. nginx adds no header unless it is told to,
+    /// but it uses HTTP/1.0. Other proxies pass on the `Host` that a client on another machine has
+    /// sent.
+    private static func mayBeForwarded(_ head: HTTPRequestHead) -> Bool {
+        head.isVersion10 || !OriginCheck.isLoopback(head.headers["Host"])
+            || head.headers.containsName { name in
+                isSame(name, as: "via") || isSame(name, as: "forwarded")
+                    || isSame(name, as: "x-real-ip") || isSame(name.prefix(12), as: "x-forwarded-")
+            }
+    }
+
+    private static let refused = Problem(
+        .unauthenticated,
+        "Send one header Authorization with Bearer or Basic, and Aviary-Auth only with digest.")
+
+    /// Splits the only value of a header into a scheme and the rest; nil if there is no value.
+    private static func split(
+        _ values: [ArraySlice<UInt8>]
+    ) throws(Problem) -> (scheme: ArraySlice<UInt8>, rest: ArraySlice<UInt8>)? {
+        guard let value = values.first else { return nil }
+        guard values.count == 1, let space = value.firstIndex(of: UInt8(ascii: " ")) else {
+            throw refused
+        }
+        return (value[..<space], trimmed(value[space...]))
+    }
+
+    /// ZooKeeper's `digest` identity for `user:password`.
+    private static func digestIdentity(_ pair: [UInt8]) throws(Problem) -> Identity {
+        guard let text = String(validating: pair, as: UTF8.self),
+            let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")), colon > text.startIndex
+        else { throw refused }
+        // `user:base64(sha1("user:password"))`, as in ZooKeeper's DigestAuthenticationProvider.
+        let hash = Base64.encode(Digest.sha1(pair).bytes)
+        return Identity(scheme: "digest", id: "\(text[..<colon]):\(hash)")
+    }
+}

@@ -1,0 +1,131 @@
+import HTTPServer
+import Synchronization
+
+/// Allows a number of events each second on average, and a larger number at once.
+struct Allowance {
+    private let perSecond: Double
+    private let burst: Double
+    private var left: Double
+    private var updatedAt: ContinuousClock.Instant?
+
+    init(perSecond: Int, burst: Int) {
+        self.perSecond = Double(perSecond)
+        self.burst = Double(burst)
+        left = Double(burst)
+    }
+
+    mutating func isUsedUp(at now: ContinuousClock.Instant) -> Bool {
+        if let updatedAt, now > updatedAt {
+            left = min(burst, left + perSecond * ((now - updatedAt) / .seconds(1)))
+        }
+        updatedAt = max(updatedAt ?? now, now)
+        return left < 1
+    }
+
+    /// Counts an event, and returns whether it is allowed.
+    mutating func take(at now: ContinuousClock.Instant) -> Bool {
+        if isUsedUp(at: now) { return false }
+        left -= 1
+        return true
+    }
+}
+
+/// A state for each of the most recent clients. Older clients are forgotten, so strangers with many
+/// addresses cannot fill the memory.
+struct RecentClients<State: Sendable>: Sendable {
+    private static var generationSize: Int { 8_192 }
+
+    private let initial: State
+    private var newer: [String: State] = [:]
+    private var older: [String: State] = [:]
+
+    init(_ initial: State) { self.initial = initial }
+
+    mutating func update<Result>(_ client: String, _ change: (inout State) -> Result) -> Result {
+        if newer[client] == nil {
+            let known = older.removeValue(forKey: client)
+            if newer.count >= Self.generationSize { older = exchange(&newer, with: [:]) }
+            newer[client] = known
+        }
+        let initial = initial
+        return change(&newer[client, default: initial])
+    }
+}
+
+/// Limits the number of requests of each client (`http.rate.max`).
+final class RateLimit: Sendable {
+    private let clients: Mutex<RecentClients<Allowance>>
+
+    init(perSecond: Int) {
+        clients = Mutex(RecentClients(Allowance(perSecond: perSecond, burst: perSecond)))
+    }
+
+    /// Counts a request. A client is a name in `http.tokens`, or else an address.
+    func admit(_ head: HTTPRequestHead, _ credentials: Credentials) throws(Problem) {
+        let client = credentials.principal.map { "name \($0.name)" } ?? head.peerNetwork
+        guard clients.withLock({ $0.update(client) { $0.take(at: head.receivedAt) } }) else {
+            throw Problem(.throttled, "You have sent too many requests in the last second.")
+        }
+    }
+}
+
+/// Slows down the guessing of tokens and passwords.
+///
+/// An address may make 20 guesses at once, and then one each second. A guess is a wrong token or a
+/// password that the address has not sent before. Even a right password is a guess, because only
+/// the ACLs that it meets later show whether it is right. Further new credentials are refused
+/// without being checked. Known ones still work, so a client that guesses does not lock out other
+/// clients behind the same proxy.
+final class GuessLimit: Sendable {
+    private struct State {
+        var allowance = Allowance(perSecond: 1, burst: 20)
+        /// The hashes of earlier guesses, and of right tokens.
+        var guesses: Set<Int> = []
+        var tokens: Set<Int> = []
+    }
+
+    private static let mostRemembered = 256
+
+    private let addresses = Mutex(RecentClients(State()))
+    /// How many requests had credentials that were refused.
+    let failures = Atomic(0)
+
+    func admit(_ head: HTTPRequestHead) throws(Problem) {
+        let isRefused = update(head) { state, hash in
+            state.allowance.isUsedUp(at: head.receivedAt) && !state.tokens.contains(hash)
+                && !state.guesses.contains(hash)
+        }
+        guard isRefused else { return }
+        throw Problem(.throttled, "Your address has tried too many tokens or passwords.")
+    }
+
+    func countGuess(_ head: HTTPRequestHead) {
+        update(head) { state, hash in
+            if GuessLimit.remember(hash, in: &state.guesses) {
+                _ = state.allowance.take(at: head.receivedAt)
+            }
+        }
+    }
+
+    func rememberToken(_ head: HTTPRequestHead) {
+        update(head) { state, hash in _ = GuessLimit.remember(hash, in: &state.tokens) }
+    }
+
+    private func update<Result: Sendable>(
+        _ head: HTTPRequestHead, _ change: (inout State, _ hash: Int) -> Result
+    ) -> Result {
+        var hasher = Hasher()
+        for name: StaticString in ["Authorization", "Aviary-Auth"] {
+            head.headers[name]?.withUnsafeBytes { hasher.combine(bytes: $0) }
+        }
+        let (hash, address) = (hasher.finalize(), head.peerNetwork)
+        return addresses.withLock { $0.update(address) { change(&$0, hash) } }
+    }
+
+    /// - Returns: Whether the hash is new.
+    private static func remember(_ hash: Int, in hashes: inout Set<Int>) -> Bool {
+        if hashes.contains(hash) { return false }
+        if hashes.count >= mostRemembered { hashes.removeFirst() }
+        return hashes.insert(hash).inserted
+    }
+}

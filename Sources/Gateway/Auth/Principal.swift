@@ -1,0 +1,133 @@
+package import Jute
+
+/// What a client may do at all. Each role includes the roles before it. ACLs apply in addition.
+package enum Role: String, CaseIterable, Comparable, Sendable {
+    case none, read, write, admin
+
+    package static func < (one: Role, other: Role) -> Bool { one.rank < other.rank }
+
+    private var rank: Int {
+        switch self {
+        case .none: 0
+        case .read: 1
+        case .write: 2
+        case .admin: 3
+        }
+    }
+}
+
+/// The owner of a token or of a client certificate: one line of the file `http.tokens`.
+package struct Principal: Equatable, Sendable {
+    package enum Proof: Hashable, Sendable {
+        /// The SHA-256 of a bearer token. The token itself is not stored.
+        case token(Digest)
+        /// The subject of a certificate.
+        case subject(String)
+
+        package init(token: some Collection<UInt8>) { self = .token(Digest.sha256(Array(token))) }
+    }
+
+    package var name: String
+    package var role: Role
+    package var proof: Proof
+    /// The only subtree that the client may use; nil for the whole tree.
+    package var subtree: ZnodePath?
+}
+
+/// The content of the file `http.tokens`.
+///
+/// - Source: docs/security.md, "Tokens and certificates".
+package struct Principals: Equatable, Sendable {
+    private struct Mistake: Error {
+        let description: String
+    }
+
+    private var byProof: [Principal.Proof: Principal] = [:]
+
+    /// What is wrong with the lines that were left out. The texts never repeat a part of a line,
+    /// because it might be a token instead of its hash.
+    package private(set) var mistakes: [String] = []
+
+    package init() {}
+
+    /// Reads lines of the form `name role proof [subtree]`. A wrong line gives no rights, and
+    /// neither do two lines with the same proof. The other lines still count, so a mistake cannot
+    /// prevent a revocation.
+    package init(parsing content: [UInt8]) {
+        let lines = content.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        var firstLines: [Principal.Proof: Int] = [:]
+        for (number, line) in zip(1..., lines) {
+            do throws(Mistake) {
+                let words = try Principals.words(of: line)
+                if words.isEmpty { continue }
+                let principal = try Principals.principal(words)
+                if let first = firstLines[principal.proof] {
+                    byProof[principal.proof] = nil
+                    throw Mistake(description: "line \(first) has the same token or subject")
+                }
+                firstLines[principal.proof] = number
+                byProof[principal.proof] = principal
+            } catch {
+                mistakes.append("line \(number): \(error.description)")
+            }
+        }
+    }
+
+    /// The names whose lines were added, changed or removed since an earlier version, in order.
+    package func changedNames(since earlier: Principals) -> [String] {
+        let all = Array(byProof.values) + earlier.byProof.values
+        return Set(all.filter { self[$0.proof] != earlier[$0.proof] }.map(\.name)).sorted()
+    }
+
+    package subscript(proof: Principal.Proof) -> Principal? { byProof[proof] }
+
+    private static func principal(_ words: [[UInt8]]) throws(Mistake) -> Principal {
+        guard 3...4 ~= words.count, let name = String(validating: words[0], as: UTF8.self) else {
+            throw Mistake(description: "a line must be: name role proof [subtree]")
+        }
+        guard let role = Role(rawValue: String(decoding: words[1], as: UTF8.self)) else {
+            throw Mistake(description: "the role must be none, read, write or admin")
+        }
+        var principal = Principal(name: name, role: role, proof: try proof(words[2]))
+        guard words.count == 4 else { return principal }
+        guard role != .admin else {
+            throw Mistake(description: "an administrator cannot be limited to a subtree")
+        }
+        do throws(Problem) {
+            principal.subtree = try ZnodePath.checked(words[3])
+        } catch {
+            throw Mistake(description: "the subtree is not a valid path")
+        }
+        return principal
+    }
+
+    private static func proof(_ word: [UInt8]) throws(Mistake) -> Principal.Proof {
+        if let digest = Digest(sha256: word) { return .token(digest) }
+        guard word.dropLast().dropFirst().contains(UInt8(ascii: "=")),
+            let subject = String(validating: word, as: UTF8.self)
+        else {
+            throw Mistake(
+                description: "the proof must be the SHA-256 of a token, or a subject such as CN=bob"
+            )
+        }
+        return .subject(subject)
+    }
+
+    /// Splits a line at blanks, except between double quotes. A word that begins with `#` begins a
+    /// comment.
+    private static func words(of line: ArraySlice<UInt8>) throws(Mistake) -> [[UInt8]] {
+        let quote = UInt8(ascii: "\"")
+        var words: [[UInt8]] = []
+        var rest = line.drop { $0 <= 0x20 }
+        while let first = rest.first, first != UInt8(ascii: "#") {
+            let word =
+                first == quote ? rest.dropFirst().prefix { $0 != quote } : rest.prefix { $0 > 0x20 }
+            guard first != quote || word.endIndex < rest.endIndex else {
+                throw Mistake(description: "a closing quote is missing")
+            }
+            words.append(Array(word))
+            rest = rest[word.endIndex...].dropFirst().drop { $0 <= 0x20 }
+        }
+        return words
+    }
+}

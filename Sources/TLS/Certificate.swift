@@ -1,0 +1,57 @@
+internal import CGnuTLS
+internal import Glibc
+
+/// What a certificate says about its owner.
+package struct Certificate: Equatable, Sendable {
+    /// The owner's name as in RFC 4514, such as `CN=alice,O=example`. Empty if the certificate has
+    /// only alternative names.
+    package let subject: String
+    /// The host names and IP addresses for which the certificate is valid.
+    package let hosts: [String]
+    /// The end of its validity, in seconds since 1970.
+    package let expiry: Int
+    /// Whether its key is an RSA key with fewer than 2,048 bits.
+    let isWeak: Bool
+
+    /// Reads a certificate in the format DER.
+    init(_ data: gnutls_datum_t) throws(TLSError) {
+        var (data, certificate) = (data, gnutls_x509_crt_t?.none)
+        try check(gnutls_x509_crt_init(&certificate), "a certificate")
+        defer { gnutls_x509_crt_deinit(certificate) }
+        try check(gnutls_x509_crt_import(certificate, &data, GNUTLS_X509_FMT_DER), "a certificate")
+        var name = gnutls_datum_t()
+        let hasSubject = gnutls_x509_crt_get_dn3(certificate, &name, 0) == 0
+        subject = hasSubject ? String(decoding: [UInt8](taking: name), as: UTF8.self) : ""
+        expiry = gnutls_x509_crt_get_expiration_time(certificate)
+        hosts = Certificate.hosts(of: certificate)
+        var bits: UInt32 = 0
+        let algorithm = gnutls_x509_crt_get_pk_algorithm(certificate, &bits)
+        isWeak = algorithm == GNUTLS_PK_RSA.rawValue && bits < 2_048
+    }
+
+    private static func hosts(of certificate: gnutls_x509_crt_t?) -> [String] {
+        var hosts: [String] = []
+        var name = [UInt8](repeating: 0, count: 256)
+        for index in UInt32(0)..<1_000 {
+            var size = name.count
+            let kind = gnutls_x509_crt_get_subject_alt_name(certificate, index, &name, &size, nil)
+            if kind == GNUTLS_E_SHORT_MEMORY_BUFFER { continue }
+            if kind < 0 { break }
+            if kind == GNUTLS_SAN_DNSNAME.rawValue {
+                hosts.append(String(decoding: name[..<size], as: UTF8.self))
+            } else if kind == GNUTLS_SAN_IPADDRESS.rawValue, size == 4 || size == 16 {
+                var text = [CChar](repeating: 0, count: Int(INET6_ADDRSTRLEN))
+                inet_ntop(size == 4 ? AF_INET : AF_INET6, name, &text, socklen_t(text.count))
+                hosts.append(String(validating: text.prefix { $0 != 0 }, as: UTF8.self) ?? "")
+            }
+        }
+        return hosts
+    }
+}
+
+/// The bytes of an IPv4 or IPv6 address; nil if the text is not such an address.
+func addressBytes(_ text: String) -> [UInt8]? {
+    var bytes = [UInt8](repeating: 0, count: 16)
+    if inet_pton(AF_INET, text, &bytes) == 1 { return Array(bytes[..<4]) }
+    return inet_pton(AF_INET6, text, &bytes) == 1 ? bytes : nil
+}

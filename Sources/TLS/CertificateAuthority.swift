@@ -1,0 +1,155 @@
+internal import CGnuTLS
+internal import Glibc
+
+/// A private authority that signs certificates for members and clients. All keys are ECDSA keys on
+/// the curve P-256.
+package final class CertificateAuthority {
+    /// A certificate and its private key, in the format PEM.
+    package struct Pair: Sendable {
+        package var certificate: [UInt8]
+        package var key: [UInt8]
+
+        package init(certificate: [UInt8], key: [UInt8]) {
+            self.certificate = certificate
+            self.key = key
+        }
+    }
+
+    package enum Owner: Sendable {
+        /// A member, with its host names and IP addresses. It is a server and a client.
+        case member(hosts: [String])
+        /// A client. Its certificate is never accepted as that of a member.
+        case client
+    }
+
+    private var certificate: gnutls_x509_crt_t?
+    private var key: gnutls_x509_privkey_t?
+
+    /// Opens an authority that `create` has made.
+    package init(_ pair: Pair) throws(TLSError) {
+        let subject = "the authority's certificate or key"
+        try check(gnutls_x509_crt_init(&certificate), subject)
+        try check(gnutls_x509_privkey_init(&key), subject)
+        try check(
+            pair.certificate.withDatum {
+                gnutls_x509_crt_import(certificate, $0, GNUTLS_X509_FMT_PEM)
+            }, subject)
+        try check(
+            pair.key.withDatum { gnutls_x509_privkey_import(key, $0, GNUTLS_X509_FMT_PEM) }, subject
+        )
+        try checkKey()
+    }
+
+    private func checkKey() throws(TLSError) {
+        var ids = [[UInt8]](repeating: [UInt8](repeating: 0, count: 64), count: 2)
+        var sizes = [64, 64]
+        try check(gnutls_x509_crt_get_key_id(certificate, 0, &ids[0], &sizes[0]), "the authority")
+        try check(gnutls_x509_privkey_get_key_id(key, 0, &ids[1], &sizes[1]), "the authority")
+        guard ids[0] == ids[1] else {
+            throw TLSError(
+                "ca.key does not belong to ca.pem: use the folder of the current authority")
+        }
+    }
+
+    deinit {
+        gnutls_x509_crt_deinit(certificate)
+        gnutls_x509_privkey_deinit(key)
+    }
+
+    /// Makes the certificate and the key of a new authority.
+    package static func create(days: Int) throws(TLSError) -> Pair {
+        // Each authority has its own name, so that two of them can be trusted at the same time.
+        let name = "Aviary authority \(String(UInt32.random(in: .min ... .max), radix: 16))"
+        return try make(name, days: days, signer: nil) { certificate in
+            [
+                gnutls_x509_crt_set_basic_constraints(certificate, 1, 0),
+                gnutls_x509_crt_set_key_usage(
+                    certificate, UInt32(GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN)),
+            ]
+        }
+    }
+
+    /// Makes a key, and a certificate with the subject `CN=name`.
+    package func issue(_ name: String, for owner: Owner, days: Int) throws(TLSError) -> Pair {
+        try CertificateAuthority.make(name, days: days, signer: self) { certificate in
+            var codes = [
+                gnutls_x509_crt_set_basic_constraints(certificate, 0, -1),
+                gnutls_x509_crt_set_key_usage(certificate, UInt32(GNUTLS_KEY_DIGITAL_SIGNATURE)),
+                gnutls_x509_crt_set_key_purpose_oid(certificate, GNUTLS_KP_TLS_WWW_CLIENT, 0),
+            ]
+            guard case .member(let hosts) = owner else { return codes }
+            codes.append(
+                gnutls_x509_crt_set_key_purpose_oid(certificate, GNUTLS_KP_TLS_WWW_SERVER, 0))
+            return codes
+                + hosts.map { host in
+                    let address = addressBytes(host)
+                    let bytes = address ?? Array(host.utf8)
+                    return gnutls_x509_crt_set_subject_alt_name(
+                        certificate, address == nil ? GNUTLS_SAN_DNSNAME : GNUTLS_SAN_IPADDRESS,
+                        bytes, UInt32(bytes.count), UInt32(GNUTLS_FSAN_APPEND))
+                }
+        }
+    }
+
+    /// Makes a key and its certificate.
+    ///
+    /// - Parameters:
+    ///   - name: The common name of the owner.
+    ///   - days: How long the certificate is valid.
+    ///   - signer: The authority; nil for a certificate that is signed with its own key.
+    ///   - extend: Adds the extensions, and returns the result of each call of GnuTLS.
+    /// - Returns: The certificate and the key.
+    private static func make(
+        _ name: String, days: Int, signer: CertificateAuthority?,
+        extend: (gnutls_x509_crt_t?) -> [Int32]
+    ) throws(TLSError) -> Pair {
+        let subject = "the certificate of \(name)"
+        var (certificate, key) = (gnutls_x509_crt_t?.none, gnutls_x509_privkey_t?.none)
+        defer {
+            gnutls_x509_crt_deinit(certificate)
+            gnutls_x509_privkey_deinit(key)
+        }
+        try check(gnutls_x509_crt_init(&certificate), subject)
+        try check(gnutls_x509_privkey_init(&key), subject)
+        try check(
+            gnutls_x509_privkey_generate(key, GNUTLS_PK_ECDSA, CGnuTLSCurveP256(), 0), subject)
+        // The first byte makes the serial number positive.
+        let serial = [0x40] + (0..<15).map { _ in UInt8.random(in: .min ... .max) }
+        let now = time(nil)
+        let codes = [
+            gnutls_x509_crt_set_version(certificate, 3),
+            gnutls_x509_crt_set_serial(certificate, serial, serial.count),
+            gnutls_x509_crt_set_dn_by_oid(
+                certificate, GNUTLS_OID_X520_COMMON_NAME, 0, name, UInt32(name.utf8.count)),
+            gnutls_x509_crt_set_key(certificate, key),
+            // The validity begins an hour ago, because the clocks of machines differ.
+            gnutls_x509_crt_set_activation_time(certificate, now - 3_600),
+            gnutls_x509_crt_set_expiration_time(certificate, now + days * 86_400),
+            setKeyID(of: key, in: certificate, by: gnutls_x509_crt_set_subject_key_id),
+            setKeyID(
+                of: signer?.key ?? key, in: certificate, by: gnutls_x509_crt_set_authority_key_id),
+        ]
+        for code in codes + extend(certificate) { try check(code, subject) }
+        try check(
+            gnutls_x509_crt_sign2(
+                certificate, signer?.certificate ?? certificate, signer?.key ?? key,
+                GNUTLS_DIG_SHA256, 0), subject)
+        var (text, keyText) = (gnutls_datum_t(), gnutls_datum_t())
+        try check(gnutls_x509_crt_export2(certificate, GNUTLS_X509_FMT_PEM, &text), subject)
+        // ZooKeeper reads keys only in the format PKCS #8.
+        try check(
+            gnutls_x509_privkey_export2_pkcs8(
+                key, GNUTLS_X509_FMT_PEM, nil, GNUTLS_PKCS_PLAIN.rawValue, &keyText), subject)
+        return Pair(certificate: [UInt8](taking: text), key: [UInt8](taking: keyText))
+    }
+
+    private static func setKeyID(
+        of key: gnutls_x509_privkey_t?, in certificate: gnutls_x509_crt_t?,
+        by set: (gnutls_x509_crt_t?, UnsafeRawPointer?, Int) -> Int32
+    ) -> Int32 {
+        var id = [UInt8](repeating: 0, count: 64)
+        var size = id.count
+        let code = gnutls_x509_privkey_get_key_id(key, 0, &id, &size)
+        return code < 0 ? code : set(certificate, id, size)
+    }
+}

@@ -1,0 +1,48 @@
+internal import Glibc
+
+/// A file with certificates, a private key, or both. Its format is PEM or PKCS #12.
+package struct KeyFile: Equatable, Sendable {
+    package var path: String
+    /// The password of a PKCS #12 file, or of an encrypted key.
+    package var password: String?
+
+    package init(_ path: String, password: String? = nil) {
+        self.path = path
+        self.password = password
+    }
+
+    /// A larger file is certainly not a file with keys.
+    private static let largest = 4 << 20
+
+    func read() throws(TLSError) -> [UInt8] {
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard descriptor >= 0 else { throw systemError }
+        defer { close(descriptor) }
+        var content: [UInt8] = []
+        var piece = [UInt8](repeating: 0, count: 8_192)
+        while content.count <= KeyFile.largest {
+            let count = Glibc.read(descriptor, &piece, piece.count)
+            guard count >= 0 else { throw systemError }
+            if count == 0 { return content }
+            content += piece[..<count]
+        }
+        throw TLSError("\(path) is too large for a file with keys")
+    }
+
+    private var systemError: TLSError { TLSError("\(path): \(String(cString: strerror(errno)))") }
+
+    /// Whether the content of this file is PEM. Otherwise it is PKCS #12.
+    ///
+    /// - Throws: If the file has Java's old format JKS.
+    func isPEM(_ content: [UInt8]) throws(TLSError) -> Bool {
+        guard !content.starts(with: [0xFE, 0xED, 0xFE, 0xED]) else {
+            throw TLSError(
+                """
+                \(path) has the format JKS; convert it: keytool -importkeystore -srckeystore \
+                \(path) -destkeystore NEW.p12 -deststoretype PKCS12
+                """)
+        }
+        // PKCS #12 begins with a long ASN.1 sequence.
+        return !(content.first == 0x30 && content.dropFirst().first ?? 0 >= 0x80)
+    }
+}

@@ -1,0 +1,172 @@
+internal import CGnuTLS
+internal import Glibc
+
+/// A context, and what it demands of the other side.
+package struct TLSProfile: Sendable {
+    package var context: TLSContext
+    package var check: PeerCheck
+
+    package init(_ context: TLSContext, _ check: PeerCheck) {
+        self.context = context
+        self.check = check
+    }
+}
+
+/// Gives a session of GnuTLS its certificate, and checks the certificate of the other side. The
+/// session belongs to libmicrohttpd or to a `TLSStream`.
+///
+/// May be used only by the thread that runs the session.
+package final class TLSSession {
+    /// A member asks for this server name (SNI) at the HTTP port of another member. Both then use
+    /// their certificates for members, and not the certificate for clients.
+    package static let memberName = "member.aviary.invalid"
+
+    /// The largest chain of certificates that the other side may send. The time that GnuTLS needs
+    /// to parse a certificate grows with the square of its size: 126 KB take 19 s.
+    private static let largestChain = 8 << 10
+    /// How many bytes the other side may send in the handshake, and afterwards without any content.
+    /// GnuTLS itself would collect 16 MiB for one message.
+    private static let mostHandshakeBytes = 32 << 10
+    private static let mostBytesWithoutContent = 128 << 10
+
+    let session: gnutls_session_t
+    /// Reads received bytes. Returns their number, or -1 with `errno`.
+    private var source: (UnsafeMutableRawBufferPointer) -> Int = { _ in 0 }
+    private var bytesWithoutContent = 0
+    /// Whether the other side has sent its last message of the handshake.
+    package private(set) var hasShakenHands = false
+    private var check: PeerCheck
+    private let members: TLSProfile?
+    /// GnuTLS keeps pointers to these, so they must exist as long as the session.
+    private var credentials: [Credentials]
+
+    /// The other side's certificate, after it was checked.
+    package private(set) var peer: Certificate?
+    /// Whether the client has asked for `memberName`. If so, `peer` is a member's certificate.
+    package private(set) var isOfMember = false
+    /// Why the other side was refused, usually because of its certificate.
+    package private(set) var refusal: TLSError?
+
+    /// Prepares a session whose handshake has not begun. Nil if there is no memory for it.
+    ///
+    /// - Parameters:
+    ///   - session: A `gnutls_session_t`. It must not be used after this object is released.
+    ///   - profile: The certificate of this side, and the check of the other side.
+    ///   - members: Replaces `profile` for clients that ask for `memberName`.
+    package init?(_ session: OpaquePointer, _ profile: TLSProfile, members: TLSProfile? = nil) {
+        self.session = session
+        self.members = members
+        check = profile.check
+        credentials = [profile.context.credentials]
+        guard credentials[0].apply(to: session) else { return nil }
+        gnutls_certificate_server_set_request(session, check.request)
+        gnutls_session_set_ptr(session, Unmanaged.passUnretained(self).toOpaque())
+        gnutls_session_set_verify_function(session) { TLSSession.of($0)?.verify() ?? -1 }
+        gnutls_handshake_set_hook_function(session, UInt32.max, GNUTLS_HOOK_PRE) {
+            session, kind, _, isIncoming, message in
+            guard isIncoming != 0 else { return 0 }
+            return TLSSession.of(session)?.willParse(kind, Int(message?.pointee.size ?? 0)) ?? -1
+        }
+        guard members != nil else { return }
+        gnutls_handshake_set_post_client_hello_function(session) {
+            TLSSession.of($0)?.helloReceived() ?? -1
+        }
+    }
+
+    /// Whether the other side has a checked certificate, or needs none.
+    package var isAcceptable: Bool {
+        peer != nil || check == .none || check == .client(isRequired: false)
+    }
+
+    private static func of(_ session: gnutls_session_t?) -> TLSSession? {
+        gnutls_session_get_ptr(session).map { Unmanaged.fromOpaque($0).takeUnretainedValue() }
+    }
+
+    /// Makes GnuTLS get the received bytes from `source`, which returns their number, or -1 with
+    /// `errno`.
+    package func read(from source: @escaping (UnsafeMutableRawBufferPointer) -> Int) {
+        self.source = source
+        var (receiver, sender) = (gnutls_transport_ptr_t?.none, gnutls_transport_ptr_t?.none)
+        gnutls_transport_get_ptr2(session, &receiver, &sender)
+        gnutls_transport_set_ptr2(session, Unmanaged.passUnretained(self).toOpaque(), sender)
+        gnutls_transport_set_pull_function(session) { pointer, room, count in
+            guard let pointer else { return -1 }
+            return Unmanaged<TLSSession>.fromOpaque(pointer).takeUnretainedValue()
+                .pull(UnsafeMutableRawBufferPointer(start: room, count: count))
+        }
+    }
+
+    /// The owner must call this whenever it gets decrypted bytes.
+    package func contentArrived() { bytesWithoutContent = 0 }
+
+    private func pull(_ room: UnsafeMutableRawBufferPointer) -> Int {
+        let limit =
+            hasShakenHands ? TLSSession.mostBytesWithoutContent : TLSSession.mostHandshakeBytes
+        guard bytesWithoutContent <= limit else {
+            refusal = TLSError("the other side's TLS messages are too long")
+            gnutls_transport_set_errno(session, ECONNRESET)
+            return -1
+        }
+        let count = source(room)
+        if count < 0 { gnutls_transport_set_errno(session, errno) }
+        bytesWithoutContent += max(0, count)
+        return count
+    }
+
+    /// Called before GnuTLS parses a message of the handshake.
+    private func willParse(_ kind: UInt32, _ size: Int) -> Int32 {
+        if kind == GNUTLS_HANDSHAKE_FINISHED.rawValue { hasShakenHands = true }
+        guard kind == GNUTLS_HANDSHAKE_CERTIFICATE_PKT.rawValue, size > TLSSession.largestChain
+        else { return 0 }
+        return refuse(TLSError("the other side's certificates have more than 8 KiB"))
+    }
+
+    private func helloReceived() -> Int32 {
+        var name = [UInt8](repeating: 0, count: 64)
+        var (size, kind) = (name.count, UInt32(0))
+        guard !isOfMember, let members,
+            gnutls_server_name_get(session, &name, &size, &kind, 0) == 0,
+            name.prefix(size).elementsEqual(TLSSession.memberName.utf8)
+        else { return 0 }
+        isOfMember = true
+        check = members.check
+        gnutls_certificate_server_set_request(session, check.request)
+        let own = members.context.credentials
+        credentials.append(own)
+        return own.replaceKeys(of: session) ? 0 : GNUTLS_E_MEMORY_ERROR
+    }
+
+    private func verify() -> Int32 {
+        do throws(TLSError) {
+            peer = try check.verify(session)
+            return 0
+        } catch {
+            return refuse(error)
+        }
+    }
+
+    private func refuse(_ reason: TLSError) -> Int32 {
+        refusal = reason
+        gnutls_alert_send(session, GNUTLS_AL_FATAL, GNUTLS_A_BAD_CERTIFICATE)
+        return GNUTLS_E_CERTIFICATE_ERROR
+    }
+
+    /// Encrypts and sends as many bytes as the connection takes without waiting.
+    ///
+    /// - Returns: Whether all bytes were sent.
+    @discardableResult
+    package func send(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        var rest = bytes[...]
+        while let start = UnsafeRawBufferPointer(rebasing: rest).baseAddress, !rest.isEmpty {
+            let count = gnutls_record_send(session, start, rest.count)
+            guard count > 0 else { return false }
+            rest = rest.dropFirst(count)
+        }
+        return true
+    }
+
+    /// Tells the other side that no more bytes follow.
+    package func finish() {
+        gnutls_bye(session, GNUTLS_SHUT_WR)
+    }
+}

@@ -1,0 +1,159 @@
+import Gateway
+import HTTPServer
+import Jute
+import Logging
+import PeerTransport
+import Storage
+import Synchronization
+import TLS
+
+/// The files that protect a node: its certificates, the trusted authorities and the tokens. They
+/// are read at the start, and again whenever they change.
+final class Security: Sendable {
+    struct Failure: Error, CustomStringConvertible {
+        let description: String
+    }
+
+    /// Nil for plain HTTP.
+    let https: TLSProfile?
+    /// Nil if the members do not use TLS.
+    let members: MemberTLS?
+    /// The content of `http.tokens` at the start.
+    let principals: Principals
+    private let tokensFile: String?
+    /// The host of this member's server line.
+    private let ownHost: String?
+    /// What the last attempt has read from `tokensFile`; nil if it could not read the file.
+    /// A reload holds this lock, so that a slow one cannot undo a later one.
+    private let lastTokens: Mutex<[UInt8]?>
+
+    /// - Throws: `TLSError` or `Failure`, if a file cannot be used.
+    init(_ configuration: Configuration) throws {
+        let http = configuration.http
+        https = try http.certificate.map { certificate in
+            let settings = TLSContext.Settings(
+                certificate: KeyFile(certificate), key: http.key.map { KeyFile($0) },
+                authorities: http.clientAuthorities.map { KeyFile($0) })
+            return TLSProfile(try TLSContext(settings), http.clientCheck)
+        }
+        members = try Security.memberTLS(configuration)
+        tokensFile = http.tokensFile
+        let content = try tokensFile.map(Security.content)
+        lastTokens = Mutex(content)
+        principals = Principals(parsing: content ?? [])
+        ownHost = configuration.me?.host
+        if let tokensFile, let mistake = principals.mistakes.first {
+            throw Failure(description: "\(tokensFile): \(mistake)")
+        }
+    }
+
+    private static func memberTLS(_ configuration: Configuration) throws -> MemberTLS? {
+        let tls = configuration.quorumTLS
+        guard tls.isUsed, configuration.me != nil else { return nil }
+        var settings = TLSContext.Settings(
+            certificate: try file(tls.keyStore), authorities: try file(tls.trustStore))
+        settings.versions = tls.usableVersions
+        let hosts = Set(configuration.ensemble.members.map(\.host)).sorted()
+        var members = MemberTLS(
+            context: try TLSContext(settings), hosts: tls.checksHosts ? hosts : nil)
+        members.dialsWithTLS = tls.isOn
+        members.acceptsPlain = tls.acceptsBoth
+        return members
+    }
+
+    private static func file(_ store: Configuration.Store) throws -> KeyFile? {
+        let stored = try store.passwordPath.map { firstLine(try content(of: $0)) }
+        return store.path.map { KeyFile($0, password: stored ?? store.password) }
+    }
+
+    private static func content(of path: String) throws -> [UInt8] {
+        guard let content = try PosixDisk().content(of: path) else {
+            throw Failure(description: "\(path) does not exist")
+        }
+        return content
+    }
+
+    private static func firstLine(_ content: [UInt8]) -> String {
+        String(decoding: content.prefix { $0 != 0x0A && $0 != 0x0D }, as: UTF8.self)
+    }
+
+    private var contexts: [(use: String, context: TLSContext)] {
+        [("http", https?.context), ("quorum", members?.context)].compactMap { use, context in
+            context.map { (use, $0) }
+        }
+    }
+
+    /// When each certificate of this node expires, in seconds since 1970.
+    var expiries: [(use: String, time: Int)] {
+        contexts.compactMap { use, context in context.certificate.map { (use, $0.expiry) } }
+    }
+
+    /// Warns if the other members will refuse this member's certificate.
+    func checkOwnCertificate(logger: Logger) {
+        guard let members, let ownHost else { return }
+        let check = PeerCheck.server(hosts: members.hosts == nil ? nil : [ownHost])
+        do {
+            try TLSProfile(members.context, check).checkOwnCertificate()
+        } catch {
+            logger.warning("ssl.quorum.keyStore: other members will refuse this node: \(error)")
+        }
+    }
+
+    /// Reads all files again. If a changed file cannot be used, its earlier content stays in use.
+    func reload(for gateway: Gateway, logger: Logger) {
+        func report(_ text: String, hasFailed: Bool = false) {
+            logger.log(level: hasFailed ? .error : .info, "\(text)")
+            gateway.audit(change: text, hasFailed: hasFailed)
+        }
+        lastTokens.withLock { last in
+            for (use, context) in contexts {
+                do {
+                    guard try context.reload() else { continue }
+                    let own = context.certificate.map { "\($0.subject), expiry \($0.expiry)" }
+                    report("\(use) certificates were read again: \(own ?? "")")
+                    if context === members?.context { checkOwnCertificate(logger: logger) }
+                } catch {
+                    report("the earlier \(use) certificates stay in use: \(error)", hasFailed: true)
+                }
+            }
+            guard let tokensFile else { return }
+            do {
+                let content = try Security.content(of: tokensFile)
+                guard exchange(&last, with: content) != content else { return }
+                let new = Principals(parsing: content)
+                let names = new.changedNames(since: gateway.authenticator.replace(new))
+                report("tokens were read again; changed: \(names.joined(separator: ", "))")
+                for mistake in new.mistakes.prefix(10) {
+                    report("\(tokensFile): \(mistake); it gives no rights", hasFailed: true)
+                }
+            } catch {
+                if last.take() == nil { return }
+                report("the earlier tokens stay in use: \(error)", hasFailed: true)
+            }
+        }
+    }
+
+    /// The administrator's token: `http.token`, or else the first line of `dataDir/admin-token`.
+    /// The first start writes a random token to this file.
+    ///
+    /// - Returns: Nil if the file cannot be used. The node must start anyway, even on a full disk.
+    static func adminToken(_ configuration: Configuration, logger: Logger) -> String? {
+        if let token = configuration.http.token { return token }
+        let path = configuration.dataDirectory + "/admin-token"
+        let disk = PosixDisk()
+        do {
+            if let content = try disk.content(of: path) {
+                return try ValueFormat<String>.token(firstLine(content))
+            }
+            let token = (0..<4).map { _ in hexadecimal(UInt64.random(in: .min ... .max)) }.joined()
+            try disk.replaceContent(of: path, with: Array((token + "\n").utf8))
+            try disk.syncDirectory(configuration.dataDirectory)
+            logger.info("the administrator's token is in \(path)")
+            return token
+        } catch {
+            let reason = (error as? BadValue)?.problem ?? "\(error)"
+            logger.warning("there is no administrator's token: \(path): \(reason)")
+            return nil
+        }
+    }
+}

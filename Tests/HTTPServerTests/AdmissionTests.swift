@@ -1,0 +1,44 @@
+import HTTPServer
+import Testing
+
+@Suite struct AdmissionTests {
+    private func status(_ client: Client, _ path: String = "/") throws -> Int? {
+        try client.send("GET \(path) HTTP/1.1\r\nHost: x\r\n\r\n")
+        return try client.response()?.status
+    }
+
+    @Test func `one address cannot use all connections`() throws {
+        try withServer({ $0.connectionsPerAddress = 2 }) { server, _ in
+            let two = try (0..<2).map { _ in try Client(port: server.port, from: "127.0.0.2") }
+            #expect(try two.map { try status($0) } == [200, 200])
+            #expect(try status(Client(port: server.port, from: "127.0.0.2")) == 429)
+            #expect(try status(Client(port: server.port, from: "127.0.0.3")) == 200)
+            two[0].disconnect()
+            try eventually { try status(Client(port: server.port, from: "127.0.0.2")) == 200 }
+        }
+    }
+
+    @Test func `a health check is answered when strangers hold all connections`() throws {
+        try withServer({ $0.connectionLimit = 16 }) { server, handler in
+            let parked = try (0..<16).map { _ in try Client(port: server.port) }
+            for client in parked { try client.send("GET /park HTTP/1.1\r\nHost: x\r\n\r\n") }
+            try eventually { handler.parkedCount == 16 }
+            let silent = try (0..<300).map { _ in try Client(port: server.port) }
+            let check = try Client(port: server.port)
+            #expect(try status(check, "/essential") == 200)
+            #expect(try check.isClosed())
+            #expect(try status(Client(port: server.port)) == 429)
+            withExtendedLifetime((parked, silent)) {}
+        }
+    }
+
+    @Test func `the addresses of one IPv6 network count as one`() {
+        let networks = ["2001:db8::1", "2001:db8::ffff:2", "2001:db8:0:1::1"].map {
+            HTTPRequestHead(
+                method: .get, targetLength: 0, headers: HTTPHeaders(), peerAddress: $0,
+                contentLength: 0
+            ).peerNetwork
+        }
+        #expect(networks[0] == networks[1] && networks[1] != networks[2])
+    }
+}

@@ -1,0 +1,139 @@
+"""Small requests must not cost a node much memory, or much time on a thread that others need."""
+
+import socket
+from pathlib import Path
+
+import pytest
+from harness.client import children, znode
+from harness.waiting import eventually
+
+MIB = 1 << 20
+
+
+@pytest.fixture
+def node(make_ensemble):
+    return make_ensemble(("aviary",)).wait_sessions()[1]
+
+
+def create(node, *paths, **members):
+    operations = [{"op": "create", "path": path, **members} for path in paths]
+    return node.http.post("/v1/transactions", {"operations": operations}).expect(200)
+
+
+def send(node, request):
+    connection = socket.create_connection(("127.0.0.1", node.seat.http), timeout=120)
+    connection.sendall(request.encode())
+    return connection
+
+
+def message(method, target, headers="", body=""):
+    head = f"{method} {target} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n"
+    return f"{head}{headers}\r\n{body}"
+
+
+def status(connection):
+    """The status of the answer; None if there is none. Closes the connection."""
+    with connection:
+        line = connection.recv(12)
+    return int(line[9:]) if line else None
+
+
+def test_recursive_deletes_with_long_paths_share_a_limit(make_ensemble):
+    ensemble = make_ensemble().wait_sessions()
+    leader, follower = ensemble.leader(), ensemble.followers()[0]
+    long = "/d/" + "n" * 20_000
+    create(follower, "/d", long, *(f"{long}/{number}" for number in range(95)))
+    before = follower.process.peak_memory_bytes()
+    leader.process.pause()
+    try:
+        waiting = [send(follower, message("DELETE", "/v1/znodes/d?recursive")) for _ in range(200)]
+        assert status(waiting.pop()) == 429
+    finally:
+        leader.process.resume()
+    assert [status(connection) for connection in waiting].count(204) == 1
+    assert follower.process.peak_memory_bytes() - before < 200 * MIB
+
+
+def test_reads_of_the_past_do_not_copy_the_tree_while_they_wait(node):
+    at = node.http.put(znode("/t")).zxid
+    for start in range(0, 100_000, 20_000):
+        create(node, *(f"/t/{number}" for number in range(start, start + 20_000)))
+    node.http.get(children("/t", at=at, limit=1)).expect(200)
+    everywhere = [{"op": "set", "path": f"/t/{number}"} for number in range(0, 100_000, 130)]
+    before, waiting = node.process.peak_memory_bytes(), []
+    for _ in range(60):
+        waiting.append(send(node, message("GET", children("/t", at=at, limit=1))))
+        node.http.post("/v1/transactions", {"operations": everywhere}).expect(200)
+    assert node.process.peak_memory_bytes() - before < 200 * MIB
+    for connection in waiting:
+        connection.close()
+
+
+def http_thread_seconds(node):
+    for task in Path(f"/proc/{node.process.pid}/task").iterdir():
+        name, _, rest = (task / "stat").read_text().partition(") ")
+        if name.endswith("(aviary-http"):
+            return sum(map(int, rest.split()[11:13])) / 100
+    raise AssertionError("there is no HTTP thread")
+
+
+def test_large_acls_are_not_checked_on_the_thread_that_serves_all_clients(node):
+    for number in range(100):
+        entries = [
+            {"scheme": "ip", "id": f"1:2:3::{number:x}:{entry:x}", "perms": ["read"]}
+            for entry in range(1_000)
+        ]
+        create(node, f"/{number}", acl=entries)
+    reads = {"operations": [{"op": "get", "path": f"/{number}"} for number in range(100)]}
+    before = http_thread_seconds(node)
+    for _ in range(30):
+        node.http.post("/v1/reads", reads).expect(200)
+    assert http_thread_seconds(node) - before < 0.3
+
+
+@pytest.mark.parametrize("accept", ["application/json", "text/event-stream"])
+def test_waiting_clients_do_not_each_keep_a_copy_of_a_long_path(node, accept):
+    long = "/e/" + "n" * 900_000
+    create(node, "/e", long)
+    target = "/v1/events?path=/e&scope=subtree&types=children,changed&include=value&wait=50s"
+    waiting = [send(node, message("GET", target, f"Accept: {accept}\r\n")) for _ in range(900)]
+    eventually(lambda: len(node.http.get("/v1/watchers").json["watchers"]) == 900, "all wait")
+    before = node.process.peak_memory_bytes()
+    operations = [
+        {"op": "create", "path": long + "/a"},
+        {"op": "set", "path": "/e", "text": "\1" * 250_000},
+    ]
+    node.http.post("/v1/transactions", {"operations": operations}).expect(200)
+    for connection in waiting:
+        with connection:
+            received = b""
+            while len(received) < 2_000 and (piece := connection.recv(2_000)):
+                received += piece
+                if b"overloaded" in received or b"bye" in received:
+                    break
+    assert node.process.peak_memory_bytes() - before < 450 * MIB
+
+
+def test_a_page_of_earlier_children_has_a_limit_in_bytes(node):
+    node.http.put(znode("/p")).expect(201)
+    for number in range(30):
+        at = create(node, f"/p/{number:02}" + "n" * 1_000_000).zxid
+    page = node.http.get(children("/p", at=at)).expect(200).json
+    assert len(page["children"]) == 17 and page["next"]
+
+
+def test_a_lock_is_not_held_if_there_was_no_memory_for_the_answer(node):
+    session = node.http.post("/v1/sessions", {"timeout": "40s"}).json["token"]
+    lock = "/v1/locks/" + "x" * 7_900
+    headers = f"Aviary-Session: {session}\r\nRequest-Id: {'r' * 128}\r\n"
+    headers += "".join(f"X{number}: y\r\n" for number in range(94))
+    headers += f"Pad: {'p' * (16_350 - len(message('POST', lock, headers)))}\r\n"
+    # The second request uses up the memory that libmicrohttpd has for the connection.
+    second = message("PUT", "/v1/znodes/a", body="x" * 9_000)
+    answer = status(send(node, message("POST", lock + "?wait=1", headers) + second))
+    expected = 1 if answer == 201 else 0
+    eventually(
+        lambda: len(node.http.get(lock).json.get("holders", [])) == expected,
+        f"there are {expected} holders after the answer {answer}",
+        5,
+    )

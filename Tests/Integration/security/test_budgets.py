@@ -1,0 +1,363 @@
+"""No client can use up a node's memory or connections. See docs/security.md, "Budgets"."""
+
+import contextlib
+import http.client
+import select
+import socket
+import statistics
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from harness.access import bearer, client_from, token_of, write_tokens
+from harness.client import Answer, znode
+from harness.events import Stream, events, wait_held
+from harness.waiting import eventually
+
+ALONE = ("aviary",)
+MIB = 1 << 20
+# A little below the largest value of a znode.
+LARGE = 1_047_000
+ESSENTIAL = ("/livez", "/readyz", "/metrics")
+HELD = znode("/absent", until="exists", wait="60s")
+
+
+@pytest.fixture
+def send():
+    """Opens a connection and sends the head of a request. Closes it at the end of the test."""
+    with contextlib.ExitStack() as stack:
+
+        def send(node, request=None, length=0, source="127.0.0.1"):
+            connection = stack.enter_context(socket.socket())
+            # Otherwise the buffers of loopback would take megabytes of an answer.
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 8_192)
+            if not length:
+                connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1_400)
+            connection.settimeout(30)
+            connection.bind((source, 0))
+            connection.connect(("127.0.0.1", node.seat.http))
+            if request:
+                head = f"{request} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {length}\r\n\r\n"
+                connection.sendall(head.encode())
+            return connection
+
+        yield send
+
+
+def begin_answer(connection):
+    """Reads only the head of the answer."""
+    response = http.client.HTTPResponse(connection)
+    response.begin()
+    return response
+
+
+def answer(connection):
+    response = begin_answer(connection)
+    return Answer(response.status, response.headers, response.read())
+
+
+def answered(connections):
+    return select.select(connections, [], [], 0)[0]
+
+
+def wait_received(node):
+    """Waits until the node has read everything that was sent to it."""
+    port = f":{node.seat.http:04X}"
+
+    def is_read(row):
+        _, local, remote, _, queues, *_ = row.split()
+        unsent, unread = (int(size, 16) for size in queues.split(":"))
+        return not (local.endswith(port) and unread or remote.endswith(port) and unsent)
+
+    eventually(
+        lambda: all(map(is_read, Path("/proc/net/tcp").read_text().splitlines()[1:])),
+        "the node has read everything",
+    )
+
+
+def check_essentials(node):
+    for target in ESSENTIAL:
+        with node.client() as client:
+            client.get(target).expect(200)
+
+
+class Observer:
+    """Measures a node's resident memory, and how long `/livez` takes."""
+
+    def __init__(self, node):
+        self._node = node
+        self._times = []
+        self._before = self._memory()
+
+    def ask(self):
+        began = time.monotonic()
+        with self._node.client() as client:
+            client.get("/livez").expect(200)
+        self._times.append(time.monotonic() - began)
+
+    def check(self, growth):
+        """Memory has never grown by more than `growth` bytes, and returns to where it was."""
+        peak = self._node.process.peak_memory_bytes()
+        eventually(lambda: self._memory() < self._before + 16 * MIB, "the memory is free again")
+        median, longest = statistics.median(self._times), max(self._times)
+        print(
+            f"MiB: {self._before / MIB:.0f} before, {peak / MIB:.0f} at most, "
+            f"{self._memory() / MIB:.0f} after; /livez: {median * 1_000:.1f} ms (median), "
+            f"{longest * 1_000:.0f} ms (longest)"
+        )
+        assert peak - self._before < growth
+        assert median < 0.05 and longest < 1
+
+    def _memory(self):
+        status = Path(f"/proc/{self._node.process.pid}/status").read_text()
+        return int(status.partition("VmRSS:")[2].split()[0]) << 10
+
+
+def drip(connections):
+    """Sends one byte on each connection that has no answer yet. Returns whether all have one."""
+    waiting = set(connections) - set(answered(connections))
+    for connection in waiting:
+        with contextlib.suppress(ConnectionError):
+            connection.send(b" ")
+    return not waiting
+
+
+@pytest.mark.timing
+def test_100_bodies_that_arrive_a_byte_at_a_time_need_no_memory(make_ensemble, send):
+    node = make_ensemble(ALONE, {"http.slow.time": "2s"})[1]
+    observer = Observer(node)
+    senders = [send(node, "POST /v1/transactions", 4 * MIB) for _ in range(100)]
+    eventually(lambda: observer.ask() or drip(senders), "all are refused", 15, pause=0.1)
+    for sender in senders:
+        assert begin_answer(sender).status == 408
+    observer.check(growth=16 * MIB)
+
+
+@pytest.mark.timing
+def test_100_large_bodies_that_never_end_stay_within_the_budget(make_ensemble, send):
+    """Together they have 400 MiB. The budget for bodies is 64 MiB."""
+    node = make_ensemble(ALONE, {"http.memory.max": "128MiB"})[1]
+    observer = Observer(node)
+    senders = []
+    for _ in range(100):
+        senders.append(send(node, "POST /v1/transactions", 4 * MIB))
+        senders[-1].sendall(b" " * (4 * MIB - 1_000))
+        drip(senders)
+        observer.ask()
+    wait_received(node)
+    for sender in senders:
+        sender.close()
+    observer.check(growth=(64 + 32) * MIB)
+
+
+@pytest.mark.timing
+def test_100_answers_of_56_mb_that_nobody_reads_stay_within_the_budget(make_ensemble, send):
+    """The budget for answers is 64 MiB. An answer is counted only after it was made."""
+    node = make_ensemble(ALONE, {"http.memory.max": "128MiB"})[1]
+    since = node.http.put(znode("/a")).expect(201).zxid
+    for _ in range(9):
+        # JSON needs six bytes for each of these bytes.
+        node.http.put(znode("/a"), b"\1" * LARGE).expect(200)
+    observer = Observer(node)
+    target = events("/a", include="value", since=since)
+    readers = [send(node, f"GET {target}") for _ in range(100)]
+    eventually(lambda: observer.ask() or len(answered(readers)) == 100, "all are answered", 60, 0.1)
+    # The clients stay connected, so the node must free the memory by itself.
+    observer.check(growth=(64 + 2 * 54) * MIB)
+    heads = [begin_answer(reader) for reader in readers]
+    print({status: [head.status for head in heads].count(status) for status in (200, 429, 503)})
+    assert {head.status for head in heads} <= {200, 429, 503}
+    assert min(head.length for head in heads if head.status == 200) > 56_000_000
+
+
+@pytest.mark.timing
+def test_bodies_above_the_budget_get_503_until_the_old_ones_are_disconnected(make_ensemble, send):
+    node = make_ensemble(ALONE, {"http.memory.max": "32MiB"})[1]
+    senders = [send(node, "POST /v1/transactions", 4 * MIB) for _ in range(4)]
+    began = time.monotonic()
+    for sender in senders:
+        sender.sendall(b" " * (4 * MIB - 1))
+    wait_received(node)
+    refused = node.http.put(znode("/large"), b"x" * 500_000)
+    assert refused.problem(503, "overloaded", outcome="not-applied")["retryable"]
+    assert refused.headers["Retry-After"]
+    node.http.get(znode("/large")).problem(404, "no-node")
+    node.http.put(znode("/small"), b"x" * 10_000).expect(201)
+    check_essentials(node)
+    first, *_ = eventually(lambda: answered(senders), "a sender is disconnected", 15)
+    assert time.monotonic() - began > 5
+    answer(first).problem(408, "request-timeout")
+    eventually(lambda: node.http.put(znode("/large"), b"x" * 500_000).status == 201, "it has room")
+
+
+@pytest.mark.timing
+def test_answers_above_the_budget_get_503_but_the_answer_to_a_write_is_sent(make_ensemble, send):
+    node = make_ensemble(ALONE, {"http.memory.max": "32MiB"})[1]
+    target = znode("/large", raw=True)
+    node.http.put(znode("/large"), b"x" * LARGE).expect(201)
+    readers = [begin_answer(send(node, f"GET {target}")) for _ in range(20)]
+    assert [reader.status for reader in readers] == [200] * 16 + [503] * 4
+    assert node.http.get(target).problem(503, "overloaded")["retryable"]
+    reads = {"operations": [{"op": "get", "path": "/large"}]}
+    node.http.post("/v1/reads", reads).problem(503, "overloaded")
+    node.http.get(znode("/")).expect(200)
+    check_essentials(node)
+    creates = [{"op": "create", "path": f"/{number}" + "n" * 2_000} for number in range(100)]
+    written = node.http.post("/v1/transactions", {"operations": creates}).expect(200)
+    assert len(written.body) > 200_000
+    assert len(readers[0].read()) == LARGE
+    eventually(lambda: node.http.get(target).status == 200, "it has room again", 3)
+
+
+SLOW = {"http.slow.time": "1s", "http.slow.rate": 30_000}
+
+
+@pytest.mark.timing
+def test_a_slow_sender_is_disconnected_and_a_steady_one_is_not(make_ensemble, send):
+    node = make_ensemble(ALONE, SLOW)[1]
+
+    def upload(path, piece):
+        """Sends 20 pieces a second, for 4 seconds."""
+        connection = send(node, f"PUT {znode(path)}", 80 * piece)
+        for _ in range(80):
+            if select.select([connection], [], [], 0.05)[0]:
+                break
+            connection.sendall(b"x" * piece)
+        return answer(connection)
+
+    with ThreadPoolExecutor(2) as pool:
+        # The slow one is above the default rate.
+        slow, steady = pool.map(upload, ("/slow", "/steady"), (500, 10_000))
+    slow.problem(408, "request-timeout")
+    steady.expect(201)
+    node.http.get(znode("/slow")).problem(404, "no-node")
+
+
+@pytest.mark.timing
+def test_a_slow_reader_is_disconnected_and_a_steady_one_is_not(make_ensemble, send):
+    node = make_ensemble(ALONE, SLOW)[1]
+    node.http.put(znode("/large"), b"x" * LARGE).expect(201)
+
+    def download(piece):
+        """Reads 20 pieces a second for 4 seconds, and then the rest. Returns the size."""
+        response, size = begin_answer(send(node, f"GET {znode('/large', raw=True)}")), 0
+        with contextlib.suppress(ConnectionError, http.client.IncompleteRead):
+            for _ in range(80):
+                time.sleep(0.05)
+                size += len(response.read(piece))
+            size += len(response.read())
+        return size
+
+    with ThreadPoolExecutor(2) as pool:
+        slow, steady = pool.map(download, (500, 8_000))
+    assert slow < steady == LARGE
+
+
+def test_the_connections_of_one_address_are_limited(make_ensemble, send):
+    node = make_ensemble(ALONE, {"http.connections.perAddress": 5})[1]
+    held = [send(node, f"GET {HELD}", source="127.0.0.2") for _ in range(5)]
+    wait_held(node, 5)
+
+    def get(address, target):
+        with client_from(address, node) as client:
+            return client.get(target)
+
+    get("127.0.0.2", znode("/")).problem(429, "busy")
+    get("127.0.0.3", znode("/")).expect(200)
+    for target in ESSENTIAL:
+        get("127.0.0.2", target).expect(200)
+    assert not answered(held)
+    held[0].close()
+    eventually(lambda: get("127.0.0.2", znode("/")).status == 200, "the address has room again")
+
+
+def test_the_waits_of_one_address_are_limited(make_ensemble, send):
+    node = make_ensemble(ALONE, {"http.waits.perAddress": 2})[1]
+    with Stream(node, events("/")) as stream:
+        assert stream.status == 200
+        first = send(node, f"GET {HELD}")
+        wait_held(node, 2)
+        node.http.get(HELD).problem(429, "busy")
+        node.http.get(events("/"), Accept="text/event-stream").problem(429, "busy")
+        node.http.get(znode("/")).expect(200)
+        other = send(node, f"GET {HELD}", source="127.0.0.2")
+        wait_held(node, 3)
+    wait_held(node, 2)
+    second = send(node, f"GET {HELD}")
+    wait_held(node, 3)
+    node.http.put(znode("/absent")).expect(201)
+    for connection in (first, other, second):
+        answer(connection).expect(200)
+
+
+def test_each_name_and_each_address_has_its_own_request_rate(make_ensemble, tmp_path):
+    tokens = write_tokens(tmp_path / "tokens", alice="read", bob="read")
+    settings = {"http.rate.max": 5, "http.tokens": tokens, "http.anonymous": "read"}
+    node = make_ensemble(ALONE, settings)[1]
+    alice, bob = bearer(token_of("alice")), bearer(token_of("bob"))
+
+    def use_up(clients, **headers):
+        began = time.monotonic()
+        answers = [client.get(znode("/"), **headers) for client in clients * 30]
+        served = [each for each in answers if each.status == 200]
+        assert answers[:5] == served[:5]
+        assert 5 <= len(served) <= 5 + 5 * (time.monotonic() - began)
+        refused = next(each for each in answers if each.status != 200)
+        refused.problem(429, "throttled", outcome="not-applied")
+        assert refused.headers["Retry-After"]
+
+    with client_from("127.0.0.2", node) as one, client_from("127.0.0.3", node) as two:
+        use_up([one, two], **alice)
+        use_up([one], **bob)
+        use_up([two])
+        use_up([one])
+        for target in ESSENTIAL * 10:
+            one.get(target).expect(200)
+        eventually(lambda: one.get(znode("/"), **alice).status == 200, "it is served again", 5)
+
+
+def test_health_metrics_and_members_are_served_at_the_limit_of_connections(make_ensemble, send):
+    ensemble = make_ensemble(settings={"http.connections.max": 10, "http.waits.max": 10})
+    node, streams = ensemble[1], []
+
+    def is_full():
+        connection = send(node)
+        connection.sendall(
+            b"GET /v1/events?path=/ HTTP/1.1\r\nHost: localhost\r\n"
+            b"Accept: text/event-stream\r\n\r\n"
+        )
+        if begin_answer(connection).status == 200:
+            streams.append(connection)
+        return len(streams) == 10
+
+    def reports():
+        """How often other members have got this node's status."""
+        with node.client() as client:
+            lines = client.get("/metrics").expect(200).text.splitlines()
+        wanted = ("aviary_http_requests_total", '"node"', '"200"')
+        return sum(int(line.split()[-1]) for line in lines if all(w in line for w in wanted))
+
+    eventually(is_full, "streams use all connections")
+    # These connections must not occupy the room above the limit.
+    for _ in range(200):
+        send(node)
+    with node.client() as client:
+        client.get(znode("/")).problem(429, "busy")
+    check_essentials(node)
+    before = reports()
+    eventually(lambda: reports() >= before + 4, "the other members still get its status", 15, 0.1)
+    for stream in streams:
+        stream.close()
+    eventually(lambda: node.http.get(znode("/")).status == 200, "it has room again")
+
+
+def test_a_batch_of_events_ends_after_8_mib_of_values(make_ensemble):
+    node = make_ensemble(ALONE)[1]
+    since = node.http.put(znode("/a")).expect(201).zxid
+    written = [node.http.put(znode("/a"), b"x" * 1_000_000).expect(200).zxid for _ in range(12)]
+    first = node.http.get(events("/a", include="value", limit=10_000, since=since)).expect(200).json
+    # The ninth value reaches the limit.
+    assert [event["zxid"] for event in first["events"]] == written[:9] and first["more"]
+    rest = node.http.get(events("/a", include="value", since=first["next"])).expect(200).json
+    assert [event["zxid"] for event in rest["events"]] == written[9:] and not rest["more"]
