@@ -55,7 +55,8 @@ let package = Package(
             name: "CGnuTLS", pkgConfig: "gnutls", providers: [.apt(["libgnutls28-dev"])]),
         // Connections between servers: election and quorum ports, and HTTP. Decides nothing.
         .target(
-            name: "PeerTransport", dependencies: ["Jute", "TLS", nioCore, nioHTTP1, nioPosix, logging],
+            name: "PeerTransport",
+            dependencies: ["Jute", "TLS", nioCore, nioHTTP1, nioPosix, logging],
             swiftSettings: strict),
         // Everything on disk: log, snapshots, epochs, history, backups. The disk is an interface.
         .target(
@@ -140,7 +141,8 @@ let package = Package(
             name: "Fuzz",
             dependencies: [
                 "Gateway", "GatewayTesting", "HTTPServer", "JSON", "Jute", "Node", "PeerTransport",
-                "Replica", "Simulation", "Storage", "TLS", "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
+                "Replica", "Simulation", "Storage", "TLS", "TLSTesting", "Zab", "ZnodeTree",
+                arguments, logging, nioCore,
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
 
@@ -155,7 +157,8 @@ let package = Package(
             swiftSettings: strict),
         // For tests with certificates.
         .target(
-            name: "TLSTesting", dependencies: ["TLS"], path: "Tests/TLSTesting", swiftSettings: strict),
+            name: "TLSTesting", dependencies: ["TLS"], path: "Tests/TLSTesting",
+            swiftSettings: strict),
         .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(name: "ChecksumTests", dependencies: ["Jute"], swiftSettings: strict),
@@ -206,7 +209,9 @@ let package = Package(
             name: "PeerTransportTests",
             dependencies: ["Jute", "PeerTransport", nioCore, nioPosix, logging],
             swiftSettings: strict),
-        .testTarget(name: "HTTPServerTests", dependencies: ["HTTPServer", "TLS", "TLSTesting"], swiftSettings: strict),
+        .testTarget(
+            name: "HTTPServerTests", dependencies: ["HTTPServer", "TLS", "TLSTesting"],
+            swiftSettings: strict),
         .testTarget(
             name: "ConfigurationTests", dependencies: ["aviary", "Gateway", "Node", "Storage"],
             swiftSettings: strict),

@@ -99,6 +99,7 @@ package final class CertificateAuthority {
     ///   - signer: The authority; nil for a certificate that is signed with its own key.
     ///   - extend: Adds the extensions, and returns the result of each call of GnuTLS.
     /// - Returns: The certificate and the key.
+    /// - Throws: If GnuTLS refuses a step.
     private static func make(
         _ name: String, days: Int, signer: CertificateAuthority?,
         extend: (gnutls_x509_crt_t?) -> [Int32]

@@ -113,6 +113,7 @@ package final class TLSStream {
     ///
     /// - Parameter body: Gets the content of each record. It must not use this stream.
     /// - Returns: False if the other side has said that no more bytes follow.
+    /// - Throws: If a record is damaged, or if the other side has ended TLS with an error.
     package func read(_ body: (UnsafeRawBufferPointer) -> Void) throws(TLSError) -> Bool {
         while true {
             let count = gnutls_record_recv(session.session, &plain, plain.count)

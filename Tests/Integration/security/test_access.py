@@ -260,7 +260,7 @@ class TestGuessing:
     @pytest.fixture
     def node(self, make_ensemble, tmp_path):
         tokens = write_tokens(tmp_path / "tokens", alice="write", bob="read")
-        node = make_ensemble(ALONE, {"http.tokens": tokens})[1]
+        node = make_ensemble(ALONE, {"http.tokens": tokens, "http.anonymous": "write"})[1]
         node.http.put(znode("/guarded")).expect(201)
         node.http.put(acl("/guarded"), only_for("carol", "right")).expect(200)
         return node
