@@ -116,6 +116,9 @@ package final class TLSSession {
     /// Called before GnuTLS parses a message of the handshake.
     private func willParse(_ kind: UInt32, _ size: Int) -> Int32 {
         if kind == GNUTLS_HANDSHAKE_FINISHED.rawValue { hasShakenHands = true }
+        // With TLS 1.3, GnuTLS would use the other side's key before it knows whether the key is
+        // trusted. A stranger can make a key with which one signature takes ten seconds.
+        if kind == GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY.rawValue { return verify() }
         guard kind == GNUTLS_HANDSHAKE_CERTIFICATE_PKT.rawValue, size > TLSSession.largestChain
         else { return 0 }
         return refuse(TLSError("the other side's certificates have more than 8 KiB"))
@@ -137,6 +140,7 @@ package final class TLSSession {
     }
 
     private func verify() -> Int32 {
+        if peer != nil { return 0 }
         do throws(TLSError) {
             peer = try check.verify(session)
             return 0

@@ -1,6 +1,8 @@
 """Strangers who send odd TLS handshakes, and clients that change their keys."""
 
+import base64
 import contextlib
+import math
 import select
 import socket
 import subprocess
@@ -43,6 +45,49 @@ def test_a_certificate_that_is_hard_to_parse_costs_little(node, authority, port)
             with tls.connect(getattr(node.seat, port), authority.context("huge")) as connection:
                 connection.recv(1)
     assert node.process.cpu_seconds() - before < 0.5
+
+
+def _slow_key():
+    """A valid RSA key as PEM, whose public exponent has 6,000 bytes."""
+
+    def encoded(tag, content):
+        length = len(content)
+        return bytes([tag, length] if length < 128 else [tag, 0x82, *divmod(length, 256)]) + content
+
+    def prime():
+        while (number := int(tls.tool("openssl", "prime", "-generate", "-bits", 1536))) % 65537 == 1:
+            pass
+        return number
+
+    p, q = prime(), prime()
+    order = math.lcm(p - 1, q - 1)
+    d = pow(65537, -1, order)
+    numbers = [0, p * q, 65537 + (order << 45_000), d, p, q, d % (p - 1), d % (q - 1), pow(q, -1, p)]
+    fields = [each.to_bytes(each.bit_length() // 8 + 1, "big") for each in numbers]
+    # A length below 256 must not have a leading zero in DER, but OpenSSL accepts it.
+    key = encoded(0x30, b"".join(encoded(2, field) for field in fields))
+    text = base64.encodebytes(key).decode()
+    return f"-----BEGIN RSA PRIVATE KEY-----\n{text}-----END RSA PRIVATE KEY-----\n"
+
+
+@pytest.mark.parametrize("port", ["http", "election"])
+def test_the_key_of_a_stranger_is_never_used(node, authority, port, tmp_path):
+    key, pem = tmp_path / "slow.key", tmp_path / "slow.pem"
+    key.write_text(_slow_key())
+    certificate = tls.tool("openssl", "req", "-x509", "-key", key, "-subj", "/CN=slow")
+    pem.write_text(certificate + key.read_text())
+    context = tls.client_context(authority.ca, pem)
+    before = node.process.cpu_seconds()
+    for _ in range(5):
+        with pytest.raises(tls.REFUSED, match="(?i)certificate|reset|pipe|EOF"):
+            with tls.connect(getattr(node.seat, port), context) as connection:
+                connection.recv(1)
+    assert node.process.cpu_seconds() - before < 0.5
+
+
+def test_a_stranger_cannot_send_a_large_body(node, authority):
+    with node.client(tls=authority.context()) as stranger:
+        stranger.request("GET", "/livez", bytes(500_000)).problem(413, "too-large")
 
 
 def test_stalled_handshakes_use_no_cpu(node):
