@@ -345,6 +345,21 @@ import Testing
         #expect((30...34).contains(seconds))
     }
 
+    /// The two others may be able to commit without it.
+    @Test func `a leader steps down if a write waits for its own disk for the syncLimit`() {
+        var leader = PeerHarness(id: 3)
+        _ = leader.lead(with: [1])
+        leader.propose()
+        var seconds = 0
+        while leader.status.role == .leading, seconds < 60 {
+            _ = leader.admit(1, last: .zero)
+            leader.pass(1_000)
+            seconds += 1
+        }
+        #expect((10...14).contains(seconds))
+        #expect(leader.peer.state.standing?.canLead == false)
+    }
+
     /// The network may drop large packets only. With small messages alone, the leader would keep
     /// its quorum, and no large write would ever arrive.
     @Test func `LEADERINFO, PING and their answers are larger than a packet of any network`() {

@@ -23,7 +23,7 @@ extension Leader {
             dropSilentFollowers(&state)
             if isEstablished {
                 try checkQuorum(state)
-                try checkCommits(state)
+                try checkCommits(&state)
             }
         }
     }
@@ -36,11 +36,20 @@ extension Leader {
     /// Ends the leadership if a transaction is not committed in time. The reason: a quorum may
     /// connect again and again, but receive no transaction, for example because the leader's
     /// network is too slow for a large transaction. Another leader may have a better network.
-    private mutating func checkCommits(_ state: PeerState) throws(RoleEnded) {
+    private mutating func checkCommits(_ state: inout PeerState) throws(RoleEnded) {
         let oldest = state.history.firstUncommitted?.zxid ?? .zero
         if oldest == .zero || oldest != pending {
             pending = oldest
             pendingSince = state.now
+        }
+        // A follower with such a slow disk would be disconnected. Perhaps the other voters can form
+        // a quorum with each other, although this leader does not reach enough of them.
+        if state.now - pendingSince >= state.timing.syncPeriod, state.history.durable < oldest,
+            state.ensemble.quorum.isQuorum(state.ensemble.voters.subtracting([state.id]))
+        {
+            // This counts as a repeated failure, so the others prefer another candidate.
+            state.lastLeadershipEnd = state.now
+            throw RoleEnded("writes wait too long for the disk of this server")
         }
         guard state.now - pendingSince <= state.timing.initPeriod + state.timing.syncPeriod else {
             throw RoleEnded("\(oldest) is not committed for too long")
