@@ -49,6 +49,7 @@ extension DataDirectory {
         var failed: [SnapshotName] = []
         var damage: [StorageError] = []
         let snapshot = try loadSnapshot(beginSnapshot, body, failed: &failed, damage: &damage)
+        if isOurs, isReplicated, !isReadOnly { try disk.replaceLostSidecar(in: logPath) }
         let recovery = try LogRecovery(on: disk, in: logPath)
         if snapshot == nil, recovery.beginsWithForeignLog {
             let problem =

@@ -35,6 +35,16 @@ extension Disk {
         try syncDirectory(directory)
     }
 
+    /// Creates an empty sidecar if the log file in the marker has none. Without a sidecar, the file
+    /// would count as ZooKeeper's, and a damaged end would count as an unfinished write.
+    func replaceLostSidecar(in directory: String) throws(StorageError) {
+        guard let newest = try expectedLog(in: directory),
+            try exists(directory + "/" + FileNames.log(newest))
+        else { return }
+        let sidecar = directory + "/" + FileNames.sidecar(newest)
+        if try !exists(sidecar) { try replaceContent(of: sidecar, with: []) }
+    }
+
     /// The log file whose name is in the marker. If no log file has this name or a higher one, the
     /// newest log file is missing. Nil if there is no marker. `.zero` if the marker is damaged, or
     /// if an earlier version of Aviary has written a marker without a name.

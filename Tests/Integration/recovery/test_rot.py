@@ -157,3 +157,21 @@ def test_a_write_of_which_no_whole_copy_is_left_is_not_given_up_in_silence(make_
 def _lacks(member):
     state = member.http.get("/v1/recovery").expect(200).json
     return state["state"] in ("repairing", "stranded") and state["cause"] == "lost-data"
+
+
+def test_a_log_that_is_cut_and_has_lost_its_sidecar_does_not_count_as_whole(make_ensemble):
+    ensemble = make_ensemble()
+    writes = Writes(ensemble).add(3, ensemble[3])
+    ensemble[1].kill()
+    writes.add(60, ensemble[3])
+    ensemble.kill()
+    log = ensemble[2].log_files()[-1]
+    log.with_name("aviary." + log.name).unlink()
+    content = log.read_bytes().rstrip(b"\0")
+    log.write_bytes(content[: content.index(b"/w00030") + 3])
+    ensemble.start(1, 2)
+    eventually(
+        lambda: ensemble[2].http.get("/v1/recovery").json["cause"] == "lost-data", "2 knows its loss"
+    )
+    ensemble.start(3)
+    writes.check()
