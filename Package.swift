@@ -102,20 +102,23 @@ let package = Package(
             swiftSettings: strict),
         // The contract in its machine-readable form, as bytes in the executable.
         .target(name: "COpenAPI", path: "openapi", exclude: ["aviary.json", "aviary.yaml"]),
+        // The files of the dashboard, as bytes in the executable.
+        .target(name: "CDashboard", exclude: ["files"]),
         // The HTTP contract: resources, conditions, problems.
         .target(
             name: "Gateway",
             dependencies: [
-                "COpenAPI", "JSON", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "Node",
-                "PeerTransport", "HTTPServer", "TLS", logging,
+                "CDashboard", "COpenAPI", "JSON", "Jute", "Zab", "ZnodeTree", "Replica", "Storage",
+                "Node", "PeerTransport", "HTTPServer", "TLS", logging,
             ],
             swiftSettings: strict),
-        // The program: its configuration, and the commands serve, local and data.
+        // The program: its configuration, and its commands for servers and for clients.
         .executableTarget(
             name: "aviary",
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
-                "Gateway", "TLS", "CDeflate", "CJemalloc", arguments, logging,
+                "Gateway", "JSON", "TLS", "CDeflate", "CJemalloc", arguments, logging, nioCore,
+                nioHTTP1, nioPosix,
             ],
             swiftSettings: strict),
 

@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: Aviary
-  version: 0.1.0
+  version: 0.2.0
   summary: ZooKeeper you can curl.
   description: |
     This document describes what this version serves. A few planned resources and headers are not
@@ -11,6 +11,9 @@ info:
     Any node of the ensemble answers any request. A zxid has 16 lower-case hex digits; in requests,
     `0x100000007` works too. Times are milliseconds since 1970. Durations in requests are `30s`,
     `500ms`, `5m`, `2h`, `7d` or a number of seconds. Unknown and repeated parameters are refused.
+
+    The operations do not list the statuses that are about HTTP itself: 405, 408, 414, 417, 421, 431
+    and 505, and 413 and 415 for an operation without a body. These answers are problems too.
 
     A read can wait for a change (`Prefer: wait=30` or `?wait=30s`, at most `http.wait.max`). The
     request is then held until the answer differs from what the client already has. The answer
@@ -25,7 +28,6 @@ security:
   - {}
   - digest: []
   - admin: []
-  - certificate: []
 tags:
   - name: data
     description: Znodes, their children and their access control lists.
@@ -148,6 +150,7 @@ paths:
             This node's history does not reach back to that moment, but another node's does.
           headers:
             Location: {schema: {type: string, format: uri}}
+        '400': {description: The request is malformed.}
         '401': {description: The client may not read the znode.}
         '403': {description: The client may not read the znode.}
         '404': {description: The znode does not exist.}
@@ -250,8 +253,8 @@ paths:
           in: query
           description: |
             With `recursive`: `false` deletes the subtree in several transactions, children first.
-            Conditions are not allowed then.
-          schema: {$ref: '#/components/schemas/Flag', default: 'true'}
+            Conditions are not allowed then. The default is `true`.
+          schema: {type: boolean}
         - $ref: '#/components/parameters/version'
         - $ref: '#/components/parameters/ifMatch'
         - $ref: '#/components/parameters/fence'
@@ -298,6 +301,10 @@ paths:
           in: query
           description: The `next` of the previous page.
           schema: {type: string}
+        - name: prefix
+          in: query
+          description: Lists only the names that begin with this text.
+          schema: {type: string, minLength: 1}
         - name: include
           in: query
           description: >-
@@ -570,13 +577,14 @@ paths:
           schema: {enum: [node, children, subtree], default: node}
         - name: types
           in: query
-          description: The types of events; all by default, but `children` only with `scope=node`.
-          style: form
-          explode: false
+          description: |
+            The types of events, with commas between them. The default is all types, but `children`
+            only with `scope=node`.
+          # Not an array: openapi-python-client ignores `explode: false`, and repeats the parameter.
           schema:
-            type: array
-            minItems: 1
-            items: {$ref: '#/components/schemas/EventType'}
+            type: string
+            pattern: '^(created|changed|deleted|children|acl)(,(created|changed|deleted|children|acl))*$'
+            examples: ['created,deleted']
         - name: since
           in: query
           description: |
@@ -591,7 +599,7 @@ paths:
         - name: include
           in: query
           description: Adds the new value to `created` and `changed` events.
-          schema: {const: value}
+          schema: {type: string, enum: [value]}
         - name: credentials
           in: query
           description: |
@@ -599,7 +607,7 @@ paths:
             the events that everyone may see. If a request with credentials is redirected to another
             node, the new address has this parameter. Many clients do not send their credentials to
             the new address, and would not notice that events are missing.
-          schema: {const: required}
+          schema: {type: string, enum: [required]}
         - $ref: '#/components/parameters/wait'
         - $ref: '#/components/parameters/preferWait'
         - name: Last-Event-ID
@@ -646,12 +654,7 @@ paths:
             has ended.
           content:
             application/problem+json:
-              schema:
-                allOf:
-                  - $ref: '#/components/schemas/Problem'
-                  - properties:
-                      oldest: {$ref: '#/components/schemas/Cursor'}
-                      current: {$ref: '#/components/schemas/Cursor'}
+              schema: {$ref: '#/components/schemas/CursorProblem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
@@ -790,9 +793,10 @@ paths:
           content:
             application/json:
               schema:
-                oneOf:
-                  - $ref: '#/components/schemas/Difference'
+                # With `oneOf`, or in the other order, openapi-generator's Python client fails.
+                anyOf:
                   - $ref: '#/components/schemas/TreeChange'
+                  - $ref: '#/components/schemas/Difference'
         '307':
           description: >-
             This node's history does not reach back to that moment, but another node's does.
@@ -849,6 +853,7 @@ paths:
             application/x-ndjson:
               schema:
                 type: string
+                format: binary
                 description: Each line is a `TreeLine`.
         '307':
           description: >-
@@ -900,7 +905,7 @@ paths:
         - name: atomic
           in: query
           description: If false, several transactions may be used.
-          schema: {$ref: '#/components/schemas/Flag', default: 'true'}
+          schema: {type: boolean, default: true}
         - name: dryRun
           in: query
           description: Changes nothing. The answer is the difference, with an `ETag`.
@@ -913,11 +918,12 @@ paths:
       requestBody:
         required: true
         content:
+          # An export or a snapshot file. The node recognizes the format by the first bytes.
+          application/octet-stream:
+            schema: {type: string, format: binary}
           # One line, of which there may be any number; the first has the path `/`.
           application/x-ndjson:
             schema: {$ref: '#/components/schemas/TreeLine'}
-          application/octet-stream:
-            schema: {type: string, format: binary}
       responses:
         '200':
           description: For a dry run, the difference; otherwise, the numbers of applied changes.
@@ -927,9 +933,10 @@ paths:
           content:
             application/json:
               schema:
-                oneOf:
-                  - $ref: '#/components/schemas/Difference'
+                # With `oneOf`, or in the other order, openapi-generator's Python client fails.
+                anyOf:
                   - $ref: '#/components/schemas/TreeChange'
+                  - $ref: '#/components/schemas/Difference'
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -1053,6 +1060,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RecoveryStatus'}
+        '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
@@ -1120,6 +1128,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
         '428': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
 
@@ -1143,6 +1152,7 @@ paths:
                   sessions:
                     type: array
                     items: {$ref: '#/components/schemas/Session'}
+        '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
@@ -1325,9 +1335,8 @@ paths:
                 value:
                   description: |
                     Shown to clients that read the queue, and in kazoo's `contenders()`. At most 64
-                    KiB.
+                    KiB. If it is missing, the entry keeps the value of an earlier request.
                   type: string
-                  default: ''
       responses:
         '201':
           description: The session holds the lock.
@@ -1346,10 +1355,7 @@ paths:
             Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
           content:
             application/json:
-              schema:
-                allOf:
-                  - $ref: '#/components/schemas/Entry'
-                  - required: [position]
+              schema: {$ref: '#/components/schemas/QueuedEntry'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -1471,8 +1477,8 @@ paths:
                 value:
                   description: >-
                     Shown to other clients, for example the candidate's address. At most 64 KiB.
+                    If it is missing, the entry keeps the value of an earlier request.
                   type: string
-                  default: ''
       responses:
         '201':
           description: The session is the leader.
@@ -1491,10 +1497,7 @@ paths:
             Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
           content:
             application/json:
-              schema:
-                allOf:
-                  - $ref: '#/components/schemas/Entry'
-                  - required: [position]
+              schema: {$ref: '#/components/schemas/QueuedEntry'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -1693,6 +1696,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Node'}
+        '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
@@ -1710,6 +1714,7 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
 
@@ -1726,6 +1731,7 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503':
@@ -1747,8 +1753,82 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+
+  /commands/{name}:
+    get:
+      tags: [cluster]
+      operationId: runCommand
+      summary: A reading command of ZooKeeper's AdminServer, for existing monitoring.
+      description: |
+        As in ZooKeeper, the status is 200 even for an unknown command, or if the node does not
+        serve. `error` then has the reason. docs/operations.md lists the commands.
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string, examples: [mntr]}
+      responses:
+        '200':
+          description: The keys of the command.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [command, error]
+                additionalProperties: true
+                properties:
+                  command: {type: string}
+                  error: {type: [string, 'null']}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+
+  /:
+    get:
+      tags: [cluster]
+      operationId: readDashboard
+      summary: The dashboard. Needs no role, because the page itself contains no data.
+      responses:
+        '200':
+          description: The page.
+          content:
+            text/html:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+
+  /dashboard/{name}:
+    get:
+      tags: [cluster]
+      operationId: readDashboardFile
+      summary: A file of the dashboard. Needs no role.
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string, examples: [style.css]}
+      responses:
+        '200':
+          description: The file.
+          content:
+            text/css:
+              schema: {type: string}
+            text/html:
+              schema: {type: string}
+            text/javascript:
+              schema: {type: string}
+            image/svg+xml:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
 
   /v1/openapi.json:
@@ -1762,6 +1842,7 @@ paths:
           content:
             application/json:
               schema: {type: object}
+        '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
@@ -1782,6 +1863,7 @@ paths:
           content:
             text/plain:
               schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
@@ -1803,11 +1885,10 @@ components:
         `write`. An administrator is also ZooKeeper's `super`. On a node that listens only on
         loopback and has no settings for access, local clients are administrators without a token.
         Beside a token, the header `Aviary-Auth: digest user:password` adds a password.
-    certificate:
-      type: mutualTLS
-      description: |
-        A client certificate has the role that the file `http.tokens` gives to its subject. For
-        ACLs, the subject is an identity with the scheme `x509`.
+
+        A client certificate can replace the token. It has the role that the file `http.tokens`
+        gives to its subject. For ACLs, the subject is an identity with the scheme `x509`.
+    # There is no scheme of the type `mutualTLS`, because openapi-generator reports it as an error.
 
   parameters:
     path:
@@ -1816,7 +1897,7 @@ components:
       required: true
       description: |
         The znode's path without its first slash. It may contain slashes, and is empty for the root.
-        Each segment is percent-decoded once. A `+` is a plus sign.
+        It is percent-decoded once, and `%2F` works like a slash. A `+` is a plus sign.
       schema: {type: string}
     sessionID:
       name: id
@@ -1883,7 +1964,7 @@ components:
       name: If-None-Match
       in: header
       description: '`*`: the znode must not exist yet.'
-      schema: {const: '*'}
+      schema: {type: string, enum: ['*']}
     version:
       name: version
       in: query
@@ -1898,7 +1979,7 @@ components:
       name: encoding
       in: query
       description: Returns the value as base64, even if it is text.
-      schema: {const: base64}
+      schema: {type: string, enum: [base64]}
     parents:
       name: parents
       in: query
@@ -1977,16 +2058,21 @@ components:
       description: |
         `version` if a ZooKeeper server is the leader. It cannot compare tags, so it has compared
         the version of the znode.
-      schema: {const: version}
+      schema: {type: string, enum: [version]}
 
   requestBodies:
     Value:
-      description: The value, without any encoding. A missing body is the empty value.
+      description: |
+        The value in an `Envelope`, or the value itself without any encoding. Every content type
+        other than the envelope's works like `application/octet-stream`. A missing body is the
+        empty value.
       content:
-        '*/*':
-          schema: {type: string, format: binary}
+        # The envelope comes first. openapi-generator takes the schema of the first type, but its
+        # clients send the name of the JSON type.
         application/vnd.aviary.znode+json:
           schema: {$ref: '#/components/schemas/Envelope'}
+        application/octet-stream:
+          schema: {type: string, format: binary}
 
   responses:
     HistoryGone:
@@ -1996,11 +2082,7 @@ components:
         part of the history. `session-expired`: the session has ended.
       content:
         application/problem+json:
-          schema:
-            allOf:
-              - $ref: '#/components/schemas/Problem'
-              - properties:
-                  oldest: {$ref: '#/components/schemas/Zxid'}
+          schema: {$ref: '#/components/schemas/HistoryProblem'}
     Written:
       description: The value or ACL was replaced.
       headers:
@@ -2038,25 +2120,12 @@ components:
         ETag: {$ref: '#/components/headers/etag'}
       content:
         application/problem+json:
-          schema:
-            allOf:
-              - $ref: '#/components/schemas/Problem'
-              - properties:
-                  etag: {type: string}
-                  stat: {$ref: '#/components/schemas/Stat'}
+          schema: {$ref: '#/components/schemas/ConditionProblem'}
     TransactionProblem:
       description: Nothing was applied. The status is that of the operation that failed.
       content:
         application/problem+json:
-          schema:
-            allOf:
-              - $ref: '#/components/schemas/Problem'
-              - properties:
-                  operationIndex: {type: integer, minimum: 0}
-                  results:
-                    description: The other operations have the status 424.
-                    type: array
-                    items: {$ref: '#/components/schemas/TransactionResult'}
+          schema: {$ref: '#/components/schemas/TransactionProblem'}
     Busy:
       description: >-
         `throttled`: the client has sent too many requests or wrong credentials. `busy`: there are
@@ -2162,8 +2231,8 @@ components:
         recreated:
           description: >-
             The znode is deleted and created again, because its mode differs, or the mode of a znode
-            above it differs.
-          const: true
+            above it differs. Missing otherwise.
+          type: boolean
         reason:
           description: |
             Why the znode is left as it is. `ephemeral`: it is an ephemeral, either now or in the
@@ -2228,11 +2297,13 @@ components:
       description: A znode's path, with its first slash.
       pattern: '^/'
     Flag:
-      description: On if it has no value, or the value `true` or `1`.
-      enum: ['', 'true', '1', 'false', '0']
+      description: A parameter without a value is true. `1` and `0` work too.
+      type: boolean
     Duration:
-      description: '`30s`, `500ms`, `5m`, `2h`, `7d`, or a number of seconds.'
-      type: [string, integer]
+      description: >-
+        `30s`, `500ms`, `5m`, `2h`, `7d`, or a number of seconds. In a JSON body, the node also
+        accepts this number without quotes.
+      type: string
       pattern: '^[0-9]{1,12}(ms|s|m|h|d)?$'
     Mode:
       enum: [persistent, ephemeral, container, persistent-with-ttl]
@@ -2309,7 +2380,10 @@ components:
                   stat: {$ref: '#/components/schemas/Stat'}
                   text: {type: string}
                   base64: {type: string, contentEncoding: base64}
-                  code: {const: forbidden, description: Replaces a value that the client may not read.}
+                  code:
+                    description: Replaces a value that the client may not read.
+                    type: string
+                    enum: [forbidden]
         next:
           type: [string, 'null']
           description: The cursor of the next page; null on the last page.
@@ -2396,13 +2470,16 @@ components:
         more:
           type: boolean
           description: Whether there is already more history after `next`.
+    EventWithCursor:
+      allOf:
+        - $ref: '#/components/schemas/Event'
+        - type: object
+          required: [cursor]
+          properties:
+            cursor: {$ref: '#/components/schemas/Cursor'}
     EventLine:
       oneOf:
-        - allOf:
-            - $ref: '#/components/schemas/Event'
-            - required: [cursor]
-              properties:
-                cursor: {$ref: '#/components/schemas/Cursor'}
+        - $ref: '#/components/schemas/EventWithCursor'
         - type: object
           description: The last line.
           required: [end, next]
@@ -2419,7 +2496,7 @@ components:
         paths:
           type: array
           items: {$ref: '#/components/schemas/Path'}
-        scope: {enum: [node, children, subtree, null]}
+        scope: {type: [string, 'null'], enum: [node, children, subtree, null]}
         since: {type: integer, format: int64}
         address: {type: string, description: The client's address.}
         session:
@@ -2429,7 +2506,7 @@ components:
     EntryToken:
       type: string
       description: The name of the entry's znode, which is a child of the lock or election.
-      pattern: '__r?lock__-?[0-9]{10}$'
+      pattern: '^[^/]*__r?lock__-?[0-9]{10}$'
     Entry:
       type: object
       required: [token, zxid]
@@ -2445,6 +2522,14 @@ components:
           type: integer
           minimum: 1
           description: How many other entries must leave before it is this entry's turn.
+    QueuedEntry:
+      description: An entry that waits in the queue.
+      allOf:
+        - $ref: '#/components/schemas/Entry'
+        - type: object
+          required: [position]
+          properties:
+            position: {type: integer, minimum: 1}
     Contender:
       type: object
       required: [token, zxid, session, since]
@@ -2536,6 +2621,30 @@ components:
 
         `gone` is detected at once, the other failures within `syncLimit` ticks.
       enum: [gone, silent, cut, one-way]
+    Traffic:
+      description: >-
+        The requests for znodes, locks and elections that one node has answered in the last second.
+      type: object
+      required: [readsPerSecond, writesPerSecond, p50Us, p99Us, waiting]
+      properties:
+        readsPerSecond: {type: integer}
+        writesPerSecond: {type: integer}
+        p50Us:
+          description: >-
+            The median duration in microseconds, estimated from a histogram. Requests that wait for
+            a change are left out. Null if there was no request.
+          type: [integer, 'null']
+        p99Us: {type: [integer, 'null'], description: The 99th percentile of these durations.}
+        waiting: {type: integer, description: How many requests and streams wait for a change.}
+    Advice:
+      description: Something that is wrong, in plain words. The texts may change between versions.
+      type: object
+      required: [member, severity, problem, action]
+      properties:
+        member: {type: [integer, 'null'], description: Null if the whole ensemble is affected.}
+        severity: {type: string, enum: [warning, critical]}
+        problem: {type: string}
+        action: {type: string, description: What an administrator can do.}
     Disk:
       type: object
       required: [totalBytes, freeBytes]
@@ -2554,9 +2663,14 @@ components:
         failureTolerance:
           type: integer
           description: How many more voters may fail before there is no quorum.
+        znodes: {type: integer}
+        sessions: {type: integer, description: Includes one session of each node.}
         members:
           type: array
           items: {$ref: '#/components/schemas/Member'}
+        advice:
+          type: array
+          items: {$ref: '#/components/schemas/Advice'}
         history: {$ref: '#/components/schemas/History'}
         alarms:
           type: array
@@ -2665,13 +2779,15 @@ components:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Failure'}]
         disk:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Disk'}]
+        traffic:
+          oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Traffic'}]
         version: {type: [string, 'null']}
         addresses:
           type: object
           required: [http, quorum, election]
           properties:
             http: {type: [string, 'null']}
-            url: {type: [string, 'null'], description: The HTTP address with its scheme.}
+            url: {type: [string, 'null'], description: The last known HTTP address with its scheme.}
             quorum: {type: [string, 'null']}
             election: {type: [string, 'null']}
         alarms:
@@ -2722,6 +2838,7 @@ components:
         sessions: {type: integer}
         znodes: {type: integer}
         dataBytes: {type: integer, format: int64}
+        traffic: {$ref: '#/components/schemas/Traffic'}
         disk:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Disk'}]
         peers:
@@ -2776,6 +2893,40 @@ components:
         bytes: {type: integer}
         limit: {type: integer}
         operations: {type: integer}
+    CursorProblem:
+      description: A problem with a cursor of events.
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - type: object
+          properties:
+            oldest: {$ref: '#/components/schemas/Cursor'}
+            current: {$ref: '#/components/schemas/Cursor'}
+    HistoryProblem:
+      description: A problem with an earlier moment.
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - type: object
+          properties:
+            oldest: {$ref: '#/components/schemas/Zxid'}
+    ConditionProblem:
+      description: A problem with a condition, with the znode's current tag and stat.
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - type: object
+          properties:
+            etag: {type: string}
+            stat: {$ref: '#/components/schemas/Stat'}
+    TransactionProblem:
+      description: A problem with a transaction, with the result of each operation.
+      allOf:
+        - $ref: '#/components/schemas/Problem'
+        - type: object
+          properties:
+            operationIndex: {type: integer, minimum: 0}
+            results:
+              description: The other operations have the status 424.
+              type: array
+              items: {$ref: '#/components/schemas/TransactionResult'}
     ProblemCode:
       description: '`/v1/problems/<code>` explains each code. Later versions may add more.'
       enum:

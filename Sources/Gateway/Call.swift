@@ -25,19 +25,28 @@ final class Call: Sendable {
     let client: any Client
     /// Whether an administrator uses another client's session or lock; see `requireAdministrator`.
     let actsForOwner = Atomic(false)
+    /// When the body was complete.
+    let receivedAt: ContinuousClock.Instant
+    /// When the request began to wait for other members; nil if it has not.
+    let askedAt = Mutex<ContinuousClock.Instant?>(nil)
     /// Keeps the session alive until the request is over.
     private let use: SessionUse?
+    private let share: RequestBudget.Share
 
     init(
         _ request: HTTPRequest, _ match: MatchedRequest, _ credentials: Credentials,
         _ requestID: ArraySlice<UInt8>, _ client: any Client,
         _ gateway: Gateway
     ) throws(Problem) {
+        share = try gateway.budget.share(
+            for: request, parameters: match.query.count,
+            isEssential: !match.traits.isDisjoint(with: [.essential, .renews]))
         self.request = request
         self.requestID = requestID
         self.client = client
         self.match = match
         self.credentials = credentials
+        receivedAt = request.head.contentLength == 0 ? request.head.receivedAt : .now
         // A client that has lost the role for sessions must not be able to keep its session alive.
         session = try credentials.role < .write ? nil : gateway.session(request.headers)
         fence = try Fence.parse(request.headers)
@@ -48,6 +57,14 @@ final class Call: Sendable {
                 headers: request.headers, query: match.query, maximum: gateway.options.maximumWait)
             : nil
         use = gateway.node.sessionUses.begin(session, silence: { client.peerSilence })
+    }
+
+    /// Notes that the request now waits for other members, and returns the time.
+    @discardableResult
+    func asksEnsemble() -> ContinuousClock.Instant {
+        let now = ContinuousClock.now
+        askedAt.withLock { $0 = $0 ?? now }
+        return now
     }
 
     var method: HTTPMethod { request.method }

@@ -102,14 +102,14 @@ extension Gateway {
         }
     }
 
-    /// Whether it takes long to look through the whole subtree below a znode.
+    /// Whether it takes long to look through the whole subtree below a znode, with its ACLs.
     func hasMuch(below path: ZnodePath) -> Bool {
         node.served.read { tree in
             var open = [tree.find(path)].compactMap { $0 }
             var count = 0
             while count <= Self.shortWorkZnodes, let next = open.popLast() {
                 tree.forEachChild(of: next) { child in
-                    count += 1
+                    count += tree.acl(of: child).count
                     open.append(child)
                     return count <= Self.shortWorkZnodes
                 }

@@ -34,11 +34,15 @@ package final class Gateway: HTTPHandler {
     let backups: BackupSchedule?
     let disk: any Disk
     let logger: Logger
+    package let requestLog: RequestLog
     let tasks = PeriodicTasks()
     let startedAt = ContinuousClock.now
     let gate: OriginCheck
     package let authenticator: Authenticator
     let nonces = NonceLog()
+    let budget: RequestBudget
+    /// How many `SubtreeRemoval`s are running.
+    let removals = Atomic(0)
     let audit: AuditLog
     /// How often a changed file with certificates or tokens could not be used completely.
     let failedReloads = Atomic(0)
@@ -73,6 +77,8 @@ package final class Gateway: HTTPHandler {
         self.backups = backups
         self.disk = disk
         self.logger = logger
+        budget = RequestBudget(options.budget)
+        requestLog = RequestLog(logger)
         gate = OriginCheck(hosts: options.hosts, origins: options.origins)
         authenticator = Authenticator(options.access)
         audit = AuditLog(options.audit, disk: disk, logger: logger)
@@ -110,6 +116,8 @@ package final class Gateway: HTTPHandler {
                 return .refuse(refuse(head, credentials, requestIDs.id(for: head.headers), error))
             }
         }
+        // These requests need no body, and some of them need no role.
+        if [.get, .head, .options].contains(head.method) { return .accept(limit: 4 << 10) }
         let isJSON = traits.contains(.json) || ZnodeBody.isEnvelope(head.headers["Content-Type"])
         return .accept(limit: isJSON ? ZnodeBody.largestJSON : ZnodeBody.largestZnode)
     }
@@ -233,7 +241,8 @@ package final class Gateway: HTTPHandler {
         _ problem: Problem
     ) -> HTTPResponse {
         var response = response(to: problem, requestID)
-        metrics.count(nil, head.method, status: response.status, since: nil)
+        metrics.count(nil, head.method, status: response.status, duration: nil)
+        requestLog.add(head, requestID, refusedWith: problem.code)
         account(for: &response, problem.code, head, credentials)
         return gate.allow(head.headers, response)
     }
@@ -273,9 +282,9 @@ package final class Gateway: HTTPHandler {
     {
         // If a request can wait for a change, do not measure its duration. This duration does not
         // depend on the speed of the server.
-        metrics.count(
-            call.match.place, call.method, status: response.status,
-            since: call.wait == nil ? call.request.head.receivedAt : nil)
+        let duration = call.wait == nil ? ContinuousClock.now - call.request.head.receivedAt : nil
+        metrics.count(call.match.place, call.method, status: response.status, duration: duration)
+        requestLog.add(call, status: response.status, problem, duration: duration)
         var response = response
         if let wait = call.wait {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
@@ -389,13 +398,13 @@ package final class Gateway: HTTPHandler {
 
     private func options(_ call: Call) -> HTTPResponse {
         var headers = headers(call, zxid: servedZxid)
-        headers.add("Allow", call.match.resource.allow)
+        headers.add("Allow", call.match.resource.allow(call.match.target))
         return HTTPResponse(status: 204, headers: headers)
     }
 
     /// `GET /v1/problems/{code}`: the explanation of a problem code.
     func explainProblem(_ call: Call) throws(Problem) -> HTTPResponse {
-        guard case .problem(let name) = call.match.target, let code = ProblemCode(named: name)
+        guard case .name(let name) = call.match.target, let code = ProblemCode(named: name)
         else { throw Problem(.noRoute) }
         return text(call, zxid: servedZxid, code.page)
     }

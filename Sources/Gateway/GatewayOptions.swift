@@ -7,6 +7,7 @@ package struct GatewayOptions: Sendable {
     /// The longest time that a request may wait for a change (`http.wait.max`).
     package var maximumWait = Duration.seconds(60)
     package var access = AccessOptions()
+    package var budget = RequestBudget.Limits()
     package var audit = AuditOptions()
     /// Whether the port has TLS.
     package var hasTLS = false
@@ -24,6 +25,10 @@ package struct GatewayOptions: Sendable {
     /// How many committed transactions this node may discard without the approval of an
     /// administrator (`recovery.maxLostTransactions`).
     package var mostLostTransactions = 100
+
+    /// `tickTime`, and the folder of the log. They are only shown, by `/commands/conf`.
+    package var tick = Duration.seconds(2)
+    package var logDirectory = ""
 
     /// What this node has to know about the members to monitor them.
     package var cluster = Members.Options()

@@ -1,5 +1,6 @@
 package import HTTPServer
 package import Jute
+import Replica
 
 /// A resource of the HTTP interface: a path of a URL, and its methods. `Resource.all` lists all
 /// resources.
@@ -21,8 +22,10 @@ package struct Resource: Sendable {
     }
 
     /// The value of `Allow`.
-    var allow: String {
-        let names = operations.map { $0.method == .get ? "GET, HEAD" : $0.method.rawValue }
+    func allow(_ target: Target) -> String {
+        let names = operations.filter { $0.applies(to: target) }.map {
+            $0.method == .get ? "GET, HEAD" : $0.method.rawValue
+        }
         return (names + ["OPTIONS"]).joined(separator: ", ")
     }
 
@@ -61,6 +64,12 @@ extension Resource {
             if traits.contains(.administrative) { return .admin }
             if traits.contains(.open) { return .none }
             return method == .get || traits.contains(.onlyReads) ? .read : .write
+        }
+
+        func applies(to target: Target) -> Bool {
+            guard !traits.isDisjoint(with: [.onEntry, .onQueue]), case .path(let path) = target
+            else { return true }
+            return traits.contains(EntryName.isShared(path.name) == nil ? .onQueue : .onEntry)
         }
 
         static func get(
@@ -109,6 +118,11 @@ extension Resource {
         /// If an administrator uses it, it is written to the audit log. Administrative operations
         /// that change something do not need this trait.
         static let audited = Traits(rawValue: 1 << 11)
+        /// Renews a session, so it is served even if too many other requests are unfinished.
+        static let renews = Traits(rawValue: 1 << 12)
+        /// Exists only if the path ends with the token of a lock's entry, or only if it does not.
+        static let onEntry = Traits(rawValue: 1 << 13)
+        static let onQueue = Traits(rawValue: 1 << 14)
     }
 }
 
@@ -118,7 +132,8 @@ package enum Target: Equatable, Sendable {
     case path(ZnodePath)
     case session(SessionID)
     case snapshot(Zxid)
-    case problem(String)
+    /// The name of a problem, a command or a file.
+    case name(String)
 }
 
 /// What a request asks for, according to its head: the resource, the method and the parameters.
@@ -155,9 +170,11 @@ package struct MatchedRequest: Sendable {
             return
         }
         let method: HTTPMethod = head.method == .head ? .get : head.method
-        guard let operation = resource.operations.first(where: { $0.method == method }) else {
+        guard let operation = resource.operations.first(where: { $0.method == method }),
+            operation.applies(to: target)
+        else {
             var problem = Problem(.methodNotAllowed)
-            problem.allow = resource.allow
+            problem.allow = resource.allow(target)
             throw problem
         }
         self.operation = operation
@@ -189,7 +206,7 @@ package struct MatchedRequest: Sendable {
 /// segment.
 struct AddressPattern: Sendable {
     private enum Parameter: String {
-        case path, id, zxid, code
+        case path, id, zxid, code, name
     }
 
     private let head: [UInt8]
@@ -230,7 +247,7 @@ struct AddressPattern: Sendable {
         switch parameter {
         case nil: return .nothing
         case .path: return .path(try ZnodePath(percentEncoded: text))
-        case .code: return .problem(String(ascii: text) ?? "")
+        case .code, .name: return .name(String(ascii: text) ?? "")
         case .id:
             guard let id = String(ascii: text).flatMap({ SessionID(parsing: $0) }) else {
                 throw Problem(.badSession, "A session id is 16 hex digits.")

@@ -19,8 +19,8 @@ extension Resource {
         Resource(
             "/v1/children/{path}", metric: "children",
             .get(
-                Gateway.readChildren, ["limit", "cursor", "include", "consistency", "wait", "at"],
-                .waits)),
+                Gateway.readChildren,
+                ["limit", "cursor", "prefix", "include", "consistency", "wait", "at"], .waits)),
         Resource(
             "/v1/acl/{path}", metric: "acl",
             .get(Gateway.readACL, ["consistency", "wait"], .waits),
@@ -44,7 +44,7 @@ extension Resource {
             .delete(Gateway.closeSession, [], .unconditional)),
         Resource(
             "/v1/sessions/{id}/keepalive", metric: "keepalive",
-            .post(Gateway.keepSessionAlive, [], .unconditional)),
+            .post(Gateway.keepSessionAlive, [], [.unconditional, .renews])),
         contention(.lock, "/v1/locks/{path}", metric: "locks"),
         contention(.election, "/v1/elections/{path}", metric: "elections"),
 
@@ -109,6 +109,10 @@ extension Resource {
         Resource("/v1/openapi.json", metric: "openapi", .get(Gateway.openAPI)),
         Resource(
             "/v1/problems/{code}", metric: "problems", .get(Gateway.explainProblem)),
+        Resource(
+            "/commands/{name}", metric: "commands", .get(Gateway.runCommand, [], .unconditional)),
+        Resource("/", metric: "dashboard", .get(Gateway.readDashboard, [], .open)),
+        Resource("/dashboard/{name}", metric: "files", .get(Gateway.readDashboard, [], .open)),
         // Only for other members. The request must contain a proof that only a member can make.
         Resource(
             "/v1/peer/history", metric: "peer",
@@ -127,14 +131,12 @@ extension Resource {
                 ["consistency", "wait"], .waits),
             .post(
                 { gateway in { call throws(Problem) in try gateway.contend(kind, call) } },
-                ["wait"], [.waits, .json, .unconditional]),
-            .delete(Gateway.leaveContention, [], .unconditional))
+                ["wait"], [.waits, .json, .unconditional, .onQueue]),
+            .delete(Gateway.leaveContention, [], [.unconditional, .onEntry]))
     }
 
     /// Planned resources that this version does not have.
     static let unbuilt: [(AddressPattern, String)] = [
-        (AddressPattern("/"), "The dashboard is not built yet."),
-        (AddressPattern("/commands/{code}"), "ZooKeeper's admin commands are not built yet."),
         (AddressPattern("/v1/outcomes/{path}"), "/v1/outcomes is not built yet."),
         (AddressPattern("/v1/cluster/leadership"), "Changing the ensemble is not built yet."),
         (AddressPattern("/v1/cluster/members/{path}"), "Changing the ensemble is not built yet."),

@@ -73,12 +73,18 @@ struct Daemon {
         }
     }
 
-    /// Stops accepting connections.
-    ///
-    /// - Returns: The listening socket, which must be closed after `stop`. Negative if it is
-    ///   already closed.
-    func quiesce() -> Int32 {
-        MHD_quiesce_daemon(daemon)
+    /// Closes the listening socket. First accepts the clients that are already connected, because
+    /// they may have sent a request, and would not learn what has happened to it.
+    func stopListening() {
+        let listener = MHD_quiesce_daemon(daemon)
+        guard listener >= 0 else { return }
+        _ = fcntl(listener, F_SETFL, O_NONBLOCK)
+        var waiting: [Int32] = []
+        while waiting.count < SOMAXCONN, case let client = accept(listener, nil, nil), client >= 0 {
+            waiting.append(client)
+        }
+        close(listener)
+        for client in waiting { _ = add(client) }
     }
 
     /// Closes every connection and frees the daemon.

@@ -17,6 +17,10 @@ final class EventLoop: @unchecked Sendable {
 
     /// The monotonic clock in nanoseconds, read once in each turn of the loop.
     private(set) var now = monotonicNanoseconds()
+    /// The first stage of a stop. New connections are refused. Requests are still served, but each
+    /// answer ends its connection. Stays true in the second stage.
+    private(set) var isDraining = false
+    /// The second stage of a stop. New requests are refused.
     private(set) var isStopping = false
     /// How many requests wait for their answers.
     var waiting = 0 {
@@ -248,15 +252,22 @@ extension EventLoop {
     fileprivate func run() {
         guard let daemon else { return }
         let sockets = daemon.pollDescriptor
-        var listener: Int32 = -1
         var deadline = UInt64.max
         var isTimeUp = false
         while true {
-            let isIdle = wait(for: sockets, daemon, until: min(deadline, sweep.next))
+            let next = isDraining && !isStopping ? now + 10_000_000 : deadline
+            let isIdle = wait(for: sockets, daemon, until: min(next, sweep.next))
             now = monotonicNanoseconds()
-            if !isStopping, isStopRequested.load(ordering: .acquiring) {
+            if !isDraining, isStopRequested.load(ordering: .acquiring) {
+                isDraining = true
+                daemon.stopListening()
+                turn(daemon)
+                deadline = now + nanoseconds(configuration.drainTime)
+            }
+            if isDraining, !isStopping,
+                now >= deadline || !active.connections.contains(where: \.isInUse)
+            {
                 isStopping = true
-                listener = daemon.quiesce()
                 deadline = now + nanoseconds(configuration.stopGrace)
                 cancelAll(isLast: false)
             }
@@ -264,7 +275,7 @@ extension EventLoop {
                 isTimeUp = true
                 cancelAll(isLast: true)
             }
-            if isIdle || isStopping || now >= resumeDeadline { resumeAnswered() }
+            if isIdle || isDraining || now >= resumeDeadline { resumeAnswered() }
             giveBack(to: daemon)
             turn(daemon)
             if now >= sweep.next { inspect(daemon) }
@@ -279,7 +290,6 @@ extension EventLoop {
         }
         daemon.stop()
         self.daemon = nil
-        if listener >= 0 { close(listener) }
     }
 
     private func cancelAll(isLast: Bool) {

@@ -8,6 +8,9 @@ package struct HTTPHeaders: Sendable {
     private(set) var bytes: [UInt8] = []
     private var fields: [Field] = []
 
+    /// The size of the target and of all names and values.
+    package var byteCount: Int { bytes.count }
+
     /// Creates headers without fields. The block of bytes begins with `target`.
     package init(
         behind target: [UInt8] = [], reservingBytes byteCount: Int = 0, fields fieldCount: Int = 0

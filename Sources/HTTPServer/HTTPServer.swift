@@ -46,9 +46,10 @@ package final class HTTPServer: Sendable {
         running.withLock { $0 }?.loop.flush()
     }
 
-    /// Refuses new connections, answers waiting requests with 503, and finishes all streams. Waits
-    /// until writes are finished and all answers are sent, and then ends the thread. This takes at
-    /// most a little longer than `stopGrace`.
+    /// Refuses new connections, and serves one more request on each connection that is in use. Then
+    /// answers waiting requests with 503, and finishes all streams. Waits until writes are finished
+    /// and all answers are sent, and then ends the thread. This takes at most a little longer than
+    /// `drainTime` and `stopGrace` together.
     ///
     /// - Precondition: Do not call this on the thread of the event loop, because it waits for this
     ///   thread.

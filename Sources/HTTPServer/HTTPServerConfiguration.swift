@@ -43,7 +43,9 @@ package struct HTTPServerConfiguration: Sendable {
     /// How much of a refused body is read and discarded. Some clients read the answer only after
     /// they have sent the whole body.
     package var drainLimitBytes = 16 * 1024 * 1024
-    /// How long `stop` waits for answers to be sent.
+    /// How long `stop` first continues to serve clients that are using their connections.
+    package var drainTime = Duration.zero
+    /// How long `stop` then waits for answers to be sent.
     package var stopGrace: Duration = .seconds(2)
 
     package init() {}

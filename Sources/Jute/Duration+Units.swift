@@ -12,7 +12,7 @@ extension Duration {
 
     /// Reads `30s`, `500ms`, `5m`, `2h` or `7d`. A number without a unit means seconds.
     package init?(parsing text: some StringProtocol) {
-        let digits = text.prefix { $0.isASCII && $0.isWholeNumber }
+        let digits = text.prefix(13).prefix { $0.isASCII && $0.isWholeNumber }
         guard (1...12).contains(digits.utf8.count), let count = Int64(digits) else { return nil }
         let unit: Duration
         switch text.dropFirst(digits.count) {

@@ -70,16 +70,19 @@ package struct ZnodePath: Hashable, Sendable {
     /// Whether ZooKeeper's server accepts this path for a new or changed znode.
     ///
     /// - Source: docs/internals/semantics.md, "Paths".
-    package var isValid: Bool {
-        guard bytes.first == UInt8(ascii: "/") else { return false }
-        if bytes.count == 1 { return true }
-        guard bytes.last != UInt8(ascii: "/") else { return false }
-        var start = 1
-        for end in 1...bytes.count where end == bytes.count || bytes[end] == UInt8(ascii: "/") {
-            guard ZnodePath.isValidName(bytes[start..<end]) else { return false }
-            start = end + 1
+    package var isValid: Bool { bytes.first == UInt8(ascii: "/") && firstInvalidName == nil }
+
+    /// The first name that ZooKeeper refuses, in a path that begins with a slash.
+    package var firstInvalidName: ArraySlice<UInt8>? {
+        guard bytes.count > 1 else { return nil }
+        return bytes.withUnsafeBufferPointer { path in
+            var start = 1
+            for end in 1...path.count where end == path.count || path[end] == UInt8(ascii: "/") {
+                guard ZnodePath.isValidName(path[start..<end]) else { return bytes[start..<end] }
+                start = end + 1
+            }
+            return nil
         }
-        return true
     }
 
     /// Whether `name` may be one component of a path: not empty, not `.` or `..`, valid UTF-8

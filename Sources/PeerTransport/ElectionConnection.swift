@@ -123,7 +123,7 @@ final class ElectionConnection: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        if case .closedByPeer = end { end = .failed("\(error)") }
+        if case .closedByPeer = end { end = .failed(describe(connectionError: error)) }
         context.close(promise: nil)
     }
 
@@ -150,7 +150,7 @@ final class ElectionConnection: ChannelInboundHandler {
         } catch let refusal as ElectionHello.Refusal {
             fail(.badHello(refusal))
         } catch {
-            fail(error as? End ?? .failed("\(error)"))
+            fail(error as? End ?? .failed(describe(connectionError: error)))
         }
         if received.readableBytes == 0 {
             received = ByteBuffer()
@@ -192,7 +192,7 @@ final class ElectionConnection: ChannelInboundHandler {
                     fail(.silent)
                 }
             case .failure(let error):
-                fail(.failed("\(error)"))
+                fail(.failed(describe(connectionError: error)))
             }
         }
     }

@@ -2,6 +2,7 @@ internal import Glibc
 package import Jute
 package import Logging
 package import NIOCore
+internal import TLS
 
 /// Carries election notifications between the servers of an ensemble: at most one connection to
 /// each peer, used in both directions.
@@ -212,11 +213,12 @@ extension ElectionTransport {
     }
 
     private func failedDial(to peer: PeerID, at address: PeerAddress, _ error: any Error) {
-        // A peer that does not run is dialed again and again. Only the first failure is a warning.
-        let level: Logger.Level = links[peer]?.lastDialFailed == true ? .debug : .warning
+        // A peer that does not run is dialed again and again, so only the first failure is printed.
+        // It is no warning, because the members of a new ensemble never start at the same moment.
+        let isFirst = links[peer]?.lastDialFailed != true
         logger.log(
-            level: level, "cannot reach the election port of a peer",
-            metadata: ["peer": "\(peer)", "address": "\(address)", "error": "\(error)"])
+            level: !isFirst ? .debug : error is TLSError ? .warning : .info,
+            "cannot reach server \(peer) at \(address): \(describe(connectionError: error))")
         links[peer]?.lastDialFailed = true
         forgetIfUnlisted(peer)
     }
@@ -318,9 +320,10 @@ extension ElectionTransport {
             return
         }
         guard let peer = connection.peer, links[peer]?.connection === connection else { return }
-        let level: Logger.Level = end == .closedByPeer ? .info : .warning
-        logger.log(
-            level: level, "lost an election connection",
+        // If two members connect to each other at the same moment, one connection is closed or
+        // reset. So this is no warning. The failure detector warns if the member is gone.
+        logger.info(
+            "lost an election connection",
             metadata: ["peer": "\(peer)", "reason": "\(end)"])
         drop(peer)
     }

@@ -55,7 +55,7 @@ package final class LeaderConnection {
                 logger.debug(
                     "cannot reach the leader's quorum port",
                     metadata: ["address": "\(address)", "error": "\(error)"])
-                return onClosed(.connectFailed("\(error)"))
+                return onClosed(.connectFailed(describe(connectionError: error)))
             }
             onConnected()
         }

@@ -107,7 +107,7 @@ final class QuorumConnection: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        fail(.failed("\(error)"))
+        fail(.failed(describe(connectionError: error)))
     }
 }
 
@@ -208,7 +208,7 @@ extension QuorumConnection {
         do {
             return try channel.syncOptions?.getOption(.bufferedWritableBytes) ?? 0
         } catch {
-            fail(.failed("\(error)"))
+            fail(.failed(describe(connectionError: error)))
             return 0
         }
     }
@@ -264,7 +264,7 @@ extension QuorumConnection {
         do {
             try channel.syncOptions?.setOption(.autoRead, value: value)
         } catch {
-            fail(.failed("\(error)"))
+            fail(.failed(describe(connectionError: error)))
         }
     }
 

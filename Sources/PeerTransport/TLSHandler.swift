@@ -1,5 +1,15 @@
-internal import NIOCore
-internal import TLS
+package import NIOCore
+package import TLS
+
+/// Begins the handshake of a client. `whenReady` is called once, with nil or with the error.
+package func secureClient(
+    _ channel: any Channel, serverName: String, _ profile: TLSProfile,
+    whenReady: @escaping (TLSError?) -> Void
+) throws {
+    try TLSHandler.secure(channel, as: .client(serverName: serverName), profile) { result in
+        if case .failure(let error) = result { whenReady(error) } else { whenReady(nil) }
+    }
+}
 
 /// Encrypts a connection. It is the first handler of the pipeline. The other handlers are added
 /// when the handshake is complete.
@@ -152,7 +162,7 @@ final class TLSHandler: ChannelDuplexHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard whenReady != nil else { return context.fireErrorCaught(error) }
-        fail(TLSError("\(error)"), context)
+        fail(TLSError(describe(connectionError: error)), context)
     }
 
     func channelInactive(context: ChannelHandlerContext) {

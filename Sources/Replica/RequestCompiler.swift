@@ -155,8 +155,9 @@ package struct RequestCompiler: Sendable {
     private func replacement(
         of znode: ZnodeID, by creation: Creation, _ condition: Condition
     ) throws(Refusal) -> Condition {
-        if let acl = creation.acl, acl != tree.acl(of: znode) {
-            throw Refusal(.creationOfExisting)
+        if let acl = creation.acl {
+            try requireRight(toCompare: acl, withACLOf: znode)
+            if acl != tree.acl(of: znode) { throw Refusal(.creationOfExisting) }
         }
         switch (creation.mode, tree.mode(of: znode)) {
         case (nil, _), (.persistent, .persistent), (.ephemeral, .ephemeral),
@@ -176,6 +177,18 @@ package struct RequestCompiler: Sendable {
             condition.version = tree.stat(of: znode).version
         }
         return condition
+    }
+
+    /// The answer to a write shows whether its ACL is that of the znode. A client must not be able
+    /// to try passwords in this way. So it may name only its own passwords, unless it may read all.
+    private func requireRight(toCompare acl: [ACL], withACLOf znode: ZnodeID) throws(Refusal) {
+        let namesOthers = acl.contains {
+            $0.identity.scheme == "digest" && !caller.identities.contains($0.identity)
+        }
+        for needed: Permissions in namesOthers ? [.write, .admin] : [.write]
+        where !AccessPolicy.allows(needed, to: caller.identities, by: tree.acl(of: znode)) {
+            throw Refusal(.forbidden(needed, on: tree.path(of: znode)))
+        }
     }
 
     private func create(

@@ -130,16 +130,18 @@ extension Write {
         }
     }
 
-    /// The size of the data in this write, roughly.
+    /// The size of the values and ACLs in this write, roughly.
     package var dataBytes: Int {
         switch self {
-        case .put(_, let data, _, _), .create(_, let data, _): data.count
+        case .put(_, let data, _, let creation): data.count + (creation?.acl?.sizeBytes ?? 0)
+        case .create(_, let data, let creation): data.count + (creation.acl?.sizeBytes ?? 0)
+        case .setACL(_, let acl, _): acl.sizeBytes
         // The 1,000 bytes stand for the other work that each operation needs.
         case .transaction(let steps):
             steps.reduce(0) {
                 $0 + $1.operation.dataBytes + ($1.operation.path?.bytes.count ?? 0) + 1_000
             }
-        case .delete, .setACL, .createSession, .closeSession, .barrier: 0
+        case .delete, .createSession, .closeSession, .barrier: 0
         }
     }
 }
@@ -157,7 +159,7 @@ extension Operation {
 
     fileprivate var dataBytes: Int {
         switch self {
-        case .create(let create): create.data?.count ?? 0
+        case .create(let create): (create.data?.count ?? 0) + create.acl.sizeBytes
         case .setData(_, let data, _): data?.count ?? 0
         default: 0
         }

@@ -4,13 +4,52 @@ import Foundation
 import Node
 
 struct Aviary: AsyncParsableCommand {
-    static let version = "0.1.0"
+    static let version = "0.2.0"
 
     static let configuration = CommandConfiguration(
         commandName: "aviary",
         abstract: "ZooKeeper you can curl.",
+        discussion: """
+            Try it, with three nodes on this machine and a dashboard at http://127.0.0.1:7181:
+
+              aviary local
+
+            Then, in another terminal:
+
+              aviary set /app/color blue
+              aviary watch /app/color
+              aviary lock /locks/backup -- ./backup.sh
+
+            For other nodes, set AVIARY_ENDPOINTS=a:7181,b:7181,c:7181. Each command has examples \
+            in its own --help. For completion with Tab, load the output of \
+            `aviary --generate-completion-script bash` (or zsh, or fish).
+
+            \(ClientFailure.help)
+            """,
         version: version,
-        subcommands: [Serve.self, Local.self, CertificatesCommand.self, DataCommand.self])
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Data",
+                subcommands: [
+                    GetCommand.self, SetCommand.self, CreateCommand.self, RemoveCommand.self,
+                    ListCommand.self, TreeCommand.self, WatchCommand.self, EventsCommand.self,
+                ]),
+            CommandGroup(
+                name: "Coordination",
+                subcommands: [LockCommand.self, ElectCommand.self, RegisterCommand.self]),
+            CommandGroup(
+                name: "Administration",
+                subcommands: [
+                    StatusCommand.self, HistoryCommand.self, RollbackCommand.self,
+                    ExportCommand.self, ImportCommand.self,
+                ]),
+            CommandGroup(
+                name: "Server",
+                subcommands: [
+                    Serve.self, Local.self, CertificatesCommand.self, ConfigCommand.self,
+                    DataCommand.self,
+                ]),
+        ])
 }
 
 /// The entry point. `main` is not asynchronous. With an asynchronous `main`, Dispatch would open

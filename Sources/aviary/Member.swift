@@ -44,6 +44,7 @@ struct Member {
         let gateway = Gateway(
             node: node, options: options, snapshots: snapshots,
             backups: schedule, disk: disk, logger: logger)
+        gateway.requestLog.setSlow(configuration.output.slowRequest)
         let server = HTTPServer(
             HTTPServerConfiguration(configuration.http, security), handler: gateway)
         gateway.attach(server)
@@ -80,6 +81,11 @@ struct Member {
             reloads: reloads)
     }
 
+    func apply(_ output: Configuration.Output) {
+        OutputLogHandler.configure(output)
+        gateway.requestLog.setSlow(output.slowRequest)
+    }
+
     /// Answers all waiting requests, then closes the server and the node.
     func stop() async {
         backups?.cancel()
@@ -87,9 +93,9 @@ struct Member {
         server.stop()
         await gateway.stop()
         // Clients that were waiting for a lock have now received an error. They do not know about
-        // their entries in the lock's queue, so this node deletes the entries. Wait up to one
-        // second until they are deleted.
-        await node.settle(within: .seconds(1))
+        // their entries in the lock's queue, so this node deletes the entries. Wait a moment
+        // until they are deleted.
+        await node.settle(within: .milliseconds(400))
         await node.stop()
         // Break the reference cycle: the node's `onBatchEnded` closures refer to the server, the
         // server to the gateway, and the gateway to the node.

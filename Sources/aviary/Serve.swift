@@ -22,7 +22,7 @@ struct Serve: AsyncParsableCommand {
 
     /// What a running member is told to do.
     private enum Order {
-        /// Read the certificates and the tokens again.
+        /// Read the configuration, the certificates and the tokens again.
         case reload
         case stop
         /// The same process starts the member again, for example when an administrator has ordered
@@ -32,8 +32,9 @@ struct Serve: AsyncParsableCommand {
 
     func run() async throws {
         let (signals, hangups) = (Signals(SIGINT, SIGTERM), Signals(SIGHUP))
-        let configuration = load()
-        LoggingSystem.bootstrap { _ in ReadableLogHandler() }
+        var configuration = Configuration.loadOrExit(file: config, arguments: settings)
+        OutputLogHandler.configure(configuration.output)
+        LoggingSystem.bootstrap { _ in OutputLogHandler() }
         let logger = Logger(label: "aviary")
         Allocator.returnUnusedMemory(logger)
         let (stream, told) = AsyncStream.makeStream(of: Order.self)
@@ -59,7 +60,9 @@ struct Serve: AsyncParsableCommand {
                     configuration, logger: logger, onRestart: { told.yield(.restart) })
                 var order = await orders.next()
                 while order == .reload {
-                    logger.info("SIGHUP: looking for new certificates and tokens")
+                    logger.info("SIGHUP: reading the configuration, certificates and tokens again")
+                    reread(&configuration, logger: logger)
+                    member.apply(configuration.output)
                     member.reload()
                     order = await orders.next()
                 }
@@ -73,17 +76,21 @@ struct Serve: AsyncParsableCommand {
         }
     }
 
-    private func load() -> Configuration {
-        do throws(ConfigurationError) {
-            let (configuration, warnings) = try Configuration.load(
-                file: config, environment: ProcessInfo.processInfo.environment,
-                arguments: settings)
-            for warning in warnings {
-                writeLine("aviary: warning: \(warning)", to: STDERR_FILENO)
+    /// Takes the new values of the keys that can change, and names the other keys that differ.
+    private func reread(_ configuration: inout Configuration, logger: Logger) {
+        do {
+            let new = try Configuration.load(
+                file: config, environment: ProcessInfo.processInfo.environment, arguments: settings
+            ).configuration
+            configuration.output = new.output
+            let changed = Set(new.texts.keys).union(configuration.texts.keys).filter {
+                !$0.hasPrefix("log.") && new.texts[$0] != configuration.texts[$0]
             }
-            return configuration
+            if changed.isEmpty { return }
+            logger.warning(
+                "these changes need a restart: \(changed.sorted().joined(separator: ", "))")
         } catch {
-            fail(error)
+            logger.error("the earlier configuration stays in use: \(error)")
         }
     }
 }

@@ -5,11 +5,11 @@ import Glibc
 /// Lets a task wait for signals.
 final class Signals: @unchecked Sendable {
     private let sources: [any DispatchSourceSignal]
-    private let arrivals: AsyncStream<Void>
+    private let arrivals: AsyncStream<Int32>
 
     /// From now on, these signals do not end the process.
     init(_ numbers: Int32...) {
-        let (arrivals, continuation) = AsyncStream.makeStream(of: Void.self)
+        let (arrivals, continuation) = AsyncStream.makeStream(of: Int32.self)
         self.arrivals = arrivals
         let queue = DispatchQueue(label: "aviary.signals")
         sources = numbers.map { number in
@@ -17,7 +17,7 @@ final class Signals: @unchecked Sendable {
             // inherit. Do not set another handler or SIG_IGN, because this would replace Dispatch's
             // handler.
             let source = DispatchSource.makeSignalSource(signal: number, queue: queue)
-            source.setEventHandler { continuation.yield() }
+            source.setEventHandler { continuation.yield(number) }
             // Dispatch sets its handler on another thread. Wait until the handler is set, because
             // without it, a signal would end the process.
             let registered = DispatchSemaphore(value: 0)
@@ -37,6 +37,11 @@ final class Signals: @unchecked Sendable {
     /// - Returns: False if the task is cancelled first.
     @discardableResult
     func wait() async -> Bool {
-        await arrivals.first { true } != nil
+        await next() != nil
+    }
+
+    /// Like `wait`, but returns the number of the signal.
+    func next() async -> Int32? {
+        await arrivals.first { _ in true }
     }
 }

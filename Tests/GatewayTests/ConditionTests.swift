@@ -94,7 +94,7 @@ import Testing
             problem { try self.condition(ifMatch: "*", ifNoneMatch: "*") } == .badRequest)
         #expect(
             problem { try self.condition(ifNoneMatch: "*", query: "version=0") } == .badRequest)
-        #expect(problem { try self.condition(ifNoneMatch: #""a""#) } == .unimplemented)
+        #expect(problem { try self.condition(ifNoneMatch: #""a""#) } == .badRequest)
     }
 }
 

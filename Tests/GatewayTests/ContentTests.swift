@@ -70,7 +70,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "", "[]", #"{"text":1}"#, #"{"text":"a","base64":""}"#, #"{"base64":"a"}"#,
+        " ", "[]", #"{"text":1}"#, #"{"text":"a","base64":""}"#, #"{"base64":"a"}"#,
         #"{"txt":"a"}"#, #"{"mode":"sequential"}"#, #"{"ttl":-1}"#, #"{"ttl":1.5}"#,
         #"{"base64":null}"#,
     ])

@@ -239,13 +239,14 @@ import ZnodeTree
                 ("/v1/znodes/l/x__lock__0000000000?name=child&parents", ""),
                 ("/v1/transactions", create("/l/x__lock__0000000000")),
                 ("/v1/transactions", create("/l/x__lock__", #","sequential":true"#)),
-                ("/v1/locks/l/x__lock__0000000000", ""),
                 ("/v1/locks/l/x__lock__0000000000/lock", ""),
             ]
             for (target, body) in requests {
                 let answer = await lone.send(.post, target, body, [alice])
                 #expect(answer.code == "forbidden", "\(target) \(body)")
             }
+            let entry = "/v1/locks/l/x__lock__0000000000"
+            #expect(await lone.send(.post, entry, "", [alice]).code == "method-not-allowed")
             let child = "/v1/znodes/l/x__lock__0000000000/child?parents"
             #expect(await lone.send(.put, child).code == "forbidden")
             #expect(lone.stat("/l")?.numChildren == 0)
@@ -413,7 +414,7 @@ import ZnodeTree
                 let answer = await lone.send(.post, "/v1/locks/l", body, [alice])
                 #expect(answer.code == "bad-request", "\(body)")
             }
-            #expect(await lone.send(.delete, "/v1/locks/l/x", "", [alice]).code == "bad-path")
+            #expect(await lone.send(.delete, "/v1/locks/l/x", "", [alice]).status == 405)
             #expect(lone.stat("/l") == nil)
         }
     }

@@ -34,13 +34,14 @@ import Testing
     @Test func `every operation refuses each role below its own`() async throws {
         let exceptions: [String: Role] = [
             "GET /livez": .none, "GET /readyz": .none, "GET /v1/whoami": .none,
-            "POST /v1/reads": .read,
+            "GET /": .none, "GET /dashboard/{name}": .none, "POST /v1/reads": .read,
         ]
         try await LoneGateway.run(options()) { lone in
             for resource in Resource.all {
-                let target = resource.address.replacing("{path}", with: "a")
-                    .replacing(/\{\w+\}/, with: "0000000100000001")
                 for operation in resource.operations {
+                    let path = operation.method == .delete ? "a/b__lock__0000000000" : "a"
+                    let target = resource.address.replacing("{path}", with: path)
+                        .replacing(/\{\w+\}/, with: "0000000100000001")
                     let name = "\(operation.method.rawValue) \(resource.address)"
                     let least = exceptions[name] ?? (operation.method == .get ? .read : .write)
                     #expect(operation.role >= least, "\(name)")
@@ -206,13 +207,29 @@ import Testing
     ])
     func `a wrong line of the file of tokens gives no rights, and is not repeated`(text: String) {
         let principals = Principals(parsing: Array("good read CN=good\n\(text)".utf8))
-        #expect(principals[.subject("CN=a")] == nil && principals[.subject("CN=good")] != nil)
+        #expect(
+            principals[.init(subject: "CN=a")] == nil
+                && principals[.init(subject: "CN=good")] != nil)
         #expect(principals.mistakes.count == 1 && !"\(principals.mistakes)".contains("plain"))
+    }
+
+    @Test func `guesses do not replace a password that is in use`() {
+        var hashes = RecentHashes()
+        let newAt = (1...5_000).filter { guess in
+            _ = hashes.remember(guess)
+            return guess % 100 == 0 && hashes.remember(0)
+        }
+        #expect(newAt == [100] && !hashes.contains(1))
+    }
+
+    @Test func `a subject that only looks the same has no role`() {
+        let principals = Principals(parsing: Array("kate admin CN=Kate".utf8))
+        #expect(principals[.init(subject: "CN=\u{212A}ate")] == nil)
     }
 
     @Test func `a subject with blanks is in quotes`() {
         let text = #"a read "CN=a b,O=c" "/d e" # comment"# + "\r\n"
-        let principal = Principals(parsing: Array(text.utf8))[.subject("CN=a b,O=c")]
+        let principal = Principals(parsing: Array(text.utf8))[.init(subject: "CN=a b,O=c")]
         #expect(principal?.role == .read && principal?.subtree == "/d e")
     }
 }

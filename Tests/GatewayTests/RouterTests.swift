@@ -31,7 +31,7 @@ import Testing
                 .session(id)
             ),
             (.get, "/v1/snapshots/0x100000001", "/v1/snapshots/{zxid}", .snapshot(zxid)),
-            (.get, "/v1/problems/no-node", "/v1/problems/{code}", .problem("no-node")),
+            (.get, "/v1/problems/no-node", "/v1/problems/{code}", .name("no-node")),
             (.get, "/livez?verbose", "/livez", .nothing),
         ] as [(HTTPMethod, String, String, Target)])
     func `what an address names`(
@@ -89,7 +89,7 @@ import Testing
 
     @Test(arguments: [
         "/v1/outcomes/key", "/v1/cluster/members", "/v1/cluster/members/1",
-        "/v1/cluster/leadership", "/commands/ruok", "/",
+        "/v1/cluster/leadership",
     ])
     func `what is not built says so`(target: String) {
         for method in [HTTPMethod.get, .put, .post, .delete] {
@@ -118,7 +118,7 @@ import Testing
 
     @Test func `bad paths and session ids are refused`() {
         #expect(problem { try match(.get, "/v1/znodes/a//b") } == .badPath)
-        #expect(problem { try match(.get, "/v1/znodes/a%2Fb") } == .badPath)
+        #expect(problem { try match(.get, "/v1/znodes/a%2F%2Fb") } == .badPath)
         #expect(problem { try match(.get, "/v1/sessions/1") } == .badSession)
     }
 

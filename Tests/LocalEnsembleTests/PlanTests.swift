@@ -18,12 +18,12 @@ import Testing
     }
 
     @Test(arguments: [1, 2, 3, 5])
-    func `and tells where it is and three lines to try`(nodes: Int) throws {
+    func `and tells where it is and what to try`(nodes: Int) throws {
         let welcome = try LocalEnsemble(nodes: nodes).welcome
         for node in 1...nodes {
             #expect(welcome.contains("node \(node)  http://127.0.0.1:\(7180 + node)\n"))
         }
-        #expect(welcome.split(separator: "\n").count { $0.hasPrefix("  curl ") } == 3)
+        #expect(welcome.split(separator: "\n").count { $0.hasPrefix("  curl ") } == 2)
         #expect(!welcome.contains(":\(7181 + nodes)"))
     }
 }

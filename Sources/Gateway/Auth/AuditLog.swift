@@ -82,8 +82,15 @@ final class AuditLog: Sendable {
         if mustSchedule { queue.asyncAfter(deadline: .now() + AuditLog.delay) { self.write() } }
     }
 
-    /// Returns when all lines are written.
-    func flush() { queue.sync { write() } }
+    /// Returns when all lines are written, or after a moment if the disk hangs.
+    func flush() {
+        let written = DispatchSemaphore(value: 0)
+        queue.async {
+            self.write()
+            written.signal()
+        }
+        _ = written.wait(timeout: .now() + .seconds(1))
+    }
 
     private func write() {
         let all = state.withLock { state in

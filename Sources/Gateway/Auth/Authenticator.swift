@@ -58,7 +58,7 @@ package final class Authenticator: Sendable {
             credentials.hasMemberCertificate = certificate.isOfMember
             if !certificate.isOfMember, !certificate.subject.isEmpty {
                 credentials.identities.append(Identity(scheme: "x509", id: certificate.subject))
-                credentials.principal = find(.subject(certificate.subject))
+                credentials.principal = find(Principal.Proof(subject: certificate.subject))
             }
         }
         if let principal = strongToken(in: head.headers) {

@@ -80,11 +80,9 @@ final class GuessLimit: Sendable {
     private struct State {
         var allowance = Allowance(perSecond: 1, burst: 20)
         /// The hashes of earlier guesses, and of right tokens.
-        var guesses: Set<Int> = []
-        var tokens: Set<Int> = []
+        var guesses = RecentHashes()
+        var tokens = RecentHashes()
     }
-
-    private static let mostRemembered = 256
 
     private let addresses = Mutex(RecentClients(State()))
     /// How many requests had credentials that were refused.
@@ -101,14 +99,14 @@ final class GuessLimit: Sendable {
 
     func countGuess(_ head: HTTPRequestHead) {
         update(head) { state, hash in
-            if GuessLimit.remember(hash, in: &state.guesses) {
+            if state.guesses.remember(hash) {
                 _ = state.allowance.take(at: head.receivedAt)
             }
         }
     }
 
     func rememberToken(_ head: HTTPRequestHead) {
-        update(head) { state, hash in _ = GuessLimit.remember(hash, in: &state.tokens) }
+        update(head) { state, hash in _ = state.tokens.remember(hash) }
     }
 
     private func update<Result: Sendable>(
@@ -121,11 +119,23 @@ final class GuessLimit: Sendable {
         let (hash, address) = (hasher.finalize(), head.peerNetwork)
         return addresses.withLock { $0.update(address) { change(&$0, hash) } }
     }
+}
+
+/// The 256 hashes that were used last. So new guesses do not replace a password that is in use.
+struct RecentHashes {
+    /// For each hash, the value of `uses` at its last use.
+    private var hashes: [Int: Int] = [:]
+    private var uses = 0
+
+    func contains(_ hash: Int) -> Bool { hashes[hash] != nil }
 
     /// - Returns: Whether the hash is new.
-    private static func remember(_ hash: Int, in hashes: inout Set<Int>) -> Bool {
-        if hashes.contains(hash) { return false }
-        if hashes.count >= mostRemembered { hashes.removeFirst() }
-        return hashes.insert(hash).inserted
+    mutating func remember(_ hash: Int) -> Bool {
+        uses += 1
+        guard hashes.updateValue(uses, forKey: hash) == nil else { return false }
+        if hashes.count > 256, let oldest = hashes.min(by: { $0.value < $1.value }) {
+            hashes[oldest.key] = nil
+        }
+        return true
     }
 }

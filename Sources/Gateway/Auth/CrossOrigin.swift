@@ -1,14 +1,15 @@
 import HTTPServer
+import Jute
 
 extension OriginCheck {
-    /// Adds the header fields (CORS) that let web pages of the configured origins read an answer.
-    /// Without configured origins it adds nothing.
+    /// Adds the header fields (CORS) that let web pages of members and of the configured origins
+    /// read an answer.
     func allow(_ request: HTTPHeaders, _ response: HTTPResponse) -> HTTPResponse {
-        guard !origins.isEmpty else { return response }
+        let origin = request["Origin"]
+        guard origin != nil || !origins.isEmpty else { return response }
         var response = response
         response.headers.add("Vary", "Origin")
-        guard let origin = request["Origin"],
-            origins.contains(where: { $0.utf8.elementsEqual(origin) { $0 == lowercased($1) } })
+        guard let origin, let text = String(ascii: origin), admits(origin: text.lowercased())
         else { return response }
         response.headers.add("Access-Control-Allow-Origin", bytes: origin)
         response.headers.add("Access-Control-Expose-Headers", "*")

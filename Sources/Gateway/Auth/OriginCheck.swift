@@ -1,22 +1,46 @@
 package import HTTPServer
 import Jute
+import Synchronization
 
 /// Refuses requests that foreign web pages send through a user's browser.
 ///
 /// The header `Host` must be a loopback name, or a name or address of this server or of another
 /// member. Without this check, a web page could reach the server under the page's own host name
 /// (DNS rebinding). A request that changes something is refused if its `Origin` is neither this
-/// server nor a configured origin.
-package struct OriginCheck: Sendable {
+/// server, nor another member, nor a configured origin.
+package final class OriginCheck: Sendable {
     /// The names and addresses of this server, besides the loopback names. A name that begins with
     /// `*.` stands for all names with one more label, as in certificates.
     private let hosts: Set<String>
     /// `http.cors.origins`.
     let origins: [String]
+    /// The last known URL of each member. The URL of a member that has failed stays, because the
+    /// dashboard that it has served continues with the other members.
+    private let memberURLs = Mutex<[PeerID: String]>([:])
 
     package init(hosts: [String] = [], origins: [String] = []) {
         self.hosts = Set(hosts.map { $0.lowercased() })
         self.origins = origins.map { $0.lowercased() }
+    }
+
+    func note(members: [ClusterMember]) {
+        memberURLs.withLock { urls in
+            for member in members { urls[member.id] = member.url?.lowercased() ?? urls[member.id] }
+        }
+    }
+
+    func lastURL(of id: PeerID) -> String? { memberURLs.withLock { $0[id] } }
+
+    /// The URLs of the members, in the order of their ids.
+    var members: [String] { memberURLs.withLock { $0.sorted { $0.key < $1.key }.map(\.value) } }
+
+    /// Whether web pages of this origin may use this server. A member at `127.0.0.1` also counts as
+    /// `localhost`.
+    func admits(origin: String) -> Bool {
+        origins.contains(origin)
+            || members.contains {
+                $0 == origin || $0.replacing("//127.0.0.1:", with: "//localhost:") == origin
+            }
     }
 
     /// Checks the headers `Host` and `Origin` of a request.
@@ -64,7 +88,7 @@ package struct OriginCheck: Sendable {
     }
 
     private func isAllowed(_ origin: String, host: String?) -> Bool {
-        if origins.contains(origin) { return true }
+        if admits(origin: origin) { return true }
         guard let host else { return false }
         return origin == "http://\(host)" || origin == "https://\(host)"
     }

@@ -21,9 +21,10 @@ package struct Principal: Equatable, Sendable {
     package enum Proof: Hashable, Sendable {
         /// The SHA-256 of a bearer token. The token itself is not stored.
         case token(Digest)
-        /// The subject of a certificate.
-        case subject(String)
+        /// The subject of a certificate, as bytes. Different subjects can be equal as `String`s.
+        case subject([UInt8])
 
+        package init(subject: String) { self = .subject(Array(subject.utf8)) }
         package init(token: some Collection<UInt8>) { self = .token(Digest.sha256(Array(token))) }
     }
 
@@ -110,7 +111,7 @@ package struct Principals: Equatable, Sendable {
                 description: "the proof must be the SHA-256 of a token, or a subject such as CN=bob"
             )
         }
-        return .subject(subject)
+        return Principal.Proof(subject: subject)
     }
 
     /// Splits a line at blanks, except between double quotes. A word that begins with `#` begins a

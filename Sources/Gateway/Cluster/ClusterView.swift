@@ -17,6 +17,8 @@ struct ClusterView: Equatable, Sendable {
     var historyFloor = Zxid.zero
     /// Whether this node is healthy, and if not, why.
     var recovery: RecoveryView
+    var znodes = 0
+    var sessions = 0
 
     /// Whether there is a leader. A leader always has a quorum, because a leader that loses its
     /// quorum stops leading.
@@ -50,11 +52,14 @@ struct ClusterView: Equatable, Sendable {
             json.member("zxid", zxid)
             json.member("healthy", isHealthy)
             json.member("failureTolerance", failureTolerance)
+            json.member("znodes", znodes)
+            json.member("sessions", sessions)
             json.objects("members", members) { $1.write(to: &$0, leaderZxid: leaderZxid) }
             json.object("history") { json in
                 json.member("oldest", historyFloor)
             }
             json.member("alarms", alarms)
+            json.member("advice", advice)
             json.member("recovery", recovery)
         }
     }
@@ -80,6 +85,7 @@ extension ClusterMember {
         json.member("up", isUp)
         json.member("failure", failure?.rawValue)
         json.member("disk", disk)
+        json.member("traffic", traffic)
         json.member("version", version)
         json.object("addresses") { json in
             json.member("http", httpAddress)
@@ -109,6 +115,7 @@ struct ClusterMember: Equatable, Sendable {
     var alarms: [String] = []
     /// The total and the free space of the disk with the member's data.
     var disk: DiskSpace?
+    var traffic: Traffic?
     /// Whether the member is alive, as far as this node can tell.
     var isUp = false
     var failure: PeerFailure?
@@ -145,6 +152,7 @@ struct ClusterMember: Equatable, Sendable {
         zxid = told.zxid
         alarms = told.alarms
         disk = told.disk
+        traffic = told.traffic
     }
 
     /// Fills in what this node's failure detector knows. If the member has failed, its role is
@@ -156,6 +164,7 @@ struct ClusterMember: Equatable, Sendable {
         guard failure != nil, !isUp else { return }
         role = "down"
         phase = nil
+        traffic = nil
     }
 
     /// Fills in what this node knows from the quorum protocol. For members without Aviary's HTTP

@@ -61,8 +61,8 @@ extension Gateway {
 
     private func clusterView() -> ClusterView {
         let status = node.status
-        let (zxid, announcements) = node.served.read { tree in
-            (tree.lastApplied, Members.announcements(in: tree))
+        let (zxid, announcements, znodes) = node.served.read { tree in
+            (tree.lastApplied, Members.announcements(in: tree), tree.nodeCount)
         }
         let reports = members.datedReports
         let detector = members.watch.detector
@@ -79,7 +79,8 @@ extension Gateway {
             member.quorumAddress = entry?.quorumAddress
             member.electionAddress = entry?.electionAddress
             member.httpAddress = announcements[id].map { self.members.reachable($0.http, id) }
-            member.url = announcements[id].map { self.members.url(of: id, $0) }
+            member.url =
+                announcements[id].map { self.members.url(of: id, $0) } ?? gate.lastURL(of: id)
             member.version = announcements[id]?.version
             if id == status.id {
                 member.role = status.role.rawValue
@@ -89,6 +90,7 @@ extension Gateway {
                 member.version = options.version
                 member.alarms = ownAlarms
                 member.disk = disk
+                member.traffic = metrics.traffic
                 member.isUp = true
             } else {
                 if let dated = reports[id] {
@@ -109,13 +111,17 @@ extension Gateway {
         return ClusterView(
             id: options.clusterID ?? node.served.lineage?.name, epoch: status.protocolStatus.epoch,
             leader: leader, zxid: zxid, members: members, quorum: options.cluster.quorum,
-            alarms: alarms, historyFloor: node.history.floor, recovery: recoveryView())
+            alarms: alarms, historyFloor: node.history.floor, recovery: recoveryView(),
+            znodes: znodes, sessions: status.sessions)
     }
 
     /// Starts the periodic checks of the cluster and of the file `flags/force_recovery`.
     package func start() {
         tasks.start(pause: .milliseconds(200), of: self) { $0.watchCluster() }
         tasks.start(pause: .seconds(1), of: self) { $0.lookForFlag() }
+        tasks.start(pause: .seconds(1), of: self) {
+            $0.metrics.endInterval(waiting: $0.node.waits.count)
+        }
         members.start()
     }
 
@@ -131,6 +137,7 @@ extension Gateway {
     private func watchCluster() {
         members.updateHealth()
         let state = clusterState()
+        gate.note(members: state.view.members)
         let full = state.view.members.filter { $0.alarms.contains(Alarm.noSpace.rawValue) }
         node.note(full: Set(full.map(\.id)))
         let last = watchedClusterTag.withLock { exchange(&$0, with: state.tag) }
@@ -189,6 +196,7 @@ extension Gateway {
                 }
             }
             json.member("disk", disk)
+            json.member("traffic", metrics.traffic)
             json.member("alarms", members.alarms(status, disk).map(\.rawValue))
             members.writeHealth(to: &json)
             json.member("time", WallClock.now.milliseconds)

@@ -149,10 +149,12 @@ final class EventStream: Sendable {
     private func continueAside(_ outcome: EventReader.Outcome) {
         state.withLock { state in
             state.isReading = false
+            let before = state.cursor
             if !state.isOver, state.revocations == gateway.node.history.revocations {
                 proceed(outcome, &state, isAside: true)
             }
-            pump(&state, prefersAside: true)
+            // If the cursor has not moved, the same read would be repeated forever.
+            pump(&state, prefersAside: state.cursor != before)
         }
         gateway.flush()
     }

@@ -215,7 +215,10 @@ final class LongPoll: Sendable {
             switch found {
             case .answer(let response): gateway.complete(call) { () throws(Problem) in response }
             case .maker(let isLong, let make):
-                gateway.complete(call, aside: isLong, isBegun: true, make)
+                gateway.complete(call, aside: isLong, isBegun: true) { [call] () throws(Problem) in
+                    if isLong, call.client.hasLeft { throw Problem(.abandoned) }
+                    return try make()
+                }
             }
         } catch {
             if claim() { gateway.fail(call, error) }

@@ -41,7 +41,7 @@ enum PercentEncoding {
 extension ZnodePath {
     /// Makes the path of a znode from the path of a URL.
     ///
-    /// Each segment is decoded once. The character `+` stays as it is, and does not become a space.
+    /// The text is decoded once. The character `+` stays as it is, and does not become a space.
     /// A path with segments such as `..` is refused, not simplified.
     ///
     /// - Parameter text: The part of the URL's path after the resource's name, as the client sent
@@ -58,17 +58,11 @@ extension ZnodePath {
             self.init(bytes: Array(text))
             return
         }
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(text.count)
-        for segment in text.dropFirst().split(separator: slash, omittingEmptySubsequences: false) {
-            guard let name = PercentEncoding.decode(segment, plusIsSpace: false) else {
-                throw Problem(.badPath, "A percent sign must have two hex digits after it.")
-            }
-            try ZnodePath.checkName(name)
-            bytes.append(slash)
-            bytes.append(contentsOf: name)
+        // An encoded slash separates names too. Generated clients send paths in this way.
+        guard let bytes = PercentEncoding.decode(text, plusIsSpace: false) else {
+            throw Problem(.badPath, "A percent sign must have two hex digits after it.")
         }
-        self.init(bytes: bytes)
+        self = try ZnodePath.checked(bytes)
     }
 
     /// A fast check for the usual names of printable ASCII. If the result is true, `text` is a
@@ -101,7 +95,7 @@ extension ZnodePath {
             throw Problem(.badPath, "A path must not have the segments . and ..")
         }
         if name.contains(UInt8(ascii: "/")) {
-            throw Problem(.badPath, "A name must not have a slash, not even an encoded one.")
+            throw Problem(.badPath, "A name must not have a slash.")
         }
         guard String(validating: name, as: UTF8.self) != nil else {
             throw Problem(.badPath, "A name must be valid UTF-8.")
@@ -112,14 +106,12 @@ extension ZnodePath {
     /// Checks a whole path that a client has sent in JSON or in a header.
     package static func checked(_ bytes: [UInt8]) throws(Problem) -> ZnodePath {
         let path = ZnodePath(bytes: bytes)
-        if path.isValid { return path }
         guard bytes.first == UInt8(ascii: "/") else {
             throw Problem(.badPath, "A path must begin with a slash.")
         }
-        let names = bytes.dropFirst()
-            .split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-        for name in names { try checkName(Array(name)) }
-        throw Problem(.badPath)
+        if isPlain(bytes[...]) { return path }
+        if let name = path.firstInvalidName { try checkName(Array(name)) }
+        return path
     }
 
     /// The path of the znode's URL for the header `Location`, such as `/v1/znodes/app/a%20b`.

@@ -6,6 +6,7 @@ package struct Query: Sendable {
     private let parameters: [(name: String, value: String?)]
 
     package var isEmpty: Bool { parameters.isEmpty }
+    var count: Int { parameters.count }
 
     /// Parses a query.
     ///

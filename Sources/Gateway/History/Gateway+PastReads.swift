@@ -65,8 +65,10 @@ extension Gateway {
             let changed = try reader.changedChildren(
                 of: path, at: moment.zxid, now: moment.now)
             found.page = .read(
-                path, in: moment.present, changed, after: request.cursor?.name,
-                limit: request.limit)
+                path, in: moment.present, changed, after: request.start, limit: request.limit)
+            if let end = found.page.names.firstIndex(where: { !$0.starts(with: request.prefix) }) {
+                found.page = ChildrenNames(names: Array(found.page.names[..<end]))
+            }
             guard request.includesAnything else { return found }
             let children = try reader.children(
                 found.page.names, of: path, at: moment.zxid, now: moment.present,

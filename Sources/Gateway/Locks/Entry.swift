@@ -117,6 +117,7 @@ struct Entry: Sendable {
             TransactionStep(
                 .delete(path: path.appending(entry.name), version: entry.stat.version)),
         ])
+        call.asksEnsemble()
         gateway.node.submit(write, caller, timeout: gateway.options.requestTimeout) { outcome in
             gateway.complete(call) { () throws(Problem) in
                 switch outcome {

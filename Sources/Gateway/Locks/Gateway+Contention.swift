@@ -35,10 +35,7 @@ extension Gateway {
     /// queue, or gives up the lock.
     func leaveContention(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
-        guard let lock = path.parent, EntryName.isShared(path.name) != nil else {
-            throw Problem(.badPath, "The last segment must be the token of an entry.")
-        }
-        try SystemPath.checkWritable(lock)
+        try SystemPath.checkWritable(path.parent ?? path)
         // If this node has the entry, delete it immediately. Do not wait for a linearizable read:
         // during this read, the client could stop waiting and request the lock again. The new
         // request would use the same entry, and this deletion would then remove it.
@@ -59,6 +56,7 @@ extension Gateway {
         }
         if stat.ephemeralOwner != call.session { try call.requireAdministrator() }
         let write = Write.delete(path, .version(stat.version), recursive: false)
+        call.asksEnsemble()
         node.submit(write, call.administrator, timeout: options.requestTimeout) { outcome in
             self.complete(call) { () throws(Problem) in
                 switch outcome {

@@ -20,6 +20,7 @@ extension Gateway {
 
     private func openSession(_ timeoutMs: Int32, _ call: Call) throws(Problem) -> HTTPResponse? {
         let key = try sessionKey()
+        call.asksEnsemble()
         node.openSession(timeoutMs: timeoutMs, timeout: options.requestTimeout) { id, outcome in
             self.complete(call) { () throws(Problem) in
                 guard case .committed(let committed) = outcome else {
@@ -56,6 +57,7 @@ extension Gateway {
         let id = call.sessionID
         try checkOwner(id, call)
         whenKnown(id, call) { timeoutMs in
+            call.asksEnsemble()
             self.node.keepAlive(id, timeout: self.options.requestTimeout) { lives in
                 self.complete(call) { () throws(Problem) in
                     switch lives {
@@ -112,6 +114,7 @@ extension Gateway {
         whenKnown(id, call) { _ in
             let write = Write.closeSession(id)
             let caller = Caller(identities: call.identities)
+            call.asksEnsemble()
             self.node.submit(write, caller, timeout: self.options.requestTimeout) { outcome in
                 self.complete(call) { () throws(Problem) in
                     guard case .committed(let committed) = outcome else {

@@ -65,6 +65,8 @@ extension Gateway {
 struct ChildrenRequest: Sendable {
     var limit = 1_000
     var cursor: ChildrenCursor?
+    /// Only names that begin with these bytes are listed.
+    var prefix: [UInt8] = []
     var includesStat = false
     var includesData = false
 
@@ -88,6 +90,7 @@ struct ChildrenRequest: Sendable {
     init(_ query: Query) throws(Problem) {
         limit = Int(try query.integer("limit", in: 1...ChildrenRequest.largestPage) ?? 1_000)
         if let text = try query.text("cursor") { cursor = try ChildrenCursor(parsing: text) }
+        prefix = Array(try query.text("prefix", isASCII: false)?.utf8 ?? "".utf8)
         for part in (try query.text("include") ?? "").split(separator: ",") {
             switch part {
             case "stat": includesStat = true
@@ -95,6 +98,14 @@ struct ChildrenRequest: Sendable {
             default: throw Problem(.badParameter, "The parameter include can list stat and data.")
             }
         }
+    }
+
+    /// The page begins with the first name after this one; nil for the first name of all.
+    var start: [UInt8]? {
+        guard let last = prefix.last, last > 0 else { return cursor?.name }
+        // No name contains the byte 0xFF. So no name is between this one and the prefix.
+        let beforePrefix = prefix.dropLast() + [last - 1, 0xFF]
+        return cursor.flatMap { $0.name.precede(prefix) ? nil : $0.name } ?? Array(beforePrefix)
     }
 
     var includesAnything: Bool { includesStat || includesData }
@@ -121,7 +132,8 @@ struct ChildrenRequest: Sendable {
         var last: ZnodeID?
         var next: ChildrenCursor?
         json.array("children") { json in
-            tree.forEachChild(of: parent, after: cursor?.name) { child in
+            tree.forEachChild(of: parent, after: self.start) { child in
+                guard tree.withName(of: child, { $0.starts(with: prefix) }) else { return false }
                 let size = json.bytes.count - start
                 if count >= limit || size >= Self.largestPageBytes, let last,
                     tree.withName(of: last, \.count) <= Self.longestCursorName

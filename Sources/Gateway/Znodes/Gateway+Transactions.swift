@@ -10,7 +10,7 @@ extension Gateway {
     func transact(_ call: Call) throws(Problem) -> HTTPResponse? {
         let request = try TransactionRequest(call, self)
         let (kinds, steps) = (request.kinds, request.steps)
-        let submitted = ContinuousClock.now
+        let submitted = call.asksEnsemble()
         node.submit(.transaction(steps), call.caller, timeout: options.requestTimeout) { outcome in
             self.metrics.countWrite(received: call.request.head.receivedAt, submitted: submitted)
             // This closure runs on the replica's thread, which all writes need. So make a long

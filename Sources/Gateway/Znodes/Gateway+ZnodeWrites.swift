@@ -3,6 +3,7 @@ import JSON
 import Jute
 import Node
 import Replica
+import Synchronization
 import ZnodeTree
 
 extension Gateway {
@@ -53,7 +54,14 @@ extension Gateway {
                     .badRequest, "A deletion with atomic=false does not support conditions.")
             }
             let removal = SubtreeRemoval(path: path, call: call, gateway: self)
-            perform(call) { () throws(Problem) in try await removal.run() }
+            guard removals.add(1, ordering: .relaxed).oldValue < SubtreeRemoval.mostAtOnce else {
+                removals.subtract(1, ordering: .relaxed)
+                throw Problem(.busy, "Too many deletions with atomic=false are running.")
+            }
+            perform(call) { () throws(Problem) in
+                defer { self.removals.subtract(1, ordering: .relaxed) }
+                return try await removal.run()
+            }
             return nil
         }
         let write = Write.delete(path, condition, recursive: recursive)
@@ -78,8 +86,11 @@ extension Gateway {
             do throws(RequestCompiler.Refusal) {
                 _ = try compiler.compile(write)
             } catch {
-                // Only the size matters here. The leader checks for all other errors.
-                guard case .tooLarge = error.reason else { return send() }
+                // The other errors are found quickly, so the leader checks for them.
+                switch error.reason {
+                case .tooLarge, .forbidden: break
+                default: return send()
+                }
                 if isCurrent {
                     return self.fail(call, self.problem(.refused(error), write.path, call))
                 }
@@ -222,6 +233,8 @@ struct SubtreeRemoval: Sendable {
     let call: Call
     let gateway: Gateway
 
+    /// Each deletion keeps the paths of its next transaction in memory.
+    static let mostAtOnce = 32
     private static let largestStep = 1_000
     private static let largestStepBytes = 512 << 10
     /// A *collision* is a transaction that fails because another client has changed the subtree.

@@ -100,6 +100,7 @@ extension Gateway {
     /// Calls `proceed` when this node has applied all writes that any node acknowledged before this
     /// call. If this is not possible, answers the request with the reason.
     func whenCurrent(_ call: Call, _ proceed: @escaping @Sendable () -> Void) {
+        call.asksEnsemble()
         node.linearize(timeout: options.requestTimeout) { outcome in
             if outcome == .ready { proceed() } else { self.fail(call, self.unconfirmed(outcome)) }
         }
@@ -129,6 +130,7 @@ extension Gateway {
         for minimum: Zxid, _ call: Call, _ isShort: @escaping @Sendable () -> Bool,
         _ read: @escaping AnswerMaker
     ) {
+        call.asksEnsemble()
         node.wait(for: minimum, timeout: options.requestTimeout) { outcome in
             self.complete(call, aside: !isShort()) { () throws(Problem) in
                 guard outcome == .ready else { throw Problem(.nodeBehind) }

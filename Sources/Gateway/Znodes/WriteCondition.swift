@@ -6,7 +6,7 @@ extension Condition {
     ///
     /// - Source: RFC 9110, section 13.1; `openapi/aviary.yaml`, parameters `ifMatch`, `createOnly`
     ///   and `version`.
-    /// - Throws: `bad-request`, `bad-parameter`, and `unimplemented` for `If-None-Match` with tags.
+    /// - Throws: `bad-request`, `bad-parameter`.
     package init(headers: HTTPHeaders, query: Query) throws(Problem) {
         self.init(ifMatch: try EntityTagCondition.parse(headers.values("If-Match")))
         version = try query.version() ?? -1
@@ -14,7 +14,7 @@ extension Condition {
         case nil: return
         case .any: mustBeMissing = true
         case .tags:
-            throw Problem(.unimplemented, "On writes, If-None-Match can only be *.")
+            throw Problem(.badRequest, "On writes, If-None-Match can only be *.")
         }
         guard self == .isMissing else {
             throw Problem(.badRequest, "The conditions contradict each other.")

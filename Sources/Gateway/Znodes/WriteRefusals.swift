@@ -17,7 +17,7 @@ extension Gateway {
         _ write: Write, _ call: Call, as caller: Caller? = nil,
         answer: @escaping @Sendable (WriteOutcome.Committed) throws(Problem) -> HTTPResponse?
     ) {
-        let submitted = ContinuousClock.now
+        let submitted = call.asksEnsemble()
         let isACL = if case .setACL = write { true } else { false }
         node.submit(write, caller ?? call.caller, timeout: options.requestTimeout) { outcome in
             self.metrics.countWrite(received: call.request.head.receivedAt, submitted: submitted)

@@ -27,7 +27,7 @@ package struct ZnodeBody: Equatable, Sendable {
     /// - Throws: `unsupported-encoding`, and `bad-request` or `bad-acl` for a bad envelope.
     package init(_ request: HTTPRequest) throws(Problem) {
         try ZnodeBody.checkEncoding(request.headers)
-        guard ZnodeBody.isEnvelope(request.headers["Content-Type"]) else {
+        guard !request.body.isEmpty, ZnodeBody.isEnvelope(request.headers["Content-Type"]) else {
             data = request.body
             return
         }

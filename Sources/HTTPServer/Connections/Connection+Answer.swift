@@ -8,7 +8,7 @@ extension Connection {
         precondition((200...599).contains(response.status), "no final status: \(response.status)")
         stage = .answered
         var response = deliverable(response)
-        if response.closesConnection || loop.isStopping { endsConnection = true }
+        if response.closesConnection || loop.isDraining { endsConnection = true }
         response.closesConnection = endsConnection
         guard let handle else { return false }
         takeBack = response.onUndelivered

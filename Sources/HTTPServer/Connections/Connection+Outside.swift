@@ -86,7 +86,7 @@ extension Connection {
     }
 
     private func answerOutside(_ response: HTTPResponse) {
-        if response.closesConnection || loop.isStopping || hasPeerFinished {
+        if response.closesConnection || loop.isDraining || hasPeerFinished {
             endsConnection = true
         }
         bytesLeft = response.stream?.lengthBytes

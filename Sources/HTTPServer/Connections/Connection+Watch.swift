@@ -97,6 +97,16 @@ extension Connection {
         }
     }
 
+    /// Whether the client waits for an answer, or will probably send a request in a moment. If the
+    /// connection were closed then, the client would not know whether this request was run.
+    var isInUse: Bool {
+        switch stage {
+        case .streaming: false
+        case .idle: !isClosing && loop.now < progress.idleSince + 250_000_000
+        default: true
+        }
+    }
+
     /// Whether the connection waits for a request, and is not being closed.
     var isIdle: Bool {
         if case .idle = stage { !isClosing && !isOutside } else { false }

@@ -4,18 +4,26 @@
 struct Sweep {
     /// When the next part is due.
     private(set) var next: UInt64 = 0
-    private var position = 0
+    /// The connections below this index are still to be inspected in this round. A round goes from
+    /// the end of the list to its beginning, so new connections cannot make it longer.
+    private var remaining = 0
+    private var size = 0
+    private var pause = Sweep.period
 
     private static let period: UInt64 = 1_000_000_000
     private static let partSize = 256
     private static let mostParts = 100
 
     mutating func take(of count: Int, now: UInt64) -> Range<Int> {
-        let parts = min(Sweep.mostParts, count / Sweep.partSize + 1)
-        next = now + Sweep.period / UInt64(parts)
-        if position >= count { position = 0 }
-        let range = position..<min(count, position + (count + parts - 1) / parts)
-        position = range.upperBound
+        remaining = min(remaining, count)
+        if remaining == 0 {
+            let parts = min(Sweep.mostParts, count / Sweep.partSize + 1)
+            (remaining, size) = (count, (count + parts - 1) / parts)
+            pause = Sweep.period / UInt64(parts)
+        }
+        next = now + pause
+        let range = max(0, remaining - size)..<remaining
+        remaining = range.lowerBound
         return range
     }
 }

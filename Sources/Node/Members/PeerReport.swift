@@ -19,6 +19,7 @@ package struct PeerReport: Equatable, Sendable {
     /// The member's wall clock, as the time since 1970.
     package var time: Duration?
     package var disk: DiskSpace?
+    package var traffic: Traffic?
 
     /// What a member reports about a third member.
     package struct Peer: Equatable, Sendable {
@@ -57,6 +58,7 @@ package struct PeerReport: Equatable, Sendable {
             }
         }
         historyFloor = object["history"]?["oldest"]?.text.flatMap(Zxid.init(parsing:))
+        traffic = Traffic(object["traffic"])
         time = object["time"]?.integer.map { .milliseconds($0) }
         if let total = object["disk"]?["totalBytes"]?.integer,
             let free = object["disk"]?["freeBytes"]?.integer

@@ -25,18 +25,28 @@ extension Configuration {
         return (configuration, draft.warnings)
     }
 
+    /// Every key, in groups with titles.
+    static var reference: [(title: String, keys: [ConfigurationKey])] {
+        let families = [
+            ("server.N", nil, "server N: \(Member.form)"),
+            ("group.G", nil, "servers of group G of a hierarchical quorum: N:N…"),
+            ("weight.N", "1", "weight of server N in its group"),
+        ].map { name, defaultText, summary in
+            // `Draft.applyFamily` reads these keys.
+            ConfigurationKey(
+                name: name, defaultText: defaultText, summary: summary, note: nil, isSecret: false,
+                isFlag: false
+            ) { _, _ in }
+        }
+        return [("Members", families)] + ConfigurationKey.groups
+    }
+
     /// Every key with its flag, its default and its meaning.
     static var help: String {
-        let keys = ConfigurationKey.all.map { key in
-            (key.flag, key.summary, key.note ?? key.defaultText.map { "default: \($0)" } ?? "")
-        }
-        let families = [
-            ("--server-N", "server N: \(Member.form)", ""),
-            ("--group-G", "servers of group G of a hierarchical quorum: N:N…", ""),
-            ("--weight-N", "weight of server N in its group", "default: 1"),
-        ]
-        return (keys + families).map { flag, summary, note in
-            "  \(flag)" + (note.isEmpty ? "" : " (\(note))") + "\n      \(summary)"
+        reference.flatMap(\.keys).map { key in
+            let note = key.note ?? key.defaultText.map { "default: \($0)" }
+            let flag = key.flag.replacing(/-[ng]$/) { $0.output.uppercased() }
+            return "  \(flag)" + (note.map { " (\($0))" } ?? "") + "\n      \(key.summary)"
         }.joined(separator: "\n")
     }
 }
@@ -63,6 +73,7 @@ extension Draft {
             .map { $0.dropLast("_SERVICE_HOST".count) }
         for (variable, value) in environment.sorted(by: { $0.key < $1.key })
         where variable.hasPrefix(ConfigurationKey.environmentPrefix)
+            && !ConnectionOptions.variables.contains(variable)
             && !services.contains(where: { Self.isOfKubernetes(variable, value, service: $0) })
         {
             let origin = "environment variable \(variable)"
@@ -134,6 +145,7 @@ extension Draft {
                 problem: error.problem)
         }
         origins[name] = origin
+        configuration.texts[name] = value
         return true
     }
 

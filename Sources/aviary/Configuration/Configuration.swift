@@ -1,5 +1,6 @@
 import Gateway
 import Jute
+import Logging
 import Storage
 import TLS
 
@@ -28,6 +29,9 @@ struct Configuration: Sendable {
     var log = Log()
     var retention = RetentionPolicy()
     var backup = Backup()
+    var output = Output()
+    /// The value of each key that was set, as it was written.
+    var texts: [String: String] = [:]
 
     /// The value of `peerType`. It must be the same as the role in this member's server line.
     var peerType: Member.Role?
@@ -56,6 +60,13 @@ extension Configuration {
 
         var syncTimeout: Duration { tick * syncLimit }
         var connectToLeaderTimeout: Duration? { connectToLeaderLimit.map { tick * $0 } }
+    }
+
+    /// The messages of the node: the keys that begin with `log.`.
+    struct Output: Sendable {
+        var format = OutputLogHandler.Format.auto
+        var level = Logger.Level.info
+        var slowRequest = Duration.seconds(1)
     }
 
     /// The bounds of a session's timeout. A client that asks for a longer or shorter timeout gets
@@ -100,6 +111,10 @@ extension Configuration {
         /// second.
         var slowTime = Duration.seconds(30)
         var slowRate = 1_024
+
+        var connectionLimitPerAddress: Int {
+            connectionsPerAddress ?? (address.isLoopback ? .max : 1_000)
+        }
 
         var clientCheck: PeerCheck {
             switch clientAuth ?? (clientAuthorities == nil ? .none : .want) {

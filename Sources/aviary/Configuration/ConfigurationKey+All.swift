@@ -1,12 +1,34 @@
 import Gateway
+import Logging
 import Node
 import Storage
 
 extension ConfigurationKey {
     /// Every key with a fixed name, in the order of `--help`. The keys `server.N`, `group.G` and
     /// `weight.N` are not in this list.
-    static let all: [ConfigurationKey] =
-        identity + timing + storage + http + security + history + backup + clientPort + unsupported
+    static let all = groups.flatMap(\.keys)
+
+    static let groups: [(title: String, keys: [ConfigurationKey])] = [
+        ("This node", identity), ("Times", timing), ("Storage", storage), ("HTTP", http),
+        ("Security", security), ("Messages", output), ("History and recovery", history),
+        ("Backups", backup), ("ZooKeeper's clients", clientPort),
+        ("Other keys of ZooKeeper", unsupported),
+    ]
+
+    private static let output: [ConfigurationKey] = [
+        .init(
+            "log.format", ValueFormat(allowed: "auto, text or json") { .init(rawValue: $0) },
+            \.output.format, default: "auto",
+            "text or json; auto: text on a terminal, and otherwise json"),
+        .init(
+            "log.level",
+            ValueFormat(allowed: "debug, info, warning or error") { .init(rawValue: $0) },
+            \.output.level, default: "info",
+            "debug, info, warning or error; debug prints every request"),
+        .init(
+            "log.slowRequest", .duration, \.output.slowRequest, default: "1s",
+            "a request that takes this long is printed, with its slowest stage"),
+    ]
 
     private static let identity: [ConfigurationKey] = [
         .init(

@@ -32,7 +32,9 @@ struct ConfigurationKey: Sendable {
 
     /// Only Aviary's own keys have these prefixes. So an unknown key with one of them cannot belong
     /// to ZooKeeper: it is a mistake of the operator.
-    static let ownPrefixes = ["http.", "history.", "recovery.", "backup.", "cluster.", "disk."]
+    static let ownPrefixes = [
+        "http.", "history.", "recovery.", "backup.", "cluster.", "disk.", "log.",
+    ]
 
     /// Converts a key to lower case, and adds a dot between a small letter and a capital:
     /// `http.tls.client.ca` for `http.tls.clientCA`.

@@ -88,12 +88,14 @@ extension HTTPServerConfiguration {
         tls = security.https
         memberTLS = security.members?.anyMember
         connectionLimit = http.maximumConnections
-        connectionsPerAddress =
-            http.connectionsPerAddress ?? (http.address.isLoopback ? .max : 1_000)
+        connectionsPerAddress = http.connectionLimitPerAddress
         bodyMemoryBytes = http.memoryBytes / 2
         answerMemoryBytes = http.memoryBytes / 2
         bodyTimeout = http.slowTime
         bodyBytesPerSecond = http.slowRate
+        // With the wait in `Member.stop`, a stop takes less than two seconds.
+        drainTime = .milliseconds(400)
+        stopGrace = .seconds(1)
     }
 }
 
@@ -112,6 +114,10 @@ extension GatewayOptions {
         self = configuration.gateway
         audit.directory = audit.directory ?? configuration.dataDirectory + "/audit"
         let http = configuration.http
+        // A client may have connected again before its last request is over.
+        budget.requests = 2 * http.maximumConnections
+        budget.perAddress = 2 * min(http.maximumConnections, http.connectionLimitPerAddress)
+        budget.bytes = http.memoryBytes / 2
         // With `http.hosts`, a proxy probably forwards the requests of other machines.
         let isPrivate = http.address.isLoopback && http.tokensFile == nil && hosts.isEmpty
         access.anonymous = http.anonymous ?? (isPrivate ? .write : Role.none)
@@ -124,6 +130,8 @@ extension GatewayOptions {
         cluster.quorumPatience = configuration.timing.syncTimeout
         cluster.quorum = QuorumVerifier(configuration)
         cluster.dataDirectory = configuration.dataDirectory
+        tick = configuration.timing.tick
+        logDirectory = configuration.dataLogDirectory
         version = Aviary.version
         libraryVersions = [
             ("libmicrohttpd", HTTPServer.libraryVersion),
@@ -143,7 +151,7 @@ extension GatewayOptions {
     }
 }
 
-private func machineName() -> String {
+func machineName() -> String {
     var name = [UInt8](repeating: 0, count: 256)
     gethostname(&name, name.count - 1)
     return String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)

@@ -113,27 +113,38 @@ struct LocalEnsemble: Equatable, Sendable {
             # Written by `aviary local` at each start.
             dataDir=\(member.folder.replacing("\\", with: "\\\\"))
             http.port=\(member.httpPort)
+            log.format=text
             \(servers.joined())\(tls ?? "")
             """
     }
 
-    /// The text for the user when the ensemble is ready: the addresses, and three commands to try.
+    /// The text for the user when the ensemble is ready: the addresses, and commands to try.
     var welcome: String {
         let urls = members.map(\.url)
         let addresses = members.map { "  node \($0.id)  \($0.url)" }.joined(separator: "\n")
         let curl =
             members[0].certificates.map { "curl --cacert \($0)/ca.pem --cert \($0)/admin.pem" }
             ?? "curl"
+        let identity =
+            members[0].certificates.map {
+                " AVIARY_CACERT=\($0)/ca.pem AVIARY_CERT=\($0)/admin.pem"
+            }
+            ?? ""
         return """
             The ensemble is up:
 
             \(addresses)
 
-            Write on one node, read on another, and see who leads:
+            Each address shows the dashboard in a browser. In another terminal, write on one node
+            and read on another:
 
               \(curl) -X PUT -d 'hello, world' '\(urls[0])/v1/znodes/greeting'
               \(curl) \(urls[1 % urls.count])/v1/znodes/greeting
-              \(curl) \(urls[2 % urls.count])/v1/cluster
+
+            Or use the command line, which continues with another node if one fails:
+
+              export AVIARY_ENDPOINTS=\(urls.joined(separator: ","))\(identity)
+              \(CommandLine.arguments[0]) status
 
             Ctrl-C stops it. The data stays in \(root).
             """

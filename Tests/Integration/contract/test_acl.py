@@ -4,6 +4,7 @@ import base64
 import json
 
 import pytest
+from harness.access import only_for
 from harness.client import acl, znode
 
 
@@ -59,3 +60,14 @@ class TestACL:
     )
     def test_bad_ones(self, http, base, body):
         assert http.put(acl(base), body).status == 400
+
+
+@pytest.mark.parametrize("for_anyone", [[], ["read", "write"]])
+def test_a_write_does_not_show_whether_it_has_guessed_a_password(http, base, for_anyone):
+    def put(password):
+        entries = only_for("owner", password) + [{"scheme": "world", "id": "anyone", "perms": for_anyone}]
+        envelope = {"text": "x", "acl": entries}
+        return http.put(znode(f"{base}/s"), envelope, Content_Type="application/vnd.aviary.znode+json")
+
+    put("right").expect(201)
+    assert put("right").status == put("wrong").status == 401

@@ -47,7 +47,7 @@ class TestPaths:
     @pytest.mark.parametrize(
         "target",
         [
-            "/v1/znodes/a%2Fb",
+            "/v1/znodes/a%2F..%2Fb",
             "/v1/znodes/a%00b",
             "/v1/znodes//a",
             "/v1/znodes/a//b",
@@ -128,7 +128,6 @@ class TestNotBuiltYet:
             ("GET", "/v1/cluster/members"),
             ("POST", "/v1/cluster/leadership"),
             ("GET", "/v1/outcomes/key"),
-            ("GET", "/commands/mntr"),
         ],
     )
     def test_says_so(self, http, method, target):

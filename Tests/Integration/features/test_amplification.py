@@ -1,9 +1,11 @@
 """Small requests must not cost a node much memory, or much time on a thread that others need."""
 
 import socket
+import struct
 from pathlib import Path
 
 import pytest
+from harness.access import basic
 from harness.client import children, znode
 from harness.waiting import eventually
 
@@ -137,3 +139,56 @@ def test_a_lock_is_not_held_if_there_was_no_memory_for_the_answer(node):
         f"there are {expected} holders after the answer {answer}",
         5,
     )
+
+
+def test_acls_count_for_the_size_of_a_write(make_ensemble):
+    ensemble = make_ensemble().wait_sessions()
+    leader, follower = ensemble.leader(), ensemble.followers()[0]
+    entry = '{"op":"create","path":"/none/%d","acl":[{"scheme":"auth","id":"","perms":["read"]}]}'
+    body = '{"operations":[' + ",".join(entry % number for number in range(60)) + "]}"
+    user = "".join(f"{name}: {value}\r\n" for name, value in basic("u" * 11_000, "p").items())
+    before = follower.process.peak_memory_bytes()
+    leader.process.pause()
+    try:
+        request = message("POST", "/v1/transactions", user, body)
+        waiting = [send(follower, request) for _ in range(400)]
+        assert status(waiting.pop()) == 429
+    finally:
+        leader.process.resume()
+    assert follower.process.peak_memory_bytes() - before < 150 * MIB
+    for connection in waiting:
+        connection.close()
+
+
+def test_only_a_few_deletions_in_steps_run_at_once(make_ensemble):
+    ensemble = make_ensemble().wait_sessions()
+    leader, follower = ensemble.leader(), ensemble.followers()[0]
+    long = "/d/" + "n" * 20_000
+    create(follower, "/d", long, *(f"{long}/{number}" for number in range(50)))
+    before = follower.process.peak_memory_bytes()
+    leader.process.pause()
+    try:
+        request = message("DELETE", "/v1/znodes/d?recursive&atomic=false")
+        waiting = [send(follower, request) for _ in range(500)]
+        assert status(waiting.pop()) == 429
+    finally:
+        leader.process.resume()
+    assert follower.process.peak_memory_bytes() - before < 150 * MIB
+    for connection in waiting:
+        connection.close()
+
+
+def test_requests_count_after_their_clients_have_left(make_ensemble):
+    settings = {"http.memory.max": "16MiB", "http.request.timeout": "15s"}
+    node = make_ensemble(("aviary",), settings).wait_sessions()[1]
+    session = node.http.post("/v1/sessions", {"timeout": "40s"}).expect(201).json
+    target = "/v1/znodes/" + "n" * 15_000
+    for _ in range(200):
+        with send(node, message("GET", target, "Aviary-Min-Zxid: 0000000100ffffff\r\n")) as leaving:
+            node.http.get("/livez").expect(200)
+            leaving.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    node.http.get(target).problem(429, "busy")
+    node.http.put(znode("/small"), "x").expect(201)
+    keepalive = f"/v1/sessions/{session['id']}/keepalive"
+    node.http.post(keepalive, Aviary_Session=session["token"]).expect(200)
+    eventually(lambda: node.http.get(target).status == 404, "there is room again")

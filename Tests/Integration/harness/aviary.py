@@ -20,8 +20,12 @@ def binary():
 
 
 def environment():
-    """The environment without settings of ours, which would win over the files of the tests."""
-    return {name: value for name, value in os.environ.items() if not name.startswith("AVIARY_")}
+    """The environment without settings of ours, which would win over the files of the tests.
+
+    It only asks for messages as text, because people read them when a test fails.
+    """
+    others = {name: value for name, value in os.environ.items() if not name.startswith("AVIARY_")}
+    return {**others, "AVIARY_LOG_FORMAT": "text"}
 
 
 def run(*arguments, cwd=None, timeout=30, env=None, wrapper=()):

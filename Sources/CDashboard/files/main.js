@@ -1,0 +1,88 @@
+// The bar at the top, signing in, and the choice of the page.
+
+import { connect, hasRole, news, signIn, signOut, state } from './api.js'
+import { ask, empty, field, h } from './dom.js'
+import { showEnsemble } from './ensemble.js'
+import { showLive } from './live.js'
+import { showRecovery } from './recovery.js'
+import { showTree } from './tree.js'
+
+/** Each page gets its element, a signal that ends it, and the rest of the address. */
+const pages = { ensemble: showEnsemble, tree: showTree, live: showLive, recovery: showRecovery }
+
+const main = document.querySelector('main')
+const account = document.getElementById('account')
+let page = new AbortController()
+/** What the page was made for. It is made again when this changes. */
+let shown = null
+
+function route() {
+  const [, wanted, rest = ''] = location.hash.match(/^#\/(\w+)(.*)/) ?? []
+  const name = Object.hasOwn(pages, wanted) ? wanted : 'ensemble'
+  const key = JSON.stringify([name, rest, state.user.role, state.isSignedIn, !state.cluster])
+  if (key === shown) return
+  shown = key
+  page.abort()
+  page = new AbortController()
+  for (const link of document.querySelectorAll('.bar nav a')) {
+    link.ariaCurrent = link.hash.startsWith('#/' + name) ? 'page' : null
+  }
+  const hadFocus = main.contains(document.activeElement)
+  main.className = name
+  main.replaceChildren()
+  if (state.cluster) pages[name](main, page.signal, rest)
+  else main.append(h('h1.hidden', 'Aviary'), empty(hasRole('read') ? 'Connecting…' : 'Sign in to see this ensemble.'))
+  if (hadFocus) main.focus({ preventScroll: true })
+}
+
+function showBar() {
+  const { cluster, isConnected, nodeID, user, isSignedIn } = state
+  const [level, text] =
+    !isConnected ? ['critical', 'Not connected']
+    : !cluster?.healthy ? ['critical', `No leader · via node ${nodeID}`]
+    : cluster.advice.length ? ['warning', `Needs attention · via node ${nodeID}`]
+    : ['good', `Healthy · via node ${nodeID}`]
+  const pill = document.getElementById('connection')
+  pill.className = `pill ${level}`
+  if (pill.textContent !== text) pill.textContent = text
+  document.title = level === 'good' ? 'Aviary' : `Aviary: ${text}`
+  document.body.classList.toggle('stale', !isConnected && !!cluster)
+  account.textContent = isSignedIn ? `Sign out ${user.name ?? ''}` : 'Sign in'
+}
+
+function askForToken(refusal) {
+  if (document.querySelector('dialog')) return
+  const isOpen = !refusal && !state.isSignedIn && hasRole('write')
+  const hint = isOpen
+    ? 'This node lets you make changes without a token, so you can leave this empty.'
+    : 'An administrator’s token is in the file admin-token, in the node’s data directory.'
+  ask({
+    title: 'Sign in',
+    content: [
+      h('p', refusal ? `This node does not accept your token. ${refusal}` : 'The page forgets the token when you close or reload it.'),
+      field('Token', h('input', { name: 'token', type: 'password', autocomplete: 'off', required: !isOpen }), hint),
+    ],
+    action: 'Sign in',
+    submit: form => signIn(form.token.value.trim() || null),
+  })
+}
+
+const root = document.documentElement
+root.dataset.theme = localStorage.getItem('theme') ?? ''
+document.getElementById('theme').addEventListener('click', () => {
+  const isDark = root.dataset.theme ? root.dataset.theme === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches
+  root.dataset.theme = isDark ? 'light' : 'dark'
+  localStorage.setItem('theme', root.dataset.theme)
+})
+account.addEventListener('click', () => state.isSignedIn ? signOut() : askForToken())
+addEventListener('hashchange', route)
+news.addEventListener('change', () => {
+  showBar()
+  route()
+})
+news.addEventListener('refused', event => {
+  showBar()
+  route()
+  askForToken(event.detail)
+})
+connect()

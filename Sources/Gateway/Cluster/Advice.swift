@@ -1,0 +1,164 @@
+import JSON
+import Jute
+import Node
+
+/// Something that is wrong with the ensemble, and what an administrator can do about it. The
+/// dashboard and `aviary status` show these texts.
+struct Advice: Equatable, Sendable, JSONWritable {
+    /// Nil if the whole ensemble is affected.
+    var member: PeerID?
+    /// Whether clients are affected now, or data are in danger.
+    var isCritical = false
+    var problem: String
+    var action: String
+
+    func write(to json: inout JSONWriter) {
+        json.object { json in
+            json.member("member", member)
+            json.member("severity", isCritical ? "critical" : "warning")
+            json.member("problem", problem)
+            json.member("action", action)
+        }
+    }
+}
+
+extension ClusterView {
+    /// The critical problems come first.
+    var advice: [Advice] {
+        let all = [leaderAdvice].compactMap(\.self) + members.flatMap(advice(for:))
+        return all.filter(\.isCritical) + all.filter { !$0.isCritical }
+    }
+
+    private var leaderAdvice: Advice? {
+        if isHealthy { return nil }
+        let voters = members.filter(\.isVoter)
+        let running = voters.count { $0.role != "down" }
+        guard running == voters.count else {
+            return Advice(
+                isCritical: true,
+                problem: """
+                    There is no leader, so writes fail. This node reaches \(running) of \
+                    \(voters.count) voters.
+                    """,
+                action: """
+                    Start the missing nodes, or repair the network. If their data are gone, follow \
+                    docs/recovery.md.
+                    """)
+        }
+        return Advice(
+            isCritical: true,
+            problem: "There is no leader, so writes fail. All voters are running.",
+            action: "An election takes a few seconds at most. If it lasts, read the nodes' logs.")
+    }
+
+    private func advice(for member: ClusterMember) -> [Advice] {
+        let node = "Node \(member.id)"
+        var found = member.alarms.compactMap(Alarm.init).map { $0.advice(node) }
+        if member.role == "down" || member.failure != nil {
+            var advice = member.failure.advice(node)
+            if isHealthy, member.isVoter, failureTolerance == 0 {
+                advice.problem += " If another voter fails, writes stop."
+            }
+            found.append(advice)
+        } else if isHealthy, found.isEmpty, member.phase ?? "broadcast" != "broadcast" {
+            found.append(
+                Advice(
+                    problem: "\(node) is joining the ensemble, and may serve old values.",
+                    action: "Wait. A large state takes minutes. If it lasts, read the node's log."))
+        }
+        for index in found.indices { found[index].member = member.id }
+        return found
+    }
+}
+
+extension PeerFailure? {
+    fileprivate func advice(_ node: String) -> Advice {
+        switch self {
+        case .gone:
+            Advice(
+                problem: "\(node) is not running.",
+                action: "Start it. It gets the writes that it has missed by itself.")
+        case .silent, nil:
+            Advice(
+                problem: "\(node) does not answer.",
+                action: "Check that its machine and its process run, and that its network works.")
+        case .cut:
+            Advice(
+                problem: "\(node) is running, but the node that you asked cannot reach it.",
+                action: "Check the network and the firewalls between these two nodes.")
+        case .oneWay:
+            Advice(
+                problem: "\(node) can be reached in only one direction.",
+                action: "Check the firewalls on both sides, for the quorum and election ports.")
+        }
+    }
+}
+
+extension Alarm {
+    fileprivate func advice(_ node: String) -> Advice {
+        let (isCritical, problem, action) =
+            switch self {
+            case .held:
+                (
+                    true, "is excluded, because joining would discard data.",
+                    "Read its report (dashboard, Recovery), and decide; see docs/recovery.md."
+                )
+            case .noSpace:
+                (
+                    true, "has no room on its disk or in its memory, and refuses new data.",
+                    "Delete znodes, or give it more room. Reads and deletes still work."
+                )
+            case .diskFailed:
+                (
+                    true, "could not write to its disk, and has left the ensemble.",
+                    "Check or replace the disk, then start the node again."
+                )
+            case .digestMismatch, .digestDiffers:
+                (
+                    true, "may have other data than the other nodes.",
+                    "A quorum repairs this by itself. If it happens again, test the node's memory."
+                )
+            case .lostData:
+                (
+                    false, "has lost a part of its data, and needs a leader to get them back.",
+                    "Keep the other nodes running, and check this node's disk."
+                )
+            case .stranger:
+                (
+                    false, "sees a member that has the data of another ensemble.",
+                    "Check that member's dataDir and its server lines."
+                )
+            case .diskLow:
+                (
+                    false, "has little room on its disk.",
+                    "Free some space, or lower history.retention.bytes."
+                )
+            case .slowDisk:
+                (
+                    false, "has a slow disk, which can delay writes.",
+                    "Look for other programs that use this disk, or give the log its own disk."
+                )
+            case .clockJump:
+                (
+                    false, "has a clock that has jumped. Znodes with a TTL may end early or late.",
+                    "Let NTP adjust the clock gradually."
+                )
+            case .clockSkew:
+                (
+                    false, "has a clock that differs from the others by more than a second.",
+                    "Run NTP on all machines."
+                )
+            case .backupFailed:
+                (
+                    false, "could not make its last backup in time.",
+                    "Check that backup.directory exists, is writable and has room."
+                )
+            case .historyLost:
+                (
+                    false, "has lost a part of its history. Present values are not affected.",
+                    "Wait: it asks the other nodes. If it happens again, check its disk."
+                )
+            }
+        return Advice(isCritical: isCritical, problem: "\(node) \(problem)", action: action)
+    }
+}

@@ -1,0 +1,178 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import Replica
+import Synchronization
+import Zab
+import ZnodeTree
+
+// The reading commands of ZooKeeper's AdminServer, with its names and keys, so that existing
+// monitoring works. HTTP requests count as packets, and waiting requests as watches. The lists of
+// ZooKeeper's clients are empty.
+
+extension Gateway {
+    private typealias Command = @Sendable (Gateway) -> (inout JSONWriter) -> Void
+
+    /// The first name of each command is the one in the answer.
+    private static let commands: [(names: [String], write: Command)] = [
+        (["ruok"], { _ in { _ in } }),
+        (["monitor", "mntr"], { $0.writeMonitor }),
+        (["server_stats", "srvr"], { $0.writeServerStatistics }),
+        (["stats", "stat"], { $0.writeStatistics }),
+        (["connections", "cons"], { $0.writeConnections }),
+        (["configuration", "conf", "config"], { $0.writeConfiguration }),
+        (["watch_summary", "wchs"], { $0.writeWatchSummary }),
+        (["is_read_only", "isro"], { _ in { $0.member("read_only", false) } }),
+        (["leader", "lead"], { $0.writeLeader }),
+        (["voting_view"], { $0.writeVotingView }),
+        (["zabstate"], { $0.writeZabState }),
+    ]
+
+    /// `GET /commands/{name}`. As in ZooKeeper, the status is 200 even if `error` is set.
+    func runCommand(_ call: Call) throws(Problem) -> HTTPResponse? {
+        guard case .name(let name) = call.match.target else { throw Problem(.noRoute) }
+        let command = Self.commands.first { $0.names.contains(name) }
+        return try answer(call, aside: true) { () throws(Problem) in
+            self.json(call, zxid: self.servedZxid, reserving: 1_024) { json in
+                var error = command == nil ? "Unknown command: \(name)" : nil
+                if let command, self.node.status.isSynchronized || name == "zabstate" {
+                    command.write(self)(&json)
+                } else if command != nil {
+                    error = "This ZooKeeper instance is not currently serving requests"
+                }
+                json.member("command", command?.names[0] ?? name)
+                json.member("error", error)
+            }
+        }
+    }
+
+    private var isStandalone: Bool { options.cluster.members.first?.quorumAddress == nil }
+    private var serverState: String { isStandalone ? "standalone" : node.status.role.rawValue }
+    private var versionLine: String { options.version + "-aviary" }
+
+    private func writeMonitor(_ json: inout JSONWriter) {
+        let (status, tree) = (node.status, node.served.view())
+        json.member("version", versionLine)
+        writeRequests(&json)
+        json.member("num_alive_connections", serverStatistics?.connections ?? 0)
+        json.member("znode_count", tree.nodeCount)
+        json.member("watch_count", node.waits.count)
+        json.member("ephemerals_count", tree.ephemeralCount)
+        json.member("approximate_data_size", tree.dataBytes)
+        json.member("global_sessions", tree.sessionCount)
+        json.member("local_sessions", 0)
+        if let descriptors = openDescriptors() {
+            json.member("open_file_descriptor_count", descriptors.count)
+            json.member("max_file_descriptor_count", descriptors.limit)
+        }
+        if isStandalone { return }
+        json.member("peer_state", "\(status.role) - \(status.protocolStatus.phase.rawValue)")
+        let voters = options.cluster.quorum.voters
+        json.member("quorum_size", voters.count)
+        guard status.role == .leading else { return }
+        let synchronized = status.learners.filter(\.isActive).map(\.id)
+        json.member("learners", status.learners.count)
+        json.member("synced_followers", synchronized.count(where: voters.contains))
+        json.member("synced_observers", synchronized.count { !voters.contains($0) })
+        json.member("synced_non_voting_followers", 0)
+    }
+
+    /// The keys that `monitor` and `server_stats` have in common. Times are milliseconds.
+    private func writeRequests(_ json: inout JSONWriter) {
+        let (status, (answers, durations)) = (node.status, metrics.totals)
+        let count = durations.map(\.count).reduce(0, +)
+        let average = durations.map(\.seconds).reduce(0, +) * 1_000 / Double(max(1, count))
+        json.member("server_state", serverState)
+        json.key("avg_latency")
+        json.verbatim(Array("\((average * 10_000).rounded() / 10_000)".utf8))
+        json.member("min_latency", (durations.map(\.shortest).min() ?? 0) / 1_000_000)
+        json.member("max_latency", (durations.map(\.longest).max() ?? 0) / 1_000_000)
+        json.member("packets_received", serverStatistics?.requests ?? answers)
+        json.member("packets_sent", answers)
+        json.member("outstanding_requests", status.pendingWrites + status.parkedWrites)
+        json.member("fsync_threshold_exceed_count", status.slowSyncs)
+        json.member("auth_failed_count", authenticator.guesses.failures.load(ordering: .relaxed))
+        json.member("uptime", (.now - startedAt).milliseconds)
+    }
+
+    private func writeServerStatistics(_ json: inout JSONWriter) {
+        json.member("version", versionLine)
+        json.member("read_only", false)
+        json.object("server_stats") { json in
+            writeRequests(&json)
+            json.member("last_processed_zxid", servedZxid.rawValue)
+            json.member("num_alive_client_connections", serverStatistics?.connections ?? 0)
+        }
+        json.member("node_count", node.served.read { $0.nodeCount })
+    }
+
+    private func writeStatistics(_ json: inout JSONWriter) {
+        writeServerStatistics(&json)
+        writeConnections(&json)
+    }
+
+    private func writeConnections(_ json: inout JSONWriter) {
+        json.array("connections") { _ in }
+        json.array("secure_connections") { _ in }
+    }
+
+    private func writeConfiguration(_ json: inout JSONWriter) {
+        json.member("client_port", -1)
+        json.member("data_dir", options.cluster.dataDirectory + "/version-2")
+        json.member("data_log_dir", options.logDirectory + "/version-2")
+        json.member("tick_time", options.tick.milliseconds)
+        json.member("min_session_timeout", options.sessionTimeout.lowerBound.milliseconds)
+        json.member("max_session_timeout", options.sessionTimeout.upperBound.milliseconds)
+        json.member("server_id", node.id)
+    }
+
+    private func writeWatchSummary(_ json: inout JSONWriter) {
+        let waits = node.waits.descriptions
+        let paths = waits.flatMap { $0.interests.map(\.path) }
+        json.member("num_connections", waits.count)
+        json.member("num_paths", Set(paths).count)
+        json.member("num_total_watches", paths.count)
+    }
+
+    private func writeLeader(_ json: inout JSONWriter) {
+        let status = node.status
+        let leader = status.protocolStatus.leader
+        let address = options.cluster.members.first { $0.id == leader }?.quorumAddress ?? ""
+        json.member("is_leader", status.role == .leading)
+        json.member("leader_id", leader)
+        json.member(
+            "leader_ip", String(address[..<(address.lastIndex(of: ":") ?? address.endIndex)]))
+    }
+
+    private func writeVotingView(_ json: inout JSONWriter) {
+        json.object("current_config") { json in
+            for member in options.cluster.members {
+                guard let quorum = member.quorumAddress, let election = member.electionAddress,
+                    options.cluster.quorum.voters.contains(member.id)
+                else { continue }
+                json.key(text: "\(member.id)")
+                json.object { json in
+                    json.member("server_addresses", [quorum])
+                    json.member("election_addresses", [election])
+                    json.member("client_address", String?.none)
+                    json.member("learner_type", "participant")
+                }
+            }
+        }
+    }
+
+    private func writeZabState(_ json: inout JSONWriter) {
+        let status = node.status
+        let me = options.cluster.members.first { $0.id == node.id }
+        json.member("myid", node.id)
+        json.member("is_leader", status.role == .leading)
+        json.member("quorum_address", me?.quorumAddress)
+        json.member("election_address", me?.electionAddress)
+        json.member("voting", !isStandalone && options.cluster.quorum.voters.contains(node.id))
+        json.member("last_zxid", "0x" + String(status.committed.rawValue, radix: 16))
+        json.member("zab_epoch", status.committed.epoch)
+        json.member("zab_counter", Int64(status.committed.counter))
+        json.member("zabstate", isStandalone ? "" : status.protocolStatus.phase.rawValue)
+    }
+}

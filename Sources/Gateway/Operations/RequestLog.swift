@@ -1,0 +1,73 @@
+import HTTPServer
+import Jute
+import Logging
+import Node
+import Synchronization
+
+/// Prints a message for each request that is slow, or that fails because of this node. With the
+/// level `debug`, it prints a message for every request. Each message has the request's id, which
+/// the client gets in `Request-Id`.
+package final class RequestLog: Sendable {
+    private let logger: Logger
+    private let slowMilliseconds = Atomic<Int64>(1_000)
+    /// If a node is slow, all its requests are. So the number of warnings is limited.
+    private let warnings = Mutex(Throttle())
+
+    init(_ logger: Logger) {
+        self.logger = logger
+    }
+
+    /// Sets the time from which a request is slow (`log.slowRequest`).
+    package func setSlow(_ duration: Duration) {
+        slowMilliseconds.store(duration.milliseconds, ordering: .relaxed)
+    }
+
+    /// Called for each answer. `duration` is nil for a request that may wait for a change.
+    func add(_ call: Call, status: Int, _ problem: ProblemCode?, duration: Duration?) {
+        let isSlow = duration?.milliseconds ?? 0 >= slowMilliseconds.load(ordering: .relaxed)
+        let isWarning =
+            (isSlow || status == 500) && warnings.withLock { $0.isDue(after: .milliseconds(100)) }
+        guard isWarning || logger.logLevel <= .debug else { return }
+        var details = Self.details(call.request.head, call.requestID, status: status, problem)
+        details["ms"] = duration.map { .stringConvertible($0.milliseconds) }
+        guard isWarning else { return logger.debug("request", metadata: details) }
+        guard isSlow else { return logger.error("a request has failed", metadata: details) }
+        let (stage, time) = Self.slowestStage(of: call)
+        details["stage"] = "\(stage)"
+        details["stageMs"] = .stringConvertible(time.milliseconds)
+        logger.warning("slow request", metadata: details)
+    }
+
+    /// Called for each request that is refused because of its head.
+    func add(_ head: HTTPRequestHead, _ id: ArraySlice<UInt8>, refusedWith code: ProblemCode) {
+        logger.debug("request", metadata: Self.details(head, id, status: code.status, code))
+    }
+
+    /// `receive` is the upload of the body, and `quorum` the wait for the leader and the disks of a
+    /// quorum. `work` is the rest, including the time in this node's queues.
+    private static func slowestStage(of call: Call) -> (name: String, time: Duration) {
+        let end = ContinuousClock.now
+        let asked = call.askedAt.withLock { $0 } ?? end
+        let stages = [
+            ("receive", call.receivedAt - call.request.head.receivedAt),
+            ("work", asked - call.receivedAt), ("quorum", end - asked),
+        ]
+        return stages.reduce(stages[0]) { $1.1 > $0.1 ? $1 : $0 }
+    }
+
+    /// The query is left out, because a client might have put a secret into it.
+    private static func details(
+        _ head: HTTPRequestHead, _ id: ArraySlice<UInt8>, status: Int, _ problem: ProblemCode?
+    ) -> Logger.Metadata {
+        func printable(_ bytes: ArraySlice<UInt8>) -> Logger.MetadataValue {
+            .string(String(decoding: bytes.prefix(256).filter { 0x21...0x7E ~= $0 }, as: UTF8.self))
+        }
+        var details: Logger.Metadata = [
+            "request": printable(id), "method": "\(head.method.rawValue)",
+            "path": printable(head.rawPath), "from": "\(head.peerAddress)",
+            "status": .stringConvertible(status),
+        ]
+        details["problem"] = problem.map { "\($0.name)" }
+        return details
+    }
+}

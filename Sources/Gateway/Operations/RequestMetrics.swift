@@ -1,0 +1,176 @@
+import HTTPServer
+import Jute
+import Node
+import Synchronization
+
+/// Counts the requests since the start of the process, and measures how long they take.
+///
+/// The counters are arrays that never grow, so counting a request needs only one short lock.
+final class RequestMetrics: Sendable {
+    private struct State {
+        /// The number of requests for each route, method and status.
+        var requests = [Int](
+            repeating: 0, count: resources.count * methods.count * RequestMetrics.statuses.count)
+        var durations = [Histogram](repeating: Histogram(), count: resources.count)
+        var received = Histogram()
+        var committed = Histogram()
+        /// The requests for data since `intervalStart`.
+        var interval = (reads: Int64(0), writes: Int64(0), durations: Histogram())
+        var intervalStart = ContinuousClock.now
+        var traffic = Traffic()
+    }
+
+    private let state = Mutex(State())
+
+    /// The label of each resource. The last label is for requests that match no resource.
+    private static let resources = Resource.all.map(\.metric) + ["none"]
+    /// For each resource: whether its requests count as traffic.
+    private static let isData = resources.map(
+        ["znodes", "children", "acl", "transactions", "reads", "locks", "elections"].contains)
+    private static let reads = resources.firstIndex(of: "reads")
+    /// All methods. The last one, `other`, stands for all unknown methods.
+    private static let methods = HTTPMethod.allCases
+    /// All statuses that the gateway uses. The first one, 0, stands for any other status.
+    static let statuses =
+        [0] + Set(ProblemCode.allCases.map(\.status) + [200, 201, 202, 204, 304, 307]).sorted()
+
+    /// For each status from 200 to 599: its index in `statuses`.
+    private static let places: [Int] = (200..<600).map { statuses.firstIndex(of: $0) ?? 0 }
+
+    /// Counts an answer, and the time since the request arrived.
+    ///
+    /// - Parameters:
+    ///   - resource: The index in `Resource.all`; nil for a request that matches no resource.
+    ///   - method: The method of the request.
+    ///   - status: The status of the answer.
+    ///   - duration: The time since the head of the request was complete; nil to leave it out.
+    func count(_ resource: Int?, _ method: HTTPMethod, status: Int, duration: Duration?) {
+        let place = resource ?? Resource.all.count
+        let methods = RequestMetrics.methods
+        let row = place * methods.count + (methods.firstIndex(of: method) ?? methods.count - 1)
+        let index = row * RequestMetrics.statuses.count + RequestMetrics.places[status - 200]
+        let isRead = method == .get || method == .head || place == RequestMetrics.reads
+        let isData = RequestMetrics.isData[place] && method != .options
+        state.withLock { state in
+            state.requests[index] += 1
+            if let duration { state.durations[place].add(duration) }
+            guard isData else { return }
+            if isRead { state.interval.reads += 1 } else { state.interval.writes += 1 }
+            if let duration { state.interval.durations.add(duration) }
+        }
+    }
+
+    /// The traffic of the last complete interval.
+    var traffic: Traffic { state.withLock { $0.traffic } }
+
+    /// Ends the interval for `traffic`, and begins the next one.
+    func endInterval(waiting: Int) {
+        state.withLock { state in
+            let milliseconds = max(1, (.now - state.intervalStart).milliseconds)
+            func rate(_ count: Int64) -> Int64 { (count * 1_000 + milliseconds / 2) / milliseconds }
+            state.traffic.readsPerSecond = rate(state.interval.reads)
+            state.traffic.writesPerSecond = rate(state.interval.writes)
+            state.traffic.p50Us = state.interval.durations.microseconds(atShare: 0.5)
+            state.traffic.p99Us = state.interval.durations.microseconds(atShare: 0.99)
+            state.traffic.waiting = Int64(waiting)
+            state.interval = (0, 0, Histogram())
+            state.intervalStart = .now
+        }
+    }
+
+    /// How many requests were answered since the start, and the durations of each resource that has
+    /// any.
+    var totals: (answers: Int, durations: [Histogram]) {
+        state.withLock { ($0.requests.reduce(0, +), $0.durations.filter { $0.count > 0 }) }
+    }
+
+    /// Counts a write. Call this when the replica reports the outcome.
+    ///
+    /// - Parameters:
+    ///   - start: When the head of the request was complete.
+    ///   - submitted: When the replica got the write.
+    func countWrite(received start: ContinuousClock.Instant, submitted: ContinuousClock.Instant) {
+        let ended = ContinuousClock.now
+        state.withLock { state in
+            state.received.add(submitted - start)
+            state.committed.add(ended - submitted)
+        }
+    }
+
+    func write(to text: inout PrometheusText) {
+        let state = state.withLock { $0 }
+        text.family("aviary_http_requests_total", "Requests answered.")
+        var counts = state.requests.makeIterator()
+        for route in RequestMetrics.resources {
+            for method in RequestMetrics.methods {
+                for status in RequestMetrics.statuses {
+                    guard let count = counts.next(), count > 0 else { continue }
+                    text.sample(
+                        labels: [
+                            ("route", route), ("method", method.rawValue), ("status", "\(status)"),
+                        ],
+                        count)
+                }
+            }
+        }
+        text.family(
+            "aviary_http_request_duration_seconds",
+            "From the end of a request's head to its answer.", isHistogram: true)
+        for (route, histogram) in zip(RequestMetrics.resources, state.durations)
+        where histogram.count > 0 {
+            text.histogram(labels: [("route", route)], histogram)
+        }
+        text.family(
+            "aviary_write_stage_seconds",
+            "Stages of a write: received (head to submission), committed (submission to outcome).",
+            isHistogram: true)
+        text.histogram(labels: [("stage", "received")], state.received)
+        text.histogram(labels: [("stage", "committed")], state.committed)
+    }
+}
+
+struct Histogram: Sendable {
+    /// The upper bound of each range of durations, in nanoseconds, and its label in seconds.
+    static let bounds: [(nanoseconds: Int64, label: String)] = [
+        (50_000, "0.00005"), (100_000, "0.0001"), (250_000, "0.00025"), (500_000, "0.0005"),
+        (1_000_000, "0.001"), (2_500_000, "0.0025"), (5_000_000, "0.005"), (10_000_000, "0.01"),
+        (25_000_000, "0.025"), (50_000_000, "0.05"), (100_000_000, "0.1"), (250_000_000, "0.25"),
+        (500_000_000, "0.5"), (1_000_000_000, "1"), (2_500_000_000, "2.5"), (10_000_000_000, "10"),
+    ]
+
+    /// One counter for each bound, and one for durations above all bounds. Each duration increases
+    /// only one counter.
+    private(set) var counts = [Int](repeating: 0, count: bounds.count + 1)
+    /// The sum of all durations. It is not an integer of nanoseconds: if thousands of slow requests
+    /// were in progress all the time, such an integer could overflow after some days.
+    private(set) var seconds = 0.0
+    /// The shortest and the longest duration, in nanoseconds.
+    private(set) var shortest = Int64.max
+    private(set) var longest: Int64 = 0
+    var count: Int { counts.reduce(0, +) }
+
+    /// Estimates the duration that this share of all durations does not exceed. It assumes that the
+    /// durations within a range are spread evenly. Nil if there are no durations.
+    func microseconds(atShare share: Double) -> Int64? {
+        var rest = share * Double(count)
+        for (index, count) in counts.enumerated() where count > 0 {
+            if rest > Double(count) {
+                rest -= Double(count)
+                continue
+            }
+            let low = max(shortest, index == 0 ? 0 : Self.bounds[index - 1].nanoseconds)
+            let high = min(
+                longest, index < Self.bounds.count ? Self.bounds[index].nanoseconds : .max)
+            return (low + Int64(Double(high - low) * rest / Double(count))) / 1_000
+        }
+        return nil
+    }
+
+    mutating func add(_ duration: Duration) {
+        let nanoseconds = duration.nanoseconds
+        let place = Histogram.bounds.firstIndex { nanoseconds <= $0.nanoseconds }
+        counts[place ?? Histogram.bounds.count] += 1
+        seconds += Double(nanoseconds) / 1e9
+        (shortest, longest) = (min(shortest, nanoseconds), max(longest, nanoseconds))
+    }
+}

@@ -1,0 +1,206 @@
+import ArgumentParser
+import JSON
+import Jute
+import NIOHTTP1
+
+extension EnsembleClient {
+    /// Waits for the events after a cursor, and moves the cursor behind them.
+    func nextEvents(
+        of path: ZnodePath, scope: String, types: String? = nil, after cursor: inout String
+    ) async throws(ClientFailure) -> [JSONValue] {
+        let request = Request(
+            .GET, "/v1/events", nil,
+            [
+                "path": "\(path)", "scope": scope, "types": types, "include": "value",
+                "since": cursor,
+            ])
+        let batch = try await persist(request.waiting()).json()
+        cursor = batch[cell: "next"]
+        return batch[all: "events"]
+    }
+
+    /// The cursor after all writes that were acknowledged so far.
+    func presentCursor(for path: ZnodePath) async throws(ClientFailure) -> String {
+        let request = Request(.POST, "/v1/reads", nil, ["consistency": "linearizable"]).with {
+            json in
+            json.objects("operations", [path]) { json, path in
+                json.member("op", "get")
+                json.member("path", path)
+            }
+        }
+        return try await send(request.repeatable()).json()[cell: "zxid"]
+    }
+}
+
+struct WatchCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "watch",
+        abstract: "Print a value now and after each change, or run a command.",
+        discussion: """
+            The znode need not exist yet. COMMAND gets the value on standard input. If the value \
+            changes several times while COMMAND runs, it runs once more, with the newest value.
+
+              aviary watch /app/color
+              aviary watch /app/config -- sh -c 'cat > app.conf && systemctl reload app'
+              aviary watch /services/web --children    # all children, then an empty line
+            """)
+
+    @Argument(help: "The znode.") var path: PathArgument
+    @Flag(help: "Watch the children and their values, in the form of `ls --values`.")
+    var children = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+    @Argument(parsing: .postTerminator, help: "The command, after --.") var command: [String] = []
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        var cursor = try await client.presentCursor(for: path.path)
+        var mustRead = true
+        while true {
+            do throws(ClientFailure) {
+                if mustRead { cursor = try await showPresent(client) }
+                let events = try await client.nextEvents(
+                    of: path.path, scope: children ? "children" : "node",
+                    types: "created,changed,deleted", after: &cursor)
+                mustRead = !events.isEmpty && (children || !command.isEmpty)
+                for event in events where !mustRead { try await show(event) }
+            } catch  where error.code?.hasPrefix("cursor-") == true || error.status == .unavailable
+            {
+                mustRead = true
+            }
+        }
+    }
+
+    /// - Returns: The cursor after the state that was shown.
+    private func showPresent(_ client: EnsembleClient) async throws(ClientFailure) -> String {
+        let before = try await client.presentCursor(for: path.path)
+        var found: [JSONValue] = []
+        var zxid: String?
+        do throws(ClientFailure) {
+            if children {
+                zxid = try await client.forEachChild(
+                    of: path.path, include: "data", consistency: "linearizable"
+                ) { found.append($0) }
+            } else {
+                let answer = try await client.send(
+                    Request(.GET, "/v1/znodes", path.path, ["consistency": "linearizable"]))
+                (found, zxid) = ([try answer.json()], answer.zxid)
+            }
+        } catch  where error.status == .notFound {
+            found = []
+        }
+        if !children {
+            try await show(found.first ?? .null)
+        } else if format.json {
+            try await deliver(JSONValue.array(found).encoded)
+        } else {
+            try await deliver(
+                Array(found.map { ListCommand.line(withValueOf: $0) + "\n" }.joined().utf8))
+        }
+        return zxid ?? before
+    }
+
+    /// Shows a znode or an event.
+    private func show(_ znode: JSONValue) async throws(ClientFailure) {
+        guard znode["stat"] != nil else {
+            if format.json { return try await deliver(JSONValue.null.encoded) }
+            return note("\(path.path) does not exist; waiting for it")
+        }
+        try await deliver(format.json ? znode.encoded : znode.znodeValue ?? [])
+    }
+
+    private func deliver(_ value: [UInt8]) async throws(ClientFailure) {
+        guard !command.isEmpty else { return output(value: value) }
+        let variables = connection.childVariables.merging(["AVIARY_PATH": "\(path.path)"]) { $1 }
+        let status = await (try Child(command, adding: variables, input: value)).wait()
+        if status != 0 { note("\(command[0]) has ended with the status \(status)") }
+    }
+}
+
+struct ScopeOptions: ParsableArguments {
+    enum Scope: String, CaseIterable, ExpressibleByArgument {
+        case node, children, subtree
+    }
+
+    @Option(help: "The znode itself, its children, or it and everything below it.")
+    var scope = Scope.subtree
+}
+
+struct EventsCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "events", abstract: "Print every change of a subtree as it happens.",
+        discussion: """
+            No change is missed or repeated, even if a node fails. Each line has the zxid of the \
+            transaction, the type, the path and the new value.
+
+              aviary events /app
+              aviary events /app --since 0000000100000025    # after this zxid
+              aviary events /services --types created,deleted --json
+            """)
+
+    @Argument(help: "The top of the subtree.") var path = PathArgument.root
+    @OptionGroup var scope: ScopeOptions
+    @Option(help: "Some of created, changed, deleted, children and acl.") var types: String?
+    @Option(help: "Begin after this zxid, or with the `oldest` change that is kept.")
+    var since: String?
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        var cursor = if let since { since } else { try await client.presentCursor(for: path.path) }
+        while true {
+            let events = try await client.nextEvents(
+                of: path.path, scope: scope.scope.rawValue, types: types, after: &cursor)
+            for event in events {
+                let value = event.znodeValue.flatMap { $0.isEmpty ? nil : "  " + oneLine($0) } ?? ""
+                let line = "\(event[cell: "zxid"])  \(event[cell: "type"])  \(event[cell: "path"])"
+                if format.json { output(json: event) } else { output(line: line + value) }
+            }
+        }
+    }
+}
+
+struct HistoryCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "history", abstract: "List earlier changes, newest first (administrators).",
+        discussion: """
+              aviary history /app
+              aviary history /app/color --since 2h
+              aviary get /app/color --at 0000000100000025    # the value after one of them
+            """)
+
+    @Argument(help: "The top of the subtree.") var path = PathArgument.root
+    @OptionGroup var scope: ScopeOptions
+    @Option(help: .init("Only after \(MomentArgument.forms).", valueName: "moment"))
+    var since: MomentArgument?
+    @Option(name: [.customShort("n"), .long], help: "How many changes to list.") var limit = 50
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        var changes: [JSONValue] = []
+        var cursor: String?
+        repeat {
+            let page = try await client.send(
+                Request(
+                    .GET, "/v1/history", nil,
+                    [
+                        "path": "\(path.path)", "scope": scope.scope.rawValue, "since": since?.text,
+                        "limit": "\(min(10_000, limit))", "cursor": cursor,
+                    ])
+            ).json()
+            changes += page[all: "transactions"].prefix(limit - changes.count)
+            cursor = page["next"]?.string
+        } while cursor != nil && changes.count < limit
+        if format.json {
+            for change in changes { output(json: change) }
+            return
+        }
+        let rows = changes.map { change in
+            [
+                change[cell: "zxid"], TimeText.local(change["time"]?.integer ?? 0),
+                change[cell: "type"], change[cell: "version"], change[cell: "path"],
+            ]
+        }
+        output(table: [["ZXID", "TIME", "CHANGE", "VERSION", "PATH"]] + rows)
+    }
+}

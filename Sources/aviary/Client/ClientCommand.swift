@@ -1,0 +1,229 @@
+import ArgumentParser
+import Foundation
+import JSON
+import Jute
+import NIOHTTP1
+import TLS
+
+/// A command that talks to a running ensemble.
+protocol ClientCommand: AsyncParsableCommand, Sendable {
+    var connection: ConnectionOptions { get }
+    func run(_ client: EnsembleClient) async throws(ClientFailure)
+}
+
+extension ClientCommand {
+    func run() async {
+        do throws(ClientFailure) {
+            try await run(connection.client())
+        } catch {
+            note("\(error)")
+            Foundation.exit(error.status.rawValue)
+        }
+    }
+}
+
+/// Where the nodes are, and who the user is.
+struct ConnectionOptions: ParsableArguments {
+    /// The variables that client commands read or set. A node ignores them.
+    static let variables = [
+        "AVIARY_ENDPOINTS", "AVIARY_TOKEN", "AVIARY_USER", "AVIARY_CACERT", "AVIARY_CERT",
+        "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH",
+    ]
+
+    @Option(
+        name: .shortAndLong,
+        help: .init("The nodes (AVIARY_ENDPOINTS; default: 127.0.0.1:7181).", valueName: "a,b,c"))
+    var endpoints: String?
+
+    @Option(help: "A token, or @FILE (AVIARY_TOKEN). Other users can see arguments.")
+    var token: String?
+
+    @Option(help: .init("A user for ACLs (AVIARY_USER).", valueName: "name:password"))
+    var user: String?
+
+    @Option(
+        help: .init(
+            "The authority of the nodes (AVIARY_CACERT). Implies https.", valueName: "file"),
+        completion: .file())
+    var cacert: String?
+
+    @Option(help: .init("Your certificate (AVIARY_CERT).", valueName: "file"), completion: .file())
+    var cert: String?
+
+    @Option(
+        help: .init("Its key, if it is in another file (AVIARY_KEY).", valueName: "file"),
+        completion: .file())
+    var key: String?
+
+    @Option(help: .init("How long to look for a node that works.", valueName: "duration"))
+    var timeout = DurationArgument(.seconds(10))
+
+    func client() throws(ClientFailure) -> EnsembleClient {
+        let authorities = cacert ?? environment("AVIARY_CACERT")
+        let certificate = cert ?? environment("AVIARY_CERT")
+        var nodes: [Endpoint] = []
+        for text in (endpoints ?? environment("AVIARY_ENDPOINTS") ?? "127.0.0.1").split(
+            separator: ",", omittingEmptySubsequences: false)
+        {
+            let text = text.trimmingCharacters(in: .whitespaces)
+            guard let node = Endpoint(text, prefersTLS: authorities != nil || certificate != nil)
+            else { throw ClientFailure(.usage, "'\(text)' is neither host:port nor a URL") }
+            nodes.append(node)
+        }
+        let settings = TLSContext.Settings(
+            certificate: certificate.map { KeyFile($0) },
+            key: (key ?? environment("AVIARY_KEY")).map { KeyFile($0) },
+            authorities: KeyFile(authorities ?? "/etc/ssl/certs/ca-certificates.crt"))
+        let tls: TLSContext?
+        do {
+            tls = nodes.contains(where: \.hasTLS) ? try TLSContext(settings) : nil
+        } catch {
+            throw ClientFailure(.usage, "\(error)")
+        }
+        return EnsembleClient(nodes, credentials: try headers(), tls: tls, timeout: timeout.value)
+    }
+
+    private func headers() throws(ClientFailure) -> HTTPHeaders {
+        var headers = HTTPHeaders()
+        if var token = token ?? environment("AVIARY_TOKEN") {
+            if token.hasPrefix("@") {
+                let content = String(decoding: try readInput(token), as: UTF8.self)
+                token = content.trimmingCharacters(in: .whitespacesAndNewlines)
+            }
+            headers.add(name: "Authorization", value: "Bearer " + token)
+        }
+        if let user = user ?? environment("AVIARY_USER") {
+            headers.add(name: "Aviary-Auth", value: "digest " + user)
+        }
+        guard headers.allSatisfy({ $0.value.utf8.allSatisfy { $0 >= 0x20 } }) else {
+            throw ClientFailure(.usage, "a token or a user must be one line")
+        }
+        return headers
+    }
+
+    /// The variables with which a child process reaches the same ensemble as the same user.
+    var childVariables: [String: String] {
+        [
+            "AVIARY_ENDPOINTS": endpoints, "AVIARY_TOKEN": token, "AVIARY_USER": user,
+            "AVIARY_CACERT": cacert, "AVIARY_CERT": cert, "AVIARY_KEY": key,
+        ].compactMapValues(\.self)
+    }
+}
+
+/// The value of an environment variable; nil if it is missing or empty.
+func environment(_ name: String) -> String? {
+    ProcessInfo.processInfo.environment[name].flatMap { $0.isEmpty ? nil : $0 }
+}
+
+/// The bytes that an argument stands for: standard input for `-`, a file for `@FILE`, and otherwise
+/// the argument itself.
+func readInput(_ argument: String) throws(ClientFailure) -> [UInt8] {
+    guard argument == "-" || argument.hasPrefix("@") else { return Array(argument.utf8) }
+    let name = argument == "-" ? argument : String(argument.dropFirst())
+    let descriptor = try openInput(name)
+    var (content, piece) = ([UInt8](), [UInt8](repeating: 0, count: 64 << 10))
+    while content.count <= 1 << 20 {
+        let count = read(descriptor, &piece, piece.count)
+        guard count >= 0 else { throw ClientFailure(.usage, "\(name): \(systemError)") }
+        if count == 0 { return content }
+        content += piece[..<count]
+    }
+    throw ClientFailure(.usage, "\(name): a value must be smaller than 1 MiB")
+}
+
+/// Opens a file for reading; `-` is standard input.
+func openInput(_ name: String) throws(ClientFailure) -> Int32 {
+    let descriptor = name == "-" ? STDIN_FILENO : open(name, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { throw ClientFailure(.usage, "\(name): \(systemError)") }
+    return descriptor
+}
+
+var systemError: String { String(cString: strerror(errno)) }
+
+struct DurationArgument: ExpressibleByArgument {
+    let value: Duration
+
+    init(_ value: Duration) { self.value = value }
+
+    init?(argument: String) {
+        guard let value = Duration(parsing: argument), value <= .seconds(86_400 * 365) else {
+            return nil
+        }
+        self.value = value
+    }
+
+    var defaultValueDescription: String { "\(value.components.seconds)s" }
+}
+
+/// The path of a znode as an argument. The first slash may be missing, and a last one is ignored.
+struct PathArgument: ExpressibleByArgument {
+    static let root = PathArgument(path: .root)
+
+    let path: ZnodePath
+
+    var defaultValueDescription: String { "\(path)" }
+
+    /// Completes the names of children, with the connection that the environment describes.
+    static let defaultCompletionKind = CompletionKind.custom { _, _, typed async in
+        let slash = typed.lastIndex(of: "/")
+        let parent = slash.map { String(typed[...$0]) } ?? "/"
+        let prefix = slash.map { String(typed[$0...].dropFirst()) } ?? typed
+        let request = Request(
+            .GET, "/v1/children", PathArgument(argument: parent)?.path,
+            ["prefix": prefix.isEmpty ? nil : prefix, "include": "stat"])
+        // A shell cannot show errors while it completes a word.
+        let page = try? await ConnectionOptions.parse([]).client().send(request, within: .zero)
+            .json()
+        return (page?[all: "children"] ?? []).flatMap { child in
+            let path = parent + child[cell: "name"]
+            return child["stat"]?["numChildren"] == .integer(0) ? [path] : [path, path + "/"]
+        }
+    }
+}
+
+extension PathArgument {
+    init?(argument: String) {
+        var text = argument.hasPrefix("/") ? argument : "/" + argument
+        if text.utf8.count > 1, text.hasSuffix("/") { text.removeLast() }
+        path = ZnodePath(text)
+        // An empty argument usually comes from a variable that is not set. It must not mean `/`.
+        guard !argument.isEmpty, path.isValid else { return nil }
+    }
+}
+
+/// The earlier moment that an argument names, in the form of the HTTP interface.
+struct MomentArgument: ExpressibleByArgument {
+    static let forms = "a zxid, a time such as 2026-01-31T12:00:00Z, or an age such as 10m"
+
+    /// Nil for a zxid.
+    let milliseconds: Int64?
+    let text: String
+
+    init?(argument: String) {
+        let now = Date()
+        let age = argument.last?.isLetter == true ? DurationArgument(argument: argument) : nil
+        let date =
+            (try? Date(argument, strategy: .iso8601))
+            ?? age.map { now - Double($0.value.milliseconds) / 1_000 }
+        // A zxid can end with `d`, like an age in days.
+        let isZxid = Zxid(parsing: argument) != nil
+        guard isZxid || date != nil else { return nil }
+        milliseconds = isZxid ? nil : date.map { Int64($0.timeIntervalSince1970 * 1_000) }
+        text = milliseconds.map(String.init) ?? argument
+    }
+}
+
+struct FormatOptions: ParsableArguments {
+    @Flag(help: "Print JSON, one object on each line.")
+    var json = false
+}
+
+struct FreshnessOptions: ParsableArguments {
+    @Flag(help: "Accept a value that is a moment old. This also works without a quorum.")
+    var local = false
+
+    @Option(help: .init("Read an earlier state: \(MomentArgument.forms).", valueName: "moment"))
+    var at: MomentArgument?
+
+    var consistency: String? { local || at != nil ? nil : "linearizable" }
+}

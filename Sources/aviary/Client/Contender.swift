@@ -1,0 +1,122 @@
+import Foundation
+import JSON
+import Jute
+import NIOHTTP1
+
+/// Gets a lock or wins an election, and runs a command for as long as it is the holder.
+struct Contender: Sendable {
+    private let client: EnsembleClient
+    private let path: ZnodePath
+    /// Asks for the lock. If the same session repeats it, there is still only one entry.
+    private let request: Request
+    /// Nil waits for ever.
+    private let wait: Duration?
+
+    init(_ client: EnsembleClient, _ path: ZnodePath, _ request: Request, wait: Duration?) {
+        self.client = client
+        self.path = path
+        self.request = request.repeatable()
+        self.wait = wait
+    }
+
+    /// Ends the process, with the status of the command.
+    func run(_ options: SupervisionOptions, _ connection: ConnectionOptions) async -> Never {
+        let supervisor = Supervisor()
+        let deadline = wait.map { ContinuousClock.now + $0 }
+        await supervisor.run {
+            while true {
+                let session = try await ClientSession(client, timeout: options.sessionTimeout.value)
+                supervisor.beforeExit { await session.close() }
+                let renewal = Task { await session.keepAlive() }
+                defer { renewal.cancel() }
+                guard let entry = try await acquire(session, until: deadline) else { continue }
+                var variables = connection.childVariables
+                variables["AVIARY_FENCE"] = Request.escaped(path.bytes) + ";" + entry[cell: "token"]
+                variables["AVIARY_LOCK_ZXID"] = entry[cell: "zxid"]
+                let child = try supervisor.start(options.command, variables)
+                return try await supervise(child, entry, session, renewal)
+            }
+        }
+    }
+
+    /// - Returns: The entry that holds the lock. Nil if the session has expired in the queue.
+    private func acquire(
+        _ session: ClientSession, until deadline: ContinuousClock.Instant?
+    ) async throws(ClientFailure) -> JSONValue? {
+        var wait = Duration.zero
+        do throws(ClientFailure) {
+            while true {
+                let request = session.own(self.request.waiting(wait))
+                let answer =
+                    deadline == nil
+                    ? try await client.persist(request) : try await client.send(request)
+                if answer.status == 201 {
+                    // This process may have been paused since the node has answered.
+                    while session.remaining < session.timeout / 2 { try await session.renew() }
+                    return try answer.json()
+                }
+                let remaining = deadline.map { $0 - .now } ?? .seconds(10)
+                guard remaining > .zero else {
+                    throw ClientFailure(.lockBusy, "\(path): another client holds the lock")
+                }
+                if wait == .zero, isatty(STDERR_FILENO) == 1 { note("waiting for \(path)") }
+                wait = min(remaining, .seconds(10))
+            }
+        } catch  where error.code == "session-expired" {
+            return nil
+        }
+    }
+
+    /// Waits until the command has ended. Stops it if the lock is lost, or may be lost soon.
+    private func supervise(
+        _ child: Child, _ entry: JSONValue, _ session: ClientSession,
+        _ renewal: Task<ClientFailure, Never>
+    ) async throws(ClientFailure) -> Int32 {
+        let (losses, lost) = AsyncStream.makeStream(of: String.self)
+        let grace = session.timeout / 6
+        let observers = [
+            Task { _ = lost.yield("its session cannot be renewed: \(await renewal.value)") },
+            Task {
+                if await isDeleted(entry) { lost.yield("its entry was deleted") }
+            },
+            Task {
+                // A tenth of a second remains after the grace, for delays of this process.
+                while session.remaining > grace + .milliseconds(200) {
+                    guard await pause(.milliseconds(100)) else { return }
+                }
+                lost.yield("no leader has renewed its session in time")
+            },
+        ]
+        let stopping = Task { () -> String? in
+            guard let reason = await losses.first(where: { _ in true }) else { return nil }
+            child.send(SIGTERM)
+            // The other processes of the group must end too, even if the command itself has ended.
+            let hasWaited = await pause(
+                min(grace, max(.zero, session.remaining - .milliseconds(100))))
+            if hasWaited || !child.sharesTerminal { child.send(SIGKILL) }
+            return reason
+        }
+        let status = await child.wait()
+        lost.finish()
+        for observer in observers { observer.cancel() }
+        stopping.cancel()
+        guard let reason = await stopping.value else { return status }
+        throw ClientFailure(.lockLost, "\(path) was lost, so the command was stopped: \(reason)")
+    }
+
+    /// Waits until an entry is deleted. Returns false if the task is cancelled first, or if the
+    /// entry cannot be read.
+    private func isDeleted(_ entry: JSONValue) async -> Bool {
+        let znode = path.appending(Array(entry[cell: "token"].utf8))
+        let request = Request(.GET, "/v1/znodes", znode, ["until": "deleted"])
+            .with(header: "Aviary-Min-Zxid", entry[cell: "zxid"]).waiting()
+        while !Task.isCancelled {
+            do {
+                _ = try await client.send(request)
+            } catch {
+                if error.status != .unavailable { return error.code == "no-node" }
+            }
+        }
+        return false
+    }
+}

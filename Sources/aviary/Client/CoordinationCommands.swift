@@ -1,0 +1,145 @@
+import ArgumentParser
+import Foundation
+import JSON
+import Jute
+import NIOHTTP1
+
+/// What the commands that run another command have in common.
+struct SupervisionOptions: ParsableArguments {
+    @Option(
+        help: .init(
+            "If this process or its network fails, the others wait about this long.",
+            valueName: "duration"))
+    var sessionTimeout = DurationArgument(.seconds(20))
+
+    @Argument(parsing: .postTerminator, help: "The command, after --.")
+    var command: [String] = []
+
+    func validate() throws {
+        if command.isEmpty { throw ValidationError("The command is missing: add -- COMMAND.") }
+    }
+}
+
+struct LockCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "lock", abstract: "Run a command while holding a lock.",
+        discussion: """
+            Waits for the lock, runs COMMAND, releases the lock, and ends with COMMAND's exit \
+            status. If the lock may be lost, COMMAND gets SIGTERM, and then SIGKILL, before another \
+            client can get the lock; the exit status is then 76. Writes of `aviary` inside COMMAND \
+            are refused when the lock is lost (AVIARY_FENCE). AVIARY_LOCK_ZXID is larger for each \
+            new holder, so other systems can refuse an earlier one.
+
+              aviary lock /locks/deploy -- ./deploy.sh
+              aviary lock /locks/backup --no-wait -- ./backup.sh    # 75 if it is held
+            """)
+
+    @Argument(help: "The name of the lock.") var path: PathArgument
+    @Flag(name: .shortAndLong, help: "Do not wait if another client holds the lock.") var noWait =
+        false
+    @Option(name: .shortAndLong, help: .init("Wait at most this long.", valueName: "duration"))
+    var wait: DurationArgument?
+    @Flag(help: "Share the lock with other clients that use --shared.") var shared = false
+    @OptionGroup var supervision: SupervisionOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let request = Request(.POST, "/v1/locks", path.path).with { json in
+            json.member("mode", shared ? "shared" : "exclusive")
+            json.member("queue", !noWait)
+            json.member("value", "\(machineName()), process \(getpid())")
+        }
+        await Contender(client, path.path, request, wait: noWait ? .zero : wait?.value)
+            .run(supervision, connection)
+    }
+}
+
+struct ElectCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "elect", abstract: "Stand in an election, and run a command as the leader.",
+        discussion: """
+            Start this on several machines. COMMAND runs on one of them. If it ends or its machine \
+            fails, the next one takes over. A leader that loses its role ends with the status 76, \
+            so let systemd or a loop start it again. Otherwise this is like `lock`. \
+            GET /v1/elections/PATH shows the leader's VALUE.
+
+              aviary elect /elections/scheduler 10.0.0.7:80 -- ./scheduler
+            """)
+
+    @Argument(help: "The name of the election.") var path: PathArgument
+    @Argument(help: "What others see of this candidate (default: the machine's name).")
+    var value: String?
+    @OptionGroup var supervision: SupervisionOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let request = Request(.POST, "/v1/elections", path.path).with { json in
+            json.member("value", value ?? machineName())
+        }
+        await Contender(client, path.path, request, wait: nil).run(supervision, connection)
+    }
+}
+
+struct RegisterCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "register", abstract: "Keep a znode for as long as a command runs.",
+        discussion: """
+            The znode is ephemeral: it disappears when COMMAND ends or this machine fails. If it \
+            expires during an outage, COMMAND continues, and the znode is created again afterwards. \
+            The exit status is that of COMMAND.
+
+              aviary register /services/web/$(hostname) 10.0.0.7:80 -- ./server
+              aviary ls /services/web --values
+            """)
+
+    @Argument(help: "The znode.") var path: PathArgument
+    @Argument(help: valueHelp) var value: String?
+    @OptionGroup var supervision: SupervisionOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let request = Request(
+            .PUT, "/v1/znodes", path.path, ["mode": "ephemeral", "parents": "true"]
+        )
+        .with(body: try readInput(value ?? "")).repeatable()
+        let supervisor = Supervisor()
+        let first = try await register(request, client)
+        await supervisor.run {
+            let registration = Task {
+                var session = first
+                while true {
+                    _ = await session.keepAlive()
+                    guard !Task.isCancelled else { return session }
+                    note("the registration has expired; registering again")
+                    session = await registerAgain(request, client) ?? session
+                }
+            }
+            supervisor.beforeExit {
+                registration.cancel()
+                await registration.value.close()
+            }
+            return try await supervisor.start(supervision.command, connection.childVariables).wait()
+        }
+    }
+
+    private func register(
+        _ request: Request, _ client: EnsembleClient
+    ) async throws(ClientFailure) -> ClientSession {
+        let session = try await ClientSession(client, timeout: supervision.sessionTimeout.value)
+        _ = try await client.send(session.own(request))
+        return session
+    }
+
+    /// - Returns: Nil if the task is cancelled first.
+    private func registerAgain(_ request: Request, _ client: EnsembleClient) async -> ClientSession?
+    {
+        repeat {
+            do {
+                return try await register(request, client)
+            } catch {
+                if !Task.isCancelled { note("\(error)") }
+            }
+        } while await pause(.seconds(2))
+        return nil
+    }
+}

@@ -1,0 +1,134 @@
+import Jute
+import NIOHTTP1
+import Synchronization
+import TLS
+
+/// Sends requests to whichever node can serve them.
+///
+/// A write goes to another node only if it certainly had no effect. So it never happens twice.
+final class EnsembleClient: Sendable {
+    private let endpoints: [Endpoint]
+    /// Added to every request.
+    private let credentials: HTTPHeaders
+    private let tls: TLSContext?
+    /// For how long a request is tried again.
+    private let timeout: Duration
+    /// The index of the endpoint that is asked first: the last one that has worked.
+    private let preferred = Atomic(0)
+
+    init(_ endpoints: [Endpoint], credentials: HTTPHeaders, tls: TLSContext?, timeout: Duration) {
+        self.endpoints = endpoints
+        self.credentials = credentials
+        self.tls = tls
+        self.timeout = timeout
+    }
+
+    /// Returns the first answer that is not a temporary failure.
+    ///
+    /// - Parameters:
+    ///   - request: The request.
+    ///   - limit: Replaces the timeout of the client.
+    /// - Returns: An answer with a status below 400.
+    /// - Throws: The node's problem, or the reasons why no node could answer.
+    func send(_ request: Request, within limit: Duration? = nil) async throws(ClientFailure)
+        -> Answer
+    {
+        let start = ContinuousClock.now
+        var reasons = [String?](repeating: nil, count: endpoints.count)
+        var hasReachedNode = false
+        for round in 0... {
+            let first = preferred.load(ordering: .relaxed)
+            for index in endpoints.indices.map({ ($0 + first) % endpoints.count }) {
+                do throws(ClientFailure) {
+                    let answer = try await attempt(request, endpoints[index], round: round)
+                    preferred.store(index, ordering: .relaxed)
+                    return answer
+                } catch  where error.isTemporary && !Task.isCancelled {
+                    reasons[index] = "\(endpoints[index]): \(error)"
+                    hasReachedNode = hasReachedNode || error.code != nil
+                    if let limit, .now - start > limit { break }
+                }
+            }
+            // If no node runs at all, the address is probably wrong. Do not let the user wait.
+            let patience = limit ?? (hasReachedNode ? timeout : min(timeout, .seconds(2)))
+            guard .now - start < patience, await pause(.milliseconds(200)) else { break }
+        }
+        let lines = reasons.compactMap { $0.map { "\n  " + $0 } }.joined()
+        let hint = hasReachedNode ? "`aviary status` says why." : Self.addressHint
+        throw ClientFailure(.unavailable, "no node can serve the request:\(lines)\n\(hint)")
+    }
+
+    private static let addressHint = """
+        Start an ensemble (`aviary local`), or name its nodes with --endpoints or AVIARY_ENDPOINTS.
+        """
+
+    /// Like `send`, but continues until a node answers. Reports an outage once.
+    func persist(_ request: Request) async throws(ClientFailure) -> Answer {
+        var hasWarned = false
+        while true {
+            do {
+                return try await send(request)
+            } catch  where error.status == .unavailable && !Task.isCancelled {
+                if !exchange(&hasWarned, with: true) { note("no node is available; still trying") }
+            }
+        }
+    }
+
+    private func attempt(
+        _ request: Request, _ endpoint: Endpoint, round: Int
+    ) async throws(ClientFailure) -> Answer {
+        // If a write goes to a node that hangs, its outcome is unknown. So check the node first.
+        if !request.isRepeatable, endpoints.count > 1 {
+            _ = try await ask(Request(.GET, "/readyz"), endpoint, patience: .seconds(1 + round))
+        }
+        // A node answers a write within its own deadline, which is 10 s by default.
+        let usual = request.isRepeatable ? .seconds(2 + 4 * round) : timeout + .seconds(5)
+        var (request, endpoint) = (request, endpoint)
+        for _ in 0..<4 {
+            let answer = try await ask(request, endpoint, patience: request.patience ?? usual)
+            guard answer.status == 307 else { return answer }
+            // Another node has an older part of the history. The credentials go there too, so the
+            // connection must not be less secure.
+            guard let location = answer.headers.first(name: "Location"),
+                let (_, origin, target) = location.wholeMatch(of: /(\w+:\/\/[^\/]+)(.*)/)?.output,
+                let other = Endpoint(origin), other.hasTLS == endpoint.hasTLS
+            else { break }
+            (request.target, endpoint) = (String(target), other)
+        }
+        throw ClientFailure(.other, "\(endpoint) has sent a redirect that cannot be followed")
+    }
+
+    private func ask(
+        _ request: Request, _ endpoint: Endpoint, patience: Duration
+    ) async throws(ClientFailure) -> Answer {
+        var request = request
+        request.headers.add(contentsOf: credentials)
+        var failure: ClientFailure
+        switch await Exchange.send(request, to: endpoint, tls: tls, patience: patience) {
+        case .success(let answer):
+            if answer.status < 400 { return answer }
+            failure = ClientFailure(answer, from: endpoint)
+            if failure.status == .outcomeUnknown { failure.isTemporary = request.isRepeatable }
+            if case .file = request.body { failure.isTemporary = false }
+        case .failure(let error) where error.stage == .refusedCertificate:
+            failure = ClientFailure(
+                .denied, "\(endpoint): \(error.reason); see --cacert and --cert")
+        case .failure(let error)
+        where error.stage == .connecting || error.stage == .sent && request.isRepeatable:
+            failure = ClientFailure(.unavailable, error.reason)
+            failure.isTemporary = true
+        case .failure(let error) where request.isRepeatable:
+            failure = ClientFailure(.unavailable, "\(endpoint): \(error.reason)")
+        case .failure(let error):
+            failure = ClientFailure(
+                .outcomeUnknown,
+                "\(endpoint): \(error.reason); the write may or may not have happened")
+        }
+        throw failure
+    }
+}
+
+/// Sleeps. Returns false if the task is cancelled first.
+func pause(_ duration: Duration) async -> Bool {
+    (try? await Task.sleep(for: duration)) != nil
+}

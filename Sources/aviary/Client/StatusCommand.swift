@@ -1,0 +1,61 @@
+import ArgumentParser
+import Foundation
+import JSON
+import NIOHTTP1
+
+struct StatusCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status",
+        abstract: "Show the ensemble, what is wrong with it, and what to do.",
+        discussion: """
+            The exit status is 0 if all is well, 1 if something needs attention, and 69 if the \
+            ensemble has no leader or cannot be reached.
+
+              aviary status
+              aviary status --endpoints node1,node2,node3 --cacert ca.pem --cert me.pem
+            """)
+
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let answer = try await client.send(Request(.GET, "/v1/cluster"))
+        let cluster = try answer.json()
+        if format.json {
+            output(json: cluster)
+        } else {
+            show(cluster, seenBy: answer.headers.first(name: "Aviary-Node") ?? "?")
+        }
+        if cluster["healthy"] != .bool(true) {
+            Foundation.exit(ClientFailure.Status.unavailable.rawValue)
+        }
+        if !cluster[all: "advice"].isEmpty { Foundation.exit(1) }
+    }
+
+    private func show(_ cluster: JSONValue, seenBy node: String) {
+        let tolerance = cluster["failureTolerance"]?.integer ?? 0
+        let failures = tolerance == 1 ? "1 node" : tolerance == 0 ? "no node" : "\(tolerance) nodes"
+        let summary =
+            cluster["healthy"] == .bool(true)
+            ? "Node \(cluster[cell: "leader"]) leads; \(failures) may fail." : "There is no leader."
+        output(line: "\(summary) \(cluster[cell: "znodes"]) znodes. As seen by node \(node):\n")
+        let head = [
+            "NODE", "ROLE", "ADDRESS", "ZXID", "LAG", "READS/S", "WRITES/S", "DISK FREE", "VERSION",
+        ]
+        let rows = cluster[all: "members"].map { member in
+            let phase = member["phase"]?.string.flatMap { $0 == "broadcast" ? nil : " (\($0))" }
+            let traffic = member["traffic"] ?? .null
+            return [
+                member[cell: "id"], member[cell: "role"] + (phase ?? ""),
+                member["addresses"]?[cell: "url"] ?? "-", member[cell: "zxid"], member[cell: "lag"],
+                traffic[cell: "readsPerSecond"], traffic[cell: "writesPerSecond"],
+                member["disk"]?["freeBytes"]?.integer.map(sizeText) ?? "-", member[cell: "version"],
+            ]
+        }
+        output(table: [head] + rows)
+        for advice in cluster[all: "advice"] {
+            output(line: "\n\(advice[cell: "severity"].uppercased()): \(advice[cell: "problem"])")
+            output(line: "  What to do: \(advice[cell: "action"])")
+        }
+    }
+}

@@ -1,0 +1,185 @@
+import ArgumentParser
+import Foundation
+import JSON
+import Jute
+import NIOHTTP1
+import Synchronization
+
+/// Prints the answer to a dry run, as a list of changes.
+///
+/// - Returns: Whether anything would change.
+@discardableResult
+private func show(difference: JSONValue, changesACLs: Bool) -> Bool {
+    let kinds: [StaticString] = ["create", "change", "delete"] + (changesACLs ? ["acl"] : [])
+    for kind in kinds {
+        for znode in difference[all: kind] { output(line: "\(kind)\t\(znode[cell: "path"])") }
+    }
+    for znode in difference[all: "kept"] {
+        output(line: "keep\t\(znode[cell: "path"]) (\(znode[cell: "reason"]))")
+    }
+    let counts = kinds.map { difference["counts"]?[$0]?.integer ?? 0 }
+    if difference["truncated"] == .bool(true) {
+        let totals = zip(kinds, counts).map { "\($0) \($1)" }.joined(separator: ", ")
+        output(line: "The lists are cut. In all: \(totals).")
+    }
+    if difference["fits"] == .bool(false) {
+        output(line: "This is too large for one transaction, so it needs --in-steps.")
+    }
+    let changesAnything = counts.contains { $0 > 0 }
+    if !changesAnything { output(line: "There is nothing to change.") }
+    return changesAnything
+}
+
+private func show(change: JSONValue, asJSON: Bool) {
+    if asJSON { return output(json: change) }
+    output(
+        line: """
+            Created \(change[cell: "created"]), changed \(change[cell: "changed"]), deleted \
+            \(change[cell: "deleted"]); zxid \(change[cell: "zxid"]).
+            """)
+}
+
+struct RollbackCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rollback",
+        abstract: "Bring a subtree back to an earlier state (administrators).",
+        discussion: """
+            Shows what would change, and asks. A rollback is an ordinary write, so another rollback \
+            can undo it. Ephemeral znodes are left as they are.
+
+              aviary rollback /app --to 10m
+              aviary rollback /app --to 0000000100000025 --yes
+            """)
+
+    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Option(help: .init("The moment: \(MomentArgument.forms).", valueName: "moment"))
+    var to: MomentArgument
+    @Flag(help: "Only show what would change.") var dryRun = false
+    @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+    @Flag(help: "Also restore the ACLs of znodes that still exist.") var restoreAcl = false
+    @OptionGroup var size: SizeOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let preview = try await client.send(request(dryRun: true).repeatable())
+        let difference = try preview.json()
+        if format.json {
+            if dryRun { return output(json: difference) }
+        } else {
+            guard show(difference: difference, changesACLs: restoreAcl), !dryRun else { return }
+        }
+        if !yes { try confirm() }
+        let progress = ProgressBar("rolling back")
+        defer { progress.end() }
+        let tag = preview.headers.first(name: "ETag")
+        let change = try await client.send(request(dryRun: false).with(header: "If-Match", tag))
+        progress.end()
+        show(change: try change.json(), asJSON: format.json)
+    }
+
+    private func confirm() throws(ClientFailure) {
+        guard isatty(STDIN_FILENO) == 1, !format.json else {
+            throw ClientFailure(.usage, "nothing was changed; add --yes to apply the rollback")
+        }
+        _ = writeAll(Array("Apply these changes? [y/N] ".utf8), to: STDERR_FILENO)
+        guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+            throw ClientFailure(.other, "nothing was changed")
+        }
+    }
+
+    private func request(dryRun: Bool) -> Request {
+        Request(.POST, "/v1/rollbacks").slow().with { json in
+            if let time = to.milliseconds {
+                json.member("to", time)
+            } else {
+                json.member("to", to.text)
+            }
+            json.member("path", path.path)
+            json.member("dryRun", dryRun)
+            json.member("restoreAcl", restoreAcl)
+            json.member("atomic", !size.inSteps)
+        }
+    }
+}
+
+struct ExportCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "export", abstract: "Print one exact state of a subtree (administrators).",
+        discussion: """
+            Each line is one znode as JSON, with its value and its ACL.
+
+              aviary export /app > app.ndjson
+              aviary export /app --at 1d | aviary import /app-yesterday -
+            """)
+
+    @Argument(help: "The top of the subtree.") var path = PathArgument.root
+    @OptionGroup var freshness: FreshnessOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        var request = Request(
+            .GET, "/v1/tree", path.path,
+            ["consistency": freshness.consistency, "at": freshness.at?.text])
+        request.patience = .seconds(120)
+        let progress = ProgressBar("exporting")
+        defer { progress.end() }
+        if isatty(STDOUT_FILENO) == 1 { progress.end() }
+        // The first line says how many lines there are.
+        let firstLine = Mutex<[UInt8]?>([])
+        request.sink = { piece in
+            output(piece)
+            let total = firstLine.withLock { line -> Int64? in
+                line? += piece.prefix { $0 != 0x0A }
+                guard piece.contains(0x0A), let whole = line.take() else { return nil }
+                return (try? JSONParser.parse(whole))?["znodes"]?.integer
+            }
+            progress.advance(by: piece.count { $0 == 0x0A }, total: total.map(Int.init))
+        }
+        _ = try await client.send(request)
+    }
+}
+
+struct ImportCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "import",
+        abstract: "Write an export or a snapshot into a subtree (administrators).",
+        discussion: """
+              aviary import /app app.ndjson --dry-run
+              aviary import /app app.ndjson --on-conflict replace --prune
+            """)
+
+    enum Conflict: String, CaseIterable, ExpressibleByArgument {
+        case fail, skip, replace
+    }
+
+    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Argument(help: "The file; - for standard input.", completion: .file()) var file = "-"
+    @Option(help: "What happens to znodes that exist and differ.") var onConflict = Conflict.fail
+    @Flag(help: "Delete the znodes that the file does not have.") var prune = false
+    @Flag(help: "Only show what would change.") var dryRun = false
+    @OptionGroup var size: SizeOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let descriptor = try openInput(file)
+        var status = stat()
+        let isFile = fstat(descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+        let bytes = isFile ? status.st_size - lseek(descriptor, 0, SEEK_CUR) : nil
+        let progress = ProgressBar("importing", total: bytes)
+        defer { progress.end() }
+        var request = Request(
+            .PUT, "/v1/tree", path.path,
+            [
+                "onConflict": onConflict.rawValue, "prune": "\(prune)", "dryRun": "\(dryRun)",
+                "atomic": "\(!size.inSteps)",
+            ]
+        ).slow()
+        request.body = .file(descriptor, size: bytes) { progress.advance(by: $0) }
+        let answer = try await client.send(request).json()
+        progress.end()
+        guard dryRun, !format.json else { return show(change: answer, asJSON: format.json) }
+        show(difference: answer, changesACLs: true)
+    }
+}

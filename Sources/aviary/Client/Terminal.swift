@@ -1,0 +1,123 @@
+import Foundation
+import JSON
+import Jute
+import Synchronization
+
+/// Writes to standard output. If that fails, the program ends, so that no script continues with
+/// incomplete output.
+func output(_ bytes: [UInt8]) {
+    if writeAll(bytes, to: STDOUT_FILENO) { return }
+    // The reader has all that it wants, as in `aviary ls / | head`.
+    if errno == EPIPE { exit(128 + SIGPIPE) }
+    note("standard output: \(systemError)")
+    exit(ClientFailure.Status.other.rawValue)
+}
+
+func output(line: String) { output(Array((line + "\n").utf8)) }
+
+func output(json: JSONValue) { output(json.encoded + [0x0A]) }
+
+/// Prints a value and a newline. A terminal gets no control characters, which could change its
+/// settings.
+func output(value: [UInt8]) {
+    guard isatty(STDOUT_FILENO) == 1 else { return output(value + [0x0A]) }
+    let lines = value.split(separator: 0x0A, omittingEmptySubsequences: false)
+    output(line: lines.map { oneLine(Array($0), keeping: "\t\\") }.joined(separator: "\n"))
+}
+
+/// Prints a message to standard error.
+func note(_ text: String) {
+    _ = writeAll(Array("aviary: \(text)\n".utf8), to: STDERR_FILENO)
+}
+
+/// - Returns: False after an error, which is in `errno`.
+func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
+    var rest = bytes[...]
+    while !rest.isEmpty {
+        let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+        guard count >= 0 || errno == EINTR else { return false }
+        rest = rest.dropFirst(max(0, count))
+    }
+    return true
+}
+
+/// A value as one line of text, with escapes as in C for backslashes and control characters. If the
+/// value is not UTF-8, all its bytes outside ASCII are escaped too.
+func oneLine(_ value: [UInt8], keeping kept: String = "") -> String {
+    let text = String(validating: value, as: UTF8.self)
+    let scalars = text.map { Array($0.unicodeScalars) } ?? value.map(Unicode.Scalar.init)
+    return scalars.map { scalar in
+        switch scalar {
+        case _ where kept.unicodeScalars.contains(scalar): String(scalar)
+        case "\\": "\\\\"
+        case "\n": "\\n"
+        case "\t": "\\t"
+        case _
+        where scalar.properties.generalCategory == .control || text == nil && !scalar.isASCII:
+            String(format: "\\x%02x", scalar.value)
+        default: String(scalar)
+        }
+    }.joined()
+}
+
+/// Prints rows in columns.
+func output(table rows: [[String]]) {
+    let widths = (rows.first ?? []).indices.map { column in rows.map { $0[column].count }.max() ?? 0
+    }
+    for row in rows {
+        let cells = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - $0.count + 2) }
+        output(line: String(cells.joined().reversed().drop { $0 == " " }.reversed()))
+    }
+}
+
+/// `1.5 MiB`.
+func sizeText(_ bytes: Int64) -> String {
+    var (size, units) = (Double(bytes), ["B", "KiB", "MiB", "GiB", "TiB"][...])
+    while size >= 1_024, units.count > 1 { (size, units) = (size / 1_024, units.dropFirst()) }
+    return String(format: bytes < 1_024 ? "%.0f " : "%.1f ", size) + (units.first ?? "")
+}
+
+/// Shows the progress of long work on standard error, if that is a terminal.
+final class ProgressBar: Sendable {
+    private let title: String
+    private let state: Mutex<(done: Int, total: Int?, isOver: Bool)>
+
+    init(_ title: String, total: Int? = nil) {
+        self.title = title
+        state = Mutex((0, total, isatty(STDERR_FILENO) != 1))
+        let start = ContinuousClock.now
+        Task {
+            while await pause(.milliseconds(200)), draw(elapsed: .now - start) {}
+        }
+    }
+
+    func advance(by count: Int, total: Int? = nil) {
+        state.withLock { $0 = ($0.done + count, total ?? $0.total, $0.isOver) }
+    }
+
+    /// Removes the bar.
+    func end() {
+        state.withLock { state in
+            if !exchange(&state.isOver, with: true) { show("") }
+        }
+    }
+
+    private func draw(elapsed: Duration) -> Bool {
+        state.withLock { state in
+            if state.isOver { return false }
+            var bar = ""
+            if let total = state.total, total > 0 {
+                let share = min(1, Double(state.done) / Double(total))
+                let filled = String(repeating: "#", count: Int(30 * share))
+                bar =
+                    " [\(filled.padding(toLength: 30, withPad: ".", startingAt: 0))] \(Int(100 * share))%"
+            }
+            show("\(title)\(bar) \(elapsed.components.seconds) s")
+            return true
+        }
+    }
+
+    private func show(_ line: String) {
+        _ = writeAll(Array("\r\u{1B}[K\(line)".utf8), to: STDERR_FILENO)
+    }
+}

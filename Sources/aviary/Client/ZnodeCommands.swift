@@ -1,0 +1,299 @@
+import ArgumentParser
+import JSON
+import Jute
+import NIOHTTP1
+
+struct GetCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "get", abstract: "Print the value of a znode.",
+        discussion: """
+            The value is never older than a write that was acknowledged before.
+
+              aviary get /app/color
+              aviary get /app/color --at 10m          # as it was ten minutes ago
+              aviary get /app/logo --raw > logo.png
+            """)
+
+    @Argument(help: "The znode.") var path: PathArgument
+    @Flag(help: "Print exactly the value's bytes, without a newline.") var raw = false
+    @Flag(help: "Print versions, times and sizes instead of the value.") var stat = false
+    @OptionGroup var freshness: FreshnessOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let znode = try await client.send(
+            Request(
+                .GET, "/v1/znodes", path.path,
+                ["consistency": freshness.consistency, "at": freshness.at?.text])
+        ).json()
+        if format.json { return output(json: znode) }
+        if stat, case .object(let stat)? = znode["stat"] {
+            return output(
+                table: stat.members.map { member in
+                    let name = String(decoding: member.key, as: UTF8.self)
+                    let number = member.value.integer.map {
+                        name.hasSuffix("time") ? TimeText.local($0) : "\($0)"
+                    }
+                    return [name, number ?? member.value.string ?? "-"]
+                })
+        }
+        let value = znode.znodeValue ?? []
+        if raw { output(value) } else { output(value: value) }
+    }
+}
+
+/// Help for the argument of a value.
+let valueHelp: ArgumentHelp = "The value; - for standard input, or @FILE."
+
+extension Request {
+    /// Makes a write fail if the `aviary lock` that has started this process has lost its lock.
+    func fenced() -> Request { with(header: "Aviary-Fence", environment("AVIARY_FENCE")) }
+}
+
+struct SetCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "set", abstract: "Write a value. Creates the znode and its parents if needed.",
+        discussion: """
+              aviary set /app/color blue
+              aviary set /app/config @config.json
+              date | aviary set /app/deployed -
+              aviary set /app/color red --if-version 3    # status 65 if it has changed
+              aviary set /app/offset -- -5                # a value that begins with a dash
+            """)
+
+    @Argument(help: "The znode.") var path: PathArgument
+    @Argument(help: valueHelp) var value = "-"
+    @Option(help: .init("Write only if the znode has this version.", valueName: "n"))
+    var ifVersion: Int32?
+    @Flag(help: "Write only if the znode does not exist.") var ifAbsent = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let request = Request(
+            .PUT, "/v1/znodes", path.path,
+            ["parents": ifVersion == nil ? "true" : nil, "version": ifVersion.map(String.init)]
+        ).with(header: "If-None-Match", ifAbsent ? "*" : nil)
+        let answer = try await client.send(request.with(body: readInput(value)).fenced())
+        if format.json { output(json: try answer.json()) }
+    }
+}
+
+struct CreateCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "create", abstract: "Create a znode that does not exist, and print its path.",
+        discussion: """
+            Missing parents are created too.
+
+              aviary create /app/color blue
+              aviary create /queue/job- 'resize 7' --sequential    # /queue/job-0000000000
+              aviary create /cache/page @page.html --ttl 1h
+            """)
+
+    @Argument(help: "The znode.") var path: PathArgument
+    @Argument(help: valueHelp) var value: String?
+    @Flag(name: .shortAndLong, help: "Append the parent's next number to the name.")
+    var sequential = false
+    @Option(help: .init("Delete it after this time without a change.", valueName: "duration"))
+    var ttl: String?
+    @Flag(help: "Delete it when its last child is deleted.") var container = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        guard let parent = path.path.parent else { throw ClientFailure(.conflict, "/ exists") }
+        let request = Request(
+            .POST, "/v1/znodes", parent,
+            [
+                "name": String(decoding: path.path.name, as: UTF8.self), "parents": "true",
+                "sequential": "\(sequential)", "ttl": ttl, "mode": container ? "container" : nil,
+            ])
+        let created = try await client.send(request.with(body: readInput(value ?? "")).fenced())
+            .json()
+        if format.json { output(json: created) } else { output(line: created[cell: "path"]) }
+    }
+}
+
+struct RemoveCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rm", abstract: "Delete a znode.",
+        discussion: """
+              aviary rm /app/color
+              aviary rm -r /app        # with everything below it, in one transaction
+            """)
+
+    @Argument(help: "The znode.") var path: PathArgument
+    @Flag(name: .shortAndLong, help: "Also delete everything below it.") var recursive = false
+    @Flag(name: .shortAndLong, help: "Succeed if the znode does not exist.") var force = false
+    @Option(help: .init("Delete only if the znode has this version.", valueName: "n"))
+    var ifVersion: Int32?
+    @OptionGroup var size: SizeOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let request = Request(
+            .DELETE, "/v1/znodes", path.path,
+            [
+                "recursive": recursive ? "true" : nil, "atomic": size.inSteps ? "false" : nil,
+                "version": ifVersion.map(String.init),
+            ]
+        ).fenced()
+        let progress = ProgressBar("deleting")
+        var zxid: String?
+        do {
+            defer { progress.end() }
+            zxid = try await client.send(size.inSteps ? request.slow() : request).zxid
+        } catch  where force && error.status == .notFound {}
+        guard format.json else { return }
+        output(
+            JSONWriter.object { json in
+                json.member("path", path.path)
+                json.member("zxid", zxid)
+            })
+    }
+}
+
+struct SizeOptions: ParsableArguments {
+    @Flag(help: "Use several transactions, for a change that is too large for one.")
+    var inSteps = false
+}
+
+extension EnsembleClient {
+    /// Reads all children of a znode, page by page.
+    ///
+    /// - Returns: The zxid of the first page's state.
+    @discardableResult
+    func forEachChild(
+        of path: ZnodePath, include: String, consistency: String?, at moment: String? = nil,
+        _ body: (JSONValue) throws(ClientFailure) -> Void
+    ) async throws(ClientFailure) -> String? {
+        var (cursor, zxid): (String?, String?)
+        repeat {
+            let answer = try await send(
+                Request(
+                    .GET, "/v1/children", path,
+                    [
+                        "include": include, "limit": "5000", "cursor": cursor, "at": moment,
+                        "consistency": cursor == nil ? consistency : nil,
+                    ]))
+            let page = try answer.json()
+            for child in page[all: "children"] { try body(child) }
+            (cursor, zxid) = (page["next"]?.string, zxid ?? answer.zxid)
+        } while cursor != nil
+        return zxid
+    }
+}
+
+struct ListCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "ls", abstract: "List the children of a znode, sorted by name.",
+        discussion: """
+              aviary ls /
+              aviary ls -l /app
+              aviary ls /services/web --values    # name, tab, value
+            """)
+
+    @Argument(help: "The parent.") var path = PathArgument.root
+    @Flag(name: .shortAndLong, help: "Show a table with sizes, versions and times.") var long =
+        false
+    @Flag(help: "Show each value, on one line, with \\n for a newline.") var values = false
+    @OptionGroup var freshness: FreshnessOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    /// The name, a tab and the value.
+    static func line(withValueOf child: JSONValue) -> String {
+        child[cell: "name"] + "\t" + oneLine(child.znodeValue ?? [])
+    }
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        var rows = [
+            ["NAME", "SIZE", "CHILDREN", "VERSION", "CHANGED", "MODE", values ? "VALUE" : ""]
+        ]
+        try await client.forEachChild(
+            of: path.path, include: values ? "stat,data" : "stat",
+            consistency: freshness.consistency, at: freshness.at?.text
+        ) { child in
+            if format.json { return output(json: child) }
+            guard long, let stat = child["stat"] else {
+                return output(line: values ? Self.line(withValueOf: child) : child[cell: "name"])
+            }
+            rows.append([
+                child[cell: "name"], sizeText(stat["dataLength"]?.integer ?? 0),
+                stat[cell: "numChildren"], stat[cell: "version"],
+                TimeText.local(stat["mtime"]?.integer ?? 0), stat[cell: "mode"],
+                oneLine(child.znodeValue ?? []),
+            ])
+        }
+        if rows.count > 1 { output(table: rows) }
+    }
+}
+
+struct TreeCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "tree", abstract: "Show a subtree, with the beginning of each value.",
+        discussion: """
+            The znodes are read one parent after another. For one exact state, use --at or `export`.
+
+              aviary tree /app
+              aviary tree / --depth 2
+            """)
+
+    @Argument(help: "The top of the subtree.") var path = PathArgument.root
+    @Option(name: .shortAndLong, help: "How many levels to show.") var depth: Int?
+    @OptionGroup var freshness: FreshnessOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let top = try await client.send(
+            Request(
+                .GET, "/v1/znodes", path.path,
+                ["consistency": freshness.consistency, "at": freshness.at?.text])
+        ).json()
+        show(top, at: path.path, label: "\(path.path)")
+        // For each open level: the children that are still to be shown, the next one last.
+        var levels = [(path: path.path, rest: try await children(top, path.path, level: 0, client))]
+        while let parent = levels.last?.path {
+            guard let child = levels[levels.count - 1].rest.popLast() else {
+                levels.removeLast()
+                continue
+            }
+            let lines = levels.dropLast().map { $0.rest.isEmpty ? "    " : "│   " }.joined()
+            let branch = levels[levels.count - 1].rest.isEmpty ? "└── " : "├── "
+            let path = parent.appending(Array(child[cell: "name"].utf8))
+            show(child, at: path, label: lines + branch + child[cell: "name"])
+            levels.append((path, try await children(child, path, level: levels.count, client)))
+        }
+    }
+
+    private func children(
+        _ znode: JSONValue, _ path: ZnodePath, level: Int, _ client: EnsembleClient
+    ) async throws(ClientFailure) -> [JSONValue] {
+        guard znode["stat"]?["numChildren"] != .integer(0), level < depth ?? .max else { return [] }
+        var children: [JSONValue] = []
+        do {
+            try await client.forEachChild(
+                of: path, include: "stat,data", consistency: nil, at: freshness.at?.text
+            ) { children.append($0) }
+        } catch  where error.status == .denied || error.status == .notFound {
+            note("\(error)")
+        }
+        return children.reversed()
+    }
+
+    private func show(_ znode: JSONValue, at path: ZnodePath, label: String) {
+        if format.json, case .object(var object) = znode {
+            object.members[0] = .init(key: Array("path".utf8), value: .string(path.bytes))
+            return output(json: .object(object))
+        }
+        let value = oneLine(znode.znodeValue ?? [])
+        let shown = value.count > 60 ? value.prefix(59) + "…" : value
+        let mode = znode["stat"]?[cell: "mode"] ?? ""
+        output(
+            line: label + (value.isEmpty ? "" : " = " + shown)
+                + (mode == "persistent" ? "" : "  (\(mode))"))
+    }
+}
