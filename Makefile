@@ -8,8 +8,11 @@ SHELL := /bin/bash
 .PHONY: run build release test bench bench-quick lint format clean help
 
 RELEASE := .build/release/aviary
-# The executable must run without Swift installed. docker/build uses the same option.
+# The executable must run without Swift installed.
 BUILD_RELEASE := swift build -c release --static-swift-stdlib
+ANNOUNCE_FIRST_BUILD = [[ -e $(RELEASE) ]] || \
+	echo "The first build takes about five minutes on two cores. Later builds are faster."
+PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks Package.swift
 # Tests that wait for real connections, and tests that depend on real time.
 WAITING_TESTS := ^(HTTPServer|PeerTransport)Tests
@@ -25,6 +28,7 @@ EARLIER := b223883
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run
+	$(ANNOUNCE_FIRST_BUILD)
 	$(BUILD_RELEASE) --product aviary
 	exec $(RELEASE) local --nodes 3
 
@@ -34,7 +38,24 @@ build: ## Build everything for debugging, tests included.
 
 release: ## Build the executable for use: .build/release/aviary.
 	@scripts/install-dependencies run
+	$(ANNOUNCE_FIRST_BUILD)
 	$(BUILD_RELEASE) --product aviary
+
+.PHONY: package
+package: release ## Make the Debian package and the archive, in .build/package.
+	@scripts/install-dependencies package
+	scripts/package $(PACKAGE_OPTIONS) $(RELEASE) .build/package
+
+.PHONY: install
+install: release ## Install aviary, its man page and completions in /usr/local, or `PREFIX=…`.
+	@scripts/install-dependencies package
+	scripts/install $(RELEASE) "$(DESTDIR)$(PREFIX)"
+	echo "Installed $(DESTDIR)$(PREFIX)/bin/aviary."
+	[[ -n "$(DESTDIR)" ]] || command -v aviary >/dev/null || echo "Add $(PREFIX)/bin to your PATH."
+
+.PHONY: uninstall
+uninstall: ## Remove what `make install` has installed.
+	@scripts/install --remove "$(DESTDIR)$(PREFIX)"
 
 .PHONY: check
 check: lint build ## After a change: the most useful checks, in two minutes.
@@ -84,6 +105,13 @@ fuzz: ## Search for inputs that crash a node, for ten minutes or `SECONDS=…`.
 	@scripts/install-dependencies run
 	$(BUILD_RELEASE) --product Fuzz
 	exec .build/release/Fuzz --seconds $(or $(SECONDS),600)
+
+.PHONY: schemathesis
+schemathesis: release ## Compare a live ensemble with the OpenAPI document: 30 minutes, or `MINUTES=…`.
+	@scripts/install-dependencies test
+	export AVIARY_BINARY="$(CURDIR)/$(RELEASE)"
+	export AVIARY_SCHEMATHESIS_SECONDS=$$((60 * $(or $(MINUTES),30)))
+	exec $(PYTEST) -s -o faulthandler_timeout=0 Tests/Integration/clients/test_schemathesis.py
 
 .PHONY: sim
 sim: ## Run ensembles in virtual time with faults drawn from seeds: 10,000, or `SEEDS=…`.

@@ -1,30 +1,33 @@
 # docker build -f docker/Dockerfile -t aviary .
 #
-# The steps are plain commands of docker/build and scripts/install-dependencies, so that they can be
-# run and tested without an engine.
+# The first stage makes the Debian package, and the second one installs it. All steps are plain
+# commands, so that they can be tested without a container engine.
 
 FROM swift:6.3-bookworm AS build
 WORKDIR /source
 COPY scripts scripts
-RUN scripts/install-dependencies run
-COPY Package.* ./
+RUN scripts/install-dependencies package
+COPY Package.* Makefile LICENSE *.md ./
 COPY CMicroHTTPD CMicroHTTPD
 COPY Benchmarks Benchmarks
 COPY openapi openapi
 COPY Sources Sources
 COPY Tests Tests
-COPY docker docker
-RUN docker/build /out
+COPY docs docs
+COPY packaging packaging
+RUN make package
 
 FROM debian:bookworm-slim
-RUN apt-get update -qq \
-    && apt-get install -y -qq --no-install-recommends ca-certificates curl libdeflate0 \
-        libgnutls30 libjemalloc2 libmicrohttpd12 libnettle8 \
-    && rm -rf /var/lib/apt/lists/* \
-    && useradd --system --uid 7181 --home-dir /var/lib/aviary --create-home aviary
-COPY --from=build /out/aviary /usr/local/bin/aviary
+# The user gets a fixed number, so that volumes work with every version of the image.
+RUN --mount=from=build,source=/source/.build/package,target=/package \
+    groupadd --gid 7181 aviary \
+    && useradd --uid 7181 --gid 7181 --home-dir /var/lib/aviary --shell /usr/sbin/nologin aviary \
+    && apt-get update -qq \
+    && apt-get install -y -qq --no-install-recommends ca-certificates curl /package/aviary_*.deb \
+    && rm -rf /var/lib/apt/lists/*
 COPY docker/healthcheck /usr/local/bin/aviary-healthcheck
-USER aviary
+# A number, because Kubernetes cannot tell from a name that the user is not root.
+USER 7181:7181
 WORKDIR /var/lib/aviary
 VOLUME /var/lib/aviary
 ENV AVIARY_DATA_DIR=/var/lib/aviary

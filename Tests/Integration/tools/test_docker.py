@@ -1,19 +1,28 @@
-"""The container's files, without an engine: their steps are run as the plain commands they are."""
+"""The files in docker/, without a container engine: their steps run as plain commands."""
 
+import json
 import re
+import shlex
 import shutil
 import subprocess
 
+import kubernetes_validate
 import pytest
 import yaml
 from harness import aviary
 from harness.aviary import ROOT
 from harness.client import Client, znode
+from harness.documents import blocks
+from harness.machine import booted
 from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
 
 DOCKERFILE = (ROOT / "docker/Dockerfile").read_text()
+MANIFESTS = {
+    each["kind"]: each for each in yaml.safe_load_all((ROOT / "docker/kubernetes.yaml").read_text())
+}
+POD = MANIFESTS["StatefulSet"]["spec"]["template"]
 
 
 def instructions(stage=None):
@@ -51,14 +60,56 @@ def test_what_is_copied_is_a_whole_package(tmp_path):
     assert "Name: aviary" in told.stdout
 
 
-def test_the_build_makes_an_executable_that_runs_alone(tmp_path):
-    assert ["RUN", "docker/build /out"] in instructions()
-    subprocess.run([ROOT / "docker/build", tmp_path], check=True, timeout=1500)
-    built = tmp_path / "aviary"
-    libraries = subprocess.run(["ldd", built], capture_output=True, check=True, text=True).stdout
-    assert "libswift" not in libraries
-    assert "libFoundation" not in libraries
-    assert subprocess.run([built, "--version"], capture_output=True, check=False).returncode == 0
+@pytest.fixture(scope="module")
+def package(tmp_path_factory):
+    """The result of the first stage, made only from the files that it copies.
+
+    It does not compile: `make release` has made the executable under test with the same command.
+    """
+    source = tmp_path_factory.mktemp("source")
+    copy_sources(source)
+    assert ["RUN", "make package"] in instructions()
+    options = ["--assume-old=release", f"RELEASE={aviary.binary()}", "PACKAGE_OPTIONS=--fast"]
+    subprocess.run(["make", *options, "package"], cwd=source, check=True)
+    assert "source=/source/.build/package,target=/package " in dict(instructions("last"))["RUN"]
+    return source / ".build/package"
+
+
+@pytest.fixture(scope="module")
+def image(package, tmp_path_factory):
+    """A copy of this machine, in which the steps of the last stage have run."""
+    last = dict(instructions("last"))
+    with booted(tmp_path_factory.mktemp("image"), package) as machine:
+        machine.run("ln -s /shared /package")
+        machine.run(last["RUN"].split(None, 1)[1])
+        source, destination = last["COPY"].split()
+        shutil.copy(ROOT / source, machine.path(destination))
+        yield machine
+
+
+def as_container(arguments, environment=None):
+    """A shell command that runs `arguments` with the user, folder and variables of the image."""
+    last = dict(instructions("last"))
+    user, group = last["USER"].split(":")
+    setpriv = f"setpriv --reuid {user} --regid {group} --clear-groups --no-new-privs"
+    variables = [last["ENV"], *(f"{name}={value}" for name, value in (environment or {}).items())]
+    command = shlex.join(["env", *variables, *arguments])
+    return f"cd {last['WORKDIR']} && exec {setpriv} --bounding-set -all {command}"
+
+
+def test_the_image_starts_a_healthy_node(image, tmp_path):
+    last = dict(instructions("last"))
+    command = as_container(json.loads(last["ENTRYPOINT"]) + json.loads(last["CMD"]))
+    check = as_container(json.loads(last["HEALTHCHECK"].partition("CMD")[2]))
+    image.run(f"! ({check})")
+    node = Process("container", image.entering("sh", "-c", command), tmp_path / "log").start()
+    try:
+        eventually(lambda: image.run(check) == "", "the node is healthy")
+        assert image.run("stat -c %u /var/lib/aviary/version-2") == "7181"
+    finally:
+        # This ends only nsenter. The node ends with the machine.
+        node.kill()
+        print(node.tail())
 
 
 def test_every_file_that_is_copied_is_there():
@@ -70,7 +121,7 @@ def test_every_file_that_is_copied_is_there():
 
 def test_the_image_runs_as_nobody_special_and_knows_its_health():
     last = instructions("last")
-    assert ["USER", "aviary"] in last
+    assert ["USER", "7181:7181"] in last
     assert any(name == "HEALTHCHECK" and "aviary-healthcheck" in rest for name, rest in last)
     position = [name for name, _ in last].index
     assert position("USER") < position("ENTRYPOINT")
@@ -137,3 +188,137 @@ def test_the_three_services_find_each_other(tmp_path):
         for node in nodes.values():
             node.kill()
             print(node.tail())
+
+
+@pytest.mark.parametrize("kind", MANIFESTS)
+def test_the_manifests_match_the_schemas_of_kubernetes(kind):
+    assert kubernetes_validate.validate(MANIFESTS[kind], "1.31", strict=True)
+
+
+def test_the_manifests_refer_to_each_other():
+    service, budget, pods = (
+        MANIFESTS[kind] for kind in ("Service", "PodDisruptionBudget", "StatefulSet")
+    )
+    labels = POD["metadata"]["labels"]
+    assert service["spec"]["selector"] == labels
+    assert budget["spec"]["selector"] == pods["spec"]["selector"] == {"matchLabels": labels}
+    assert pods["spec"]["serviceName"] == service["metadata"]["name"]
+    # Without these two, the members would wait for each other for ever.
+    assert service["spec"]["publishNotReadyAddresses"]
+    assert pods["spec"]["podManagementPolicy"] == "Parallel"
+    security = POD["spec"]["securityContext"]
+    assert ["USER", f"{security['runAsUser']}:{security['runAsGroup']}"] in instructions()
+    (container,) = POD["spec"]["containers"]
+    newest = re.search(r"^## (\d\S*)$", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[1]
+    assert container["image"] == f"aviary:{newest}"
+
+
+def pod_environment(container, ordinal):
+    """The variables of a container, as Kubernetes sets them in the namespace `aviary`."""
+    fields = {
+        "metadata.namespace": "aviary",
+        "metadata.labels['apps.kubernetes.io/pod-index']": str(ordinal),
+    }
+    environment = {}
+    for each in container["env"]:
+        if "valueFrom" in each:
+            value = fields[each["valueFrom"]["fieldRef"]["fieldPath"]]
+        else:
+            value = re.sub(r"\$\((\w+)\)", lambda name: environment[name[1]], each["value"])
+        environment[each["name"]] = value
+    return environment
+
+
+def test_three_pods_form_an_ensemble(image, tmp_path):
+    """Each pod is a process of the image, with an address, volumes and a read-only root."""
+    name, spec = MANIFESTS["StatefulSet"]["metadata"]["name"], MANIFESTS["StatefulSet"]["spec"]
+    (container,) = POD["spec"]["containers"]
+    (secret,) = (volume["secret"] for volume in POD["spec"]["volumes"])
+    group = POD["spec"]["securityContext"]["fsGroup"]
+    mounts = {each["name"]: each["mountPath"] for each in container["volumeMounts"]}
+    ordinals = range(spec["ordinals"]["start"], spec["ordinals"]["start"] + spec["replicas"])
+    hosts = {n: f"{name}-{n}.{spec['serviceName']}.aviary.svc" for n in ordinals}
+
+    # Run the commands of the page. In the place of kubectl, a function fills the secret's volume.
+    commands = blocks("docs/install.md", "Kubernetes", "sh")[0].text
+    image.run(f"""
+        kubectl() {{
+            [[ $* == *"secret generic {secret["secretName"]} "* ]] || return 0
+            for word; do [[ $word != --from-file=* ]] || cp "${{word#*=}}" /tmp/secret; done
+        }}
+        mkdir -p /tmp/secret {mounts["tls"]}
+        cd /tmp
+        {commands}
+        chgrp {group} secret/*
+        chmod {secret["defaultMode"]:o} secret/*
+        test ! -e secret/ca.key
+        ip link add bridge up type bridge
+        ip address add 10.7.0.254/24 dev bridge
+    """)
+
+    def start(n):
+        entrypoint = json.loads(dict(instructions("last"))["ENTRYPOINT"])
+        script = f"""
+            mount --bind /tmp/data{n} {mounts["data"]}
+            mount --bind -o ro /tmp/secret {mounts["tls"]}
+            mount -o remount,bind,ro /
+            mount -o remount,bind,ro /tmp
+            echo $$ >/run/pod{n}.pid
+            {as_container(entrypoint + container["args"], pod_environment(container, n))}
+        """
+        command = image.entering("ip", "netns", "exec", f"pod{n}", "sh", "-ec", script)
+        return Process(f"pod {n}", command, tmp_path / f"{n}.log").start()
+
+    def wait_for(probe, n):
+        """Asks as the kubelet does: by the pod's address, without checking the certificate."""
+        get = container[probe]["httpGet"]
+        (port,) = (p["containerPort"] for p in container["ports"] if p["name"] == get["port"])
+        url = f"{get['scheme']}://10.7.0.{n}:{port}{get['path']}"
+        eventually(lambda: image.run(f"curl -fsSk -o /dev/null {url}") == "", f"{probe} of {n}")
+
+    pods = {}
+    try:
+        for n in ordinals:
+            image.run(f"""
+                install -d -m 2775 -g {group} /tmp/data{n}
+                mkdir -m 700 /tmp/data{n}/lost+found
+                ip netns add pod{n}
+                ip link add port{n} up master bridge type veth peer name eth0 netns pod{n}
+                ip -n pod{n} address add 10.7.0.{n}/24 dev eth0
+                ip -n pod{n} link set eth0 up
+                ip -n pod{n} link set lo up
+            """)
+            pods[n] = start(n)
+        # The pods run before the DNS knows their names.
+        for n in ordinals:
+            wait_for("startupProbe", n)
+            wait_for("livenessProbe", n)
+        for n in ordinals:
+            image.run(f"echo 10.7.0.{n} {hosts[n]} >>/etc/hosts")
+        for n in ordinals:
+            wait_for("readinessProbe", n)
+
+        curl = "curl -fsS --cacert /tmp/tls/ca.pem --cert /tmp/tls/admin.pem"
+        urls = {n: f"https://{host}:7181/v1" for n, host in hosts.items()}
+        image.run(f"{curl} -X PUT -d kept {urls[1]}/znodes/value")
+        anonymous = f"curl -sk -o /dev/null -w '%{{http_code}}' {urls[1]}/znodes/value"
+        assert image.run(anonymous) == "401"
+
+        # A rolling update.
+        for n in reversed(ordinals):
+            image.run(f"kill $(cat /run/pod{n}.pid)")
+            assert pods[n].wait(POD["spec"]["terminationGracePeriodSeconds"]) == 0
+            pods[n].start()
+            wait_for("readinessProbe", n)
+            assert image.run(f"{curl} {urls[n]}/znodes/value?raw") == "kept"
+
+        def is_healthy():
+            cluster = json.loads(image.run(f"{curl} {urls[1]}/cluster"))
+            return cluster["healthy"] and cluster["failureTolerance"] == 1
+
+        eventually(is_healthy, "the members see each other")
+        assert not any("not used" in pod.output() for pod in pods.values())
+    finally:
+        for pod in pods.values():
+            pod.kill()
+            print(pod.tail())
