@@ -1,0 +1,1 @@
+"""Generated clients, requests made from the OpenAPI document, and the recipes."""

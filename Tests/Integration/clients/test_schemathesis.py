@@ -1,0 +1,102 @@
+"""schemathesis makes requests from the OpenAPI document, and compares the answers with it.
+
+Both tests together take about two minutes. `AVIARY_SCHEMATHESIS_SECONDS` sets the time for random
+requests. The report has a curl command for each failure, and the seed of the run.
+`AVIARY_SCHEMATHESIS_SEED` uses this seed again.
+"""
+
+import os
+import subprocess
+import sys
+from collections import Counter
+from pathlib import Path
+
+import pytest
+import yaml
+from harness.aviary import ROOT
+
+DOCUMENT = ROOT / "openapi/aviary.yaml"
+SECONDS = int(os.environ.get("AVIARY_SCHEMATHESIS_SECONDS", 90))
+SEED = os.environ.get("AVIARY_SCHEMATHESIS_SEED")
+
+CHECKS = [
+    "not_a_server_error",
+    "status_code_conformance",
+    "content_type_conformance",
+    "response_headers_conformance",
+    "response_schema_conformance",
+    "unsupported_method",
+    "allow_header_conformance",
+]
+
+# 503 is the answer if a request names a zxid that the node does not reach in time.
+CONFIGURATION = """
+[checks.not_a_server_error]
+expected-statuses = ["2xx", "3xx", "4xx", "503"]
+"""
+
+# These succeed only on a held node. recovery/test_held_nodes.py tests them.
+NEED_A_HELD_NODE = {"GET /v1/recovery/report", "PUT /v1/recovery/flag"}
+
+
+@pytest.fixture
+def run(make_ensemble, tmp_path):
+    """Runs schemathesis against a follower, and returns the operations that have succeeded."""
+    settings = {"http.wait.max": "50ms", "http.request.timeout": "3s"}
+    ensemble = make_ensemble(settings=settings).wait_sessions()
+    member = ensemble.followers()[0]
+    member.http.post("/v1/snapshots").expect(201)
+    (tmp_path / "schemathesis.toml").write_text(CONFIGURATION)
+    statuses = tmp_path / "statuses"
+
+    def run_with(*options):
+        ended = subprocess.run(
+            [
+                Path(sys.executable).with_name("schemathesis"),
+                *("run", DOCUMENT, "--url", f"http://127.0.0.1:{member.seat.http}"),
+                *("--checks", ",".join(CHECKS), *options),
+                *("--suppress-health-check", "all", "--continue-on-failure", "--no-color"),
+                # Random credentials are refused before the node looks at the request.
+                *("--generation-with-security-parameters", "false"),
+                *(("--seed", SEED) if SEED else ()),
+            ],
+            env={
+                **os.environ,
+                "PYTHONPATH": str(ROOT / "Tests/Integration"),
+                "SCHEMATHESIS_HOOKS": "clients.schemathesis_hooks",
+                "TEST_PORT": str(member.seat.http),
+                "TEST_STATUSES": str(statuses),
+            },
+            cwd=tmp_path,
+            check=False,
+            timeout=SECONDS + 300,
+        )
+        answers = [line.rpartition(" ") for line in statuses.read_text().splitlines()]
+        succeeded = {operation for operation, _, status in answers if status.startswith("2")}
+        print("statuses:", sorted(Counter(status for _, _, status in answers).items()))
+        print("never succeeded:", sorted(_operations() - succeeded))
+        assert ended.returncode == 0, "schemathesis has found failures; see its report"
+        ensemble.wait_equal()
+        return succeeded
+
+    return run_with
+
+
+def test_examples_limits_and_methods(run):
+    """There is no time limit, so a slow machine checks as much as a fast one."""
+    succeeded = run("--phases", "examples,coverage")
+    assert _operations() - succeeded <= NEED_A_HELD_NODE
+
+
+def test_random_requests_and_sequences(run):
+    run("--phases", "fuzzing,stateful", "--max-time", str(SECONDS))
+
+
+def _operations():
+    paths = yaml.safe_load(DOCUMENT.read_text())["paths"]
+    return {
+        f"{method.upper()} {path}"
+        for path, item in paths.items()
+        for method in item
+        if method != "parameters"
+    }
