@@ -2,7 +2,7 @@
 """Compares Aviary and etcd with TLS everywhere, and each of them with itself without TLS.
 
 Four ensembles of three nodes run on loopback. They do the same work in turn, in several rounds.
-Figures are medians. The ratios are more reliable than the figures. A run takes about three minutes.
+Figures are medians. The ratios are more reliable than the figures. A run takes about five minutes.
 
     Benchmarks/tls.py [--seconds N] [--rounds N]
 
@@ -298,7 +298,7 @@ def main():
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("--seconds", type=int, default=2, help="the length of each measurement")
+    parser.add_argument("--seconds", type=int, default=3, help="the length of each measurement")
     parser.add_argument("--rounds", type=int, default=3)
     options = parser.parse_args()
     if options.seconds < 1 or options.rounds < 1:

@@ -2,7 +2,9 @@
 
 import json
 import os
+import re
 import shutil
+import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -13,7 +15,7 @@ from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
 
-README, WAITING = "README.md", "docs/waiting.md"
+START, WAITING = "docs/start.md", "docs/waiting.md"
 BACKUP, HISTORY = "docs/backup.md", "docs/history.md"
 SECTION = "Waiting and events"
 
@@ -43,14 +45,14 @@ class TestTheShellLoop:
     def loop(self, request, make_ensemble, start):
         """The ensemble, and the loop that runs: its lines as it has printed them."""
         ensemble = make_ensemble()
-        (shown,) = documents.blocks(README, SECTION, "sh")
+        (shown,) = documents.blocks(START, SECTION, "sh")
         assert len(shown.text.splitlines()) == 3
         process = start("loop", [request.param, "-c", documents.on(ensemble, shown.text)])
         return ensemble, lambda: process.output().splitlines()
 
     def test_prints_what_the_page_shows(self, loop):
         ensemble, printed = loop
-        (output,) = documents.blocks(README, SECTION, "text")
+        (output,) = documents.blocks(START, SECTION, "text")
         lines = output.text.splitlines()
         for number, line in enumerate(lines, 1):
             _put(ensemble[1], line)
@@ -88,9 +90,38 @@ class TestTheShellLoop:
         eventually(lambda: printed()[-1] == "five", "it goes on")
 
 
-def test_the_lock(make_ensemble, tmp_path):
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_the_readme(make_ensemble, tmp_path, monkeypatch, nodes):
+    ensemble = make_ensemble(("aviary",) * nodes).wait_sessions()
+    monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
+    monkeypatch.setenv("AVIARY_ENDPOINTS", documents.on(ensemble, "127.0.0.1:7181"))
+    monkeypatch.setenv("HOME", str(tmp_path))
+    documents.run(ensemble, documents.blocks("README.md", language="console"), tmp_path)
+    (crontab,) = documents.blocks("README.md", language="crontab")
+    jobs = [subprocess.Popen(["sh", "-c", crontab.text.split(maxsplit=5)[5]]) for _ in range(2)]
+    assert sorted(job.wait(60) for job in jobs) == [0, 75]
+    assert len((tmp_path / "job.log").read_text().splitlines()) == 1
+
+
+def test_the_page_about_the_command_line(make_ensemble, tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
+    documents.run(make_ensemble(), documents.blocks("docs/cli.md", language="console"), tmp_path)
+
+
+def test_every_link_leads_to_a_file_and_a_heading():
+    for page in [*aviary.ROOT.glob("*.md"), *aviary.ROOT.glob("docs/**/*.md")]:
+        for name, anchor in re.findall(r"\]\(([\w./+-]*)(?:#([\w-]+))?\)", page.read_text()):
+            target = page.parent / name if name else page
+            assert target.exists(), f"{page.name}: {name}"
+            if anchor and target.suffix == ".md":
+                headings = re.findall(r"^#+ (.*)", target.read_text().lower(), re.MULTILINE)
+                anchors = [re.sub(r"[^\w -]", "", each).replace(" ", "-") for each in headings]
+                assert anchor in anchors, f"{page.name}: {name}#{anchor}"
+
+
+def test_the_first_steps(make_ensemble, tmp_path):
     ensemble = make_ensemble().wait_sessions()
-    documents.run(ensemble, documents.blocks(README, "Locks", "console"), tmp_path)
+    documents.run(ensemble, documents.blocks(START, language="console"), tmp_path)
     assert ensemble[3].http.get(znode("/report")).expect(200).json["text"] == "mine"
 
 
@@ -223,7 +254,7 @@ class TestTheBrowserPage:
         """The ensemble and the page, made for one that allows its origin."""
         port = free_port()
         ensemble = make_ensemble(settings={"http.cors.origins": f"http://127.0.0.1:{port}"})
-        (shown,) = documents.blocks(README, SECTION, "html")
+        (shown,) = documents.blocks(START, SECTION, "html")
         page = Page(port, documents.on(ensemble, shown.text))
         _put(ensemble[2], "hello")
         eventually(
