@@ -157,6 +157,8 @@ package struct Peer: Sendable {
     mutating func withElection(_ step: (inout Election, inout PeerState) -> Void) {
         guard case .looking(var election) = role else { return }
         role = .draining
+        let hearsQuorum = state.ensemble.quorum.isQuorum(Set(state.reachable))
+        state.undecidedSince = hearsQuorum ? state.undecidedSince ?? state.now : nil
         election.standings = state.standings
         election.restored = Set(
             election.standings.filter {
@@ -286,6 +288,7 @@ package struct Peer: Sendable {
     private mutating func settle(_ vote: Vote) {
         precondition(vote.leader != state.id || state.integrity == .trusted)
         settledVote = vote
+        state.undecidedSince = nil
         emptinessPoll = nil
         doubtedName = nil
         if vote.leader == state.id {

@@ -86,6 +86,9 @@ package struct PeerState: Sendable {
     var pausesUntil: Milliseconds = .min
     /// When this server last stopped leading; nil if it has followed another leader since then.
     var lastLeadershipEnd: Milliseconds?
+    /// Since this time, this server has heard a quorum in the present election. Nil if there is no
+    /// election, or if this server hears no quorum.
+    var undecidedSince: Milliseconds?
     var reachability = Reachability()
     /// The time between a learner's last report and its disconnection, see `Peer.takeSilence`.
     var silence: Milliseconds = 0
@@ -159,10 +162,17 @@ package struct PeerState: Sendable {
     var standing: Notification.Standing? {
         guard isVoter, integrity == .trusted || bound != nil else { return nil }
         let end = bound ?? end
-        let heard = reachability.heard(since: now - timing.notificationValidity).keys
+        // If a quorum cannot agree for a long time, perhaps it can follow no other server.
+        let isNeeded = undecidedSince.map { now - $0 >= timing.pausePatience } ?? false
         return Notification.Standing(
             epoch: end.epoch, zxid: end.zxid,
-            canLead: integrity == .trusted && pausesUntil <= now, reachable: [id] + heard.sorted())
+            canLead: integrity == .trusted && (pausesUntil <= now || isNeeded), reachable: reachable
+        )
+    }
+
+    /// This server, and the voters that it has heard recently.
+    var reachable: [PeerID] {
+        [id] + reachability.heard(since: now - timing.notificationValidity).keys.sorted()
     }
 
     /// What all reachable voters say about themselves, including this server.

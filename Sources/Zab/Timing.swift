@@ -28,6 +28,8 @@ package struct Timing: Equatable, Sendable {
 
     /// How long a server asks the other voters to prefer other candidates after `Input.pause`.
     package var leadershipPause: Milliseconds = 10_000
+    /// If a quorum cannot agree on a leader for this time, no server asks for a pause any longer.
+    package var pausePatience: Milliseconds = 4000
     /// If a server has been without a leader for this time, it assumes that some voters cannot
     /// reach each other.
     package var electionPatience: Milliseconds = 1000

@@ -369,6 +369,18 @@ import Testing
         #expect(effects.notifications(to: 3).last?.leader == 2)
     }
 
+    /// Perhaps the quorum can follow no other candidate.
+    @Test func `a server stops letting others lead if a quorum cannot agree for 4 s`() {
+        var server = PeerHarness(id: 3)
+        server.winElection()
+        server.pass(4_000)
+        server.drain()
+        _ = hear(
+            2, for: Vote(leader: 1, zxid: zxid(1, 9), peerEpoch: 1), own: 1, reaching: [2], &server)
+        #expect(server.pass(3_500).notifications(to: 2).last?.standing?.canLead == false)
+        #expect(server.pass(3_000).notifications(to: 2).last?.standing?.canLead == true)
+    }
+
     /// Servers 4 and 5 have begun the first epoch after a restore, but they are no quorum.
     @Test func `servers with restored data elect one of themselves if the others refuse them`() {
         let epoch: Epoch = 1 << 20
