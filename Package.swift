@@ -71,6 +71,8 @@ let package = Package(
         // The allocator, from Debian's libjemalloc-dev.
         .systemLibrary(
             name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
+        // Two calls of the system that Swift cannot make.
+        .systemLibrary(name: "CProcess"),
         // libmicrohttpd, from Debian's libmicrohttpd-dev.
         .systemLibrary(
             name: "CMicroHTTPD", path: "CMicroHTTPD", pkgConfig: "libmicrohttpd",
@@ -117,7 +119,8 @@ let package = Package(
             name: "aviary",
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
-                "Gateway", "JSON", "TLS", "CDeflate", "CJemalloc", arguments, logging, nioCore,
+                "Gateway", "JSON", "TLS", "CDeflate", "CJemalloc", "CProcess", arguments, logging,
+                nioCore,
                 nioHTTP1, nioPosix,
             ],
             swiftSettings: strict),

@@ -67,6 +67,16 @@ enum Program {
         // Ignore SIGPIPE. Otherwise the process would end when it writes to a pipe or a connection
         // whose reader has closed it.
         signal(SIGPIPE, SIG_IGN)
+        // ArgumentParser would only say that there are unexpected arguments.
+        let names = Aviary.configuration.subcommands.map { $0._commandName }
+        if let name = CommandLine.arguments.dropFirst().first, !name.hasPrefix("-"),
+            name != "help", !names.contains(name)
+        {
+            note(
+                "there is no command '\(name)'. The commands are: \(names.joined(separator: ", "))."
+            )
+            exit(ClientFailure.Status.usage.rawValue)
+        }
         Task {
             await Aviary.main()
             exit(0)

@@ -74,7 +74,11 @@ struct CertificatesCommand: ParsableCommand {
                 if try isNewEnsemble || disk.exists(path("\(node).cfg")) {
                     try write("\(node).cfg", disk) { Array(configuration(of: node).utf8) }
                 } else {
-                    print("no configuration for \(node): docs/members.md says how to add a member")
+                    print(
+                        """
+                        no configuration for \(node), because \(directory) belongs to another ensemble: \
+                        use an empty folder for a new one, or add a member as docs/members.md says
+                        """)
                 }
             }
             // Later runs must not bring back an administrator whose certificate was revoked.
@@ -141,7 +145,7 @@ struct CertificatesCommand: ParsableCommand {
             "server.\(id)=\(HostPort(host: host, port: 2888)):3888\n"
         }
         return """
-            # Paths are relative to the folder in which the node is started.
+            # Paths are relative to the folder in which the node is started (the service: /etc/aviary).
             myid=\((nodeNames.firstIndex(of: node) ?? 0) + 1)
             \(servers.joined())http.address=\(node)
             \(CertificatesCommand.settings(of: node, in: directory))

@@ -7,8 +7,10 @@ final class Signals: @unchecked Sendable {
     private let sources: [any DispatchSourceSignal]
     private let arrivals: AsyncStream<Int32>
 
+    convenience init(_ numbers: Int32...) { self.init(numbers) }
+
     /// From now on, these signals do not end the process.
-    init(_ numbers: Int32...) {
+    init(_ numbers: [Int32]) {
         let (arrivals, continuation) = AsyncStream.makeStream(of: Int32.self)
         self.arrivals = arrivals
         let queue = DispatchQueue(label: "aviary.signals")

@@ -53,6 +53,7 @@ struct WatchCommand: ClientCommand {
     @Argument(parsing: .postTerminator, help: "The command, after --.") var command: [String] = []
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        // At the start, an outage ends the command. Later, it does not.
         var cursor = try await client.presentCursor(for: path.path)
         var mustRead = true
         while true {
@@ -66,6 +67,7 @@ struct WatchCommand: ClientCommand {
             } catch  where error.code?.hasPrefix("cursor-") == true || error.status == .unavailable
             {
                 mustRead = true
+                _ = await pause(.milliseconds(200))
             }
         }
     }

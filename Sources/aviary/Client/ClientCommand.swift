@@ -55,8 +55,11 @@ struct ConnectionOptions: ParsableArguments {
         completion: .file())
     var key: String?
 
-    @Option(help: .init("How long to look for a node that works.", valueName: "duration"))
-    var timeout = DurationArgument(.seconds(10))
+    @Option(
+        help: .init(
+            "How long to look for a node that works (default: 10s; 2s if none runs).",
+            valueName: "duration"))
+    var timeout: DurationArgument?
 
     func client() throws(ClientFailure) -> EnsembleClient {
         let authorities = cacert ?? environment("AVIARY_CACERT")
@@ -80,7 +83,7 @@ struct ConnectionOptions: ParsableArguments {
         } catch {
             throw ClientFailure(.usage, "\(error)")
         }
-        return EnsembleClient(nodes, credentials: try headers(), tls: tls, timeout: timeout.value)
+        return EnsembleClient(nodes, credentials: try headers(), tls: tls, timeout: timeout?.value)
     }
 
     private func headers() throws(ClientFailure) -> HTTPHeaders {
@@ -103,9 +106,13 @@ struct ConnectionOptions: ParsableArguments {
 
     /// The variables with which a child process reaches the same ensemble as the same user.
     var childVariables: [String: String] {
-        [
+        // The child may change its working directory.
+        func absolute(_ path: String) -> String { URL(fileURLWithPath: path).path }
+        let token = token.map { $0.hasPrefix("@") ? "@" + absolute(String($0.dropFirst())) : $0 }
+        return [
             "AVIARY_ENDPOINTS": endpoints, "AVIARY_TOKEN": token, "AVIARY_USER": user,
-            "AVIARY_CACERT": cacert, "AVIARY_CERT": cert, "AVIARY_KEY": key,
+            "AVIARY_CACERT": cacert.map(absolute), "AVIARY_CERT": cert.map(absolute),
+            "AVIARY_KEY": key.map(absolute),
         ].compactMapValues(\.self)
     }
 }
@@ -118,7 +125,13 @@ func environment(_ name: String) -> String? {
 /// The bytes that an argument stands for: standard input for `-`, a file for `@FILE`, and otherwise
 /// the argument itself.
 func readInput(_ argument: String) throws(ClientFailure) -> [UInt8] {
-    guard argument == "-" || argument.hasPrefix("@") else { return Array(argument.utf8) }
+    guard argument == "-" || argument.hasPrefix("@") else {
+        // The string has lost the bytes that are not UTF-8.
+        let original = cStrings(CommandLine.unsafeArgv).last {
+            String(decoding: $0, as: UTF8.self).utf8.elementsEqual(argument.utf8)
+        }
+        return original ?? Array(argument.utf8)
+    }
     let name = argument == "-" ? argument : String(argument.dropFirst())
     let descriptor = try openInput(name)
     var (content, piece) = ([UInt8](), [UInt8](repeating: 0, count: 64 << 10))

@@ -41,6 +41,8 @@ struct ClientFailure: Error, CustomStringConvertible {
     var code: String?
     /// Whether nothing was changed, and the same request may succeed later.
     var isTemporary = false
+    /// Whether a node has accepted the connection.
+    var hasReachedNode = false
 
     init(_ status: Status, _ description: String) {
         self.status = status
@@ -71,11 +73,27 @@ struct ClientFailure: Error, CustomStringConvertible {
             default: .other
             }
         let path = problem["path"]?.string.map { $0 + ": " } ?? ""
-        let hint = answer.status == 401 ? " Use --token, or --cert." : ""
-        self.init(status, "\(path)\(problem["detail"]?.string ?? "")\(hint) (\(code))")
+        self.init(status, "\(path)\(Self.explanation(of: problem, code)) (\(code))")
         self.code = code
+        hasReachedNode = true
         isTemporary =
             outcome == "not-applied" && problem["retryable"] == .bool(true) && status != .lockBusy
+    }
+
+    /// The node's own text, unless it speaks of HTTP.
+    private static func explanation(of problem: JSONValue, _ code: String) -> String {
+        let detail = problem["detail"]?.string ?? ""
+        switch (code, problem["stat"]?["version"]?.integer) {
+        case ("not-empty", _): return "The znode has children; -r deletes them too."
+        case ("precondition-failed", let version?):
+            return "The znode exists with the version \(version)."
+        case ("unauthenticated", _):
+            return """
+                \(detail) Use --cert, --token TOKEN or --token @FILE. The administrator's token is in \
+                the file admin-token, in the node's data directory.
+                """
+        default: return detail
+        }
     }
 }
 

@@ -15,14 +15,22 @@ final class ClientSession: Sendable {
     private let renewedAt: Mutex<ContinuousClock.Instant>
 
     /// Opens a session. If the request is repeated, the unused sessions expire by themselves.
-    init(_ client: EnsembleClient, timeout: Duration) async throws(ClientFailure) {
+    /// With `isPatient`, waits for the end of an outage.
+    init(_ client: EnsembleClient, timeout: Duration, isPatient: Bool = false)
+        async throws(ClientFailure)
+    {
         let request = Request(.POST, "/v1/sessions").repeatable().with { json in
             json.member("timeout", "\(timeout.milliseconds)ms")
         }
         renewedAt = Mutex(.now)
-        let opened = try await client.send(request).json()
+        let opened = try await (isPatient ? client.persist(request) : client.send(request)).json()
         self.client = client
         self.timeout = .milliseconds(opened["timeoutMs"]?.integer ?? 0)
+        if self.timeout < timeout {
+            note(
+                "the ensemble has shortened the session timeout to \(self.timeout.components.seconds) s"
+            )
+        }
         (id, token) = (opened[cell: "id"], opened[cell: "token"])
     }
 

@@ -24,8 +24,13 @@ struct Contender: Sendable {
         let supervisor = Supervisor()
         let deadline = wait.map { ContinuousClock.now + $0 }
         await supervisor.run {
+            var hadSession = false
             while true {
-                let session = try await ClientSession(client, timeout: options.sessionTimeout.value)
+                // A contender that waits for ever also waits for the end of a later outage.
+                let session = try await ClientSession(
+                    client, timeout: options.sessionTimeout.value,
+                    isPatient: deadline == nil && hadSession)
+                hadSession = true
                 supervisor.beforeExit { await session.close() }
                 let renewal = Task { await session.keepAlive() }
                 defer { renewal.cancel() }
@@ -73,16 +78,22 @@ struct Contender: Sendable {
         _ renewal: Task<ClientFailure, Never>
     ) async throws(ClientFailure) -> Int32 {
         let (losses, lost) = AsyncStream.makeStream(of: String.self)
+        // The time between SIGTERM and SIGKILL.
         let grace = session.timeout / 6
+        // SIGKILL comes at least this long before the session can expire.
+        let margin = Duration.milliseconds(100)
+        let znode = path.appending(Array(entry[cell: "token"].utf8))
         let observers = [
             Task { _ = lost.yield("its session cannot be renewed: \(await renewal.value)") },
             Task {
-                if await isDeleted(entry) { lost.yield("its entry was deleted") }
+                if await client.isDeleted(znode, after: entry[cell: "zxid"]) {
+                    lost.yield("its entry was deleted")
+                }
             },
             Task {
-                // A tenth of a second remains after the grace, for delays of this process.
-                while session.remaining > grace + .milliseconds(200) {
-                    guard await pause(.milliseconds(100)) else { return }
+                let step = Duration.milliseconds(100)
+                while session.remaining > grace + margin + step {
+                    guard await pause(step) else { return }
                 }
                 lost.yield("no leader has renewed its session in time")
             },
@@ -90,10 +101,12 @@ struct Contender: Sendable {
         let stopping = Task { () -> String? in
             guard let reason = await losses.first(where: { _ in true }) else { return nil }
             child.send(SIGTERM)
-            // The other processes of the group must end too, even if the command itself has ended.
-            let hasWaited = await pause(
-                min(grace, max(.zero, session.remaining - .milliseconds(100))))
-            if hasWaited || !child.sharesTerminal { child.send(SIGKILL) }
+            // The task is cancelled when the command and all its processes have ended.
+            var delay = min(grace, max(.zero, session.remaining - margin))
+            while await pause(delay) {
+                child.send(SIGKILL)
+                delay = .milliseconds(50)
+            }
             return reason
         }
         let status = await child.wait()
@@ -103,18 +116,19 @@ struct Contender: Sendable {
         guard let reason = await stopping.value else { return status }
         throw ClientFailure(.lockLost, "\(path) was lost, so the command was stopped: \(reason)")
     }
+}
 
-    /// Waits until an entry is deleted. Returns false if the task is cancelled first, or if the
-    /// entry cannot be read.
-    private func isDeleted(_ entry: JSONValue) async -> Bool {
-        let znode = path.appending(Array(entry[cell: "token"].utf8))
+extension EnsembleClient {
+    /// Waits until a znode is deleted that has existed at this zxid. Returns false if the task is
+    /// cancelled first, or if the znode cannot be read.
+    func isDeleted(_ znode: ZnodePath, after zxid: String?) async -> Bool {
         let request = Request(.GET, "/v1/znodes", znode, ["until": "deleted"])
-            .with(header: "Aviary-Min-Zxid", entry[cell: "zxid"]).waiting()
+            .with(header: "Aviary-Min-Zxid", zxid).waiting()
         while !Task.isCancelled {
             do {
-                _ = try await client.send(request)
+                _ = try await persist(request, isQuiet: true)
             } catch {
-                if error.status != .unavailable { return error.code == "no-node" }
+                return error.code == "no-node"
             }
         }
         return false

@@ -26,8 +26,9 @@ struct LockCommand: ClientCommand {
         discussion: """
             Waits for the lock, runs COMMAND, releases the lock, and ends with COMMAND's exit \
             status. If the lock may be lost, COMMAND gets SIGTERM, and then SIGKILL, before another \
-            client can get the lock; the exit status is then 76. Writes of `aviary` inside COMMAND \
-            are refused when the lock is lost (AVIARY_FENCE). AVIARY_LOCK_ZXID is larger for each \
+            client can get the lock; the exit status is then 76. Inside COMMAND, `aviary set`, \
+            `create` and `rm` fail when the lock is lost (AVIARY_FENCE). \
+            AVIARY_LOCK_ZXID is larger for each \
             new holder, so other systems can refuse an earlier one.
 
               aviary lock /locks/deploy -- ./deploy.sh
@@ -85,7 +86,7 @@ struct RegisterCommand: ClientCommand {
         commandName: "register", abstract: "Keep a znode for as long as a command runs.",
         discussion: """
             The znode is ephemeral: it disappears when COMMAND ends or this machine fails. If it \
-            expires during an outage, COMMAND continues, and the znode is created again afterwards. \
+            expires during an outage or is deleted, COMMAND continues, and the znode is created again. \
             The exit status is that of COMMAND.
 
               aviary register /services/web/$(hostname) 10.0.0.7:80 -- ./server
@@ -103,15 +104,17 @@ struct RegisterCommand: ClientCommand {
         )
         .with(body: try readInput(value ?? "")).repeatable()
         let supervisor = Supervisor()
-        let first = try await register(request, client)
         await supervisor.run {
+            let first = try await register(request, client)
             let registration = Task {
-                var session = first
+                var current = first
                 while true {
-                    _ = await session.keepAlive()
-                    guard !Task.isCancelled else { return session }
+                    let restoring = Task { [current] in await restore(current, request, client) }
+                    _ = await current.session.keepAlive()
+                    restoring.cancel()
+                    guard !Task.isCancelled else { return current.session }
                     note("the registration has expired; registering again")
-                    session = await registerAgain(request, client) ?? session
+                    current = await registerAgain(request, client) ?? current
                 }
             }
             supervisor.beforeExit {
@@ -122,16 +125,35 @@ struct RegisterCommand: ClientCommand {
         }
     }
 
+    private typealias Registration = (session: ClientSession, zxid: String?)
+
+    /// Creates the znode again whenever it is missing, until the task is cancelled. If another
+    /// process has taken it over, it stays with that process.
+    private func restore(_ first: Registration, _ request: Request, _ client: EnsembleClient) async
+    {
+        let request = first.session.own(request).with(header: "If-None-Match", "*")
+        var zxid = first.zxid
+        repeat {
+            guard await client.isDeleted(path.path, after: zxid) else { continue }
+            do {
+                zxid = try await client.send(request).zxid
+                note("\(path.path) was deleted; it is registered again")
+            } catch {
+                let isExpected = [.conflict, .lockLost].contains(error.status) || Task.isCancelled
+                if !isExpected { note("\(error)") }
+            }
+        } while await pause(.seconds(1))
+    }
+
     private func register(
         _ request: Request, _ client: EnsembleClient
-    ) async throws(ClientFailure) -> ClientSession {
+    ) async throws(ClientFailure) -> Registration {
         let session = try await ClientSession(client, timeout: supervision.sessionTimeout.value)
-        _ = try await client.send(session.own(request))
-        return session
+        return (session, try await client.send(session.own(request)).zxid)
     }
 
     /// - Returns: Nil if the task is cancelled first.
-    private func registerAgain(_ request: Request, _ client: EnsembleClient) async -> ClientSession?
+    private func registerAgain(_ request: Request, _ client: EnsembleClient) async -> Registration?
     {
         repeat {
             do {

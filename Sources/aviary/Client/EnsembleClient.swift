@@ -1,3 +1,4 @@
+import Foundation
 import Jute
 import NIOHTTP1
 import Synchronization
@@ -5,7 +6,7 @@ import TLS
 
 /// Sends requests to whichever node can serve them.
 ///
-/// A write goes to another node only if it certainly had no effect. So it never happens twice.
+/// A write goes to another node only if it certainly had no effect, or if it is marked as repeatable.
 final class EnsembleClient: Sendable {
     private let endpoints: [Endpoint]
     /// Added to every request.
@@ -13,14 +14,17 @@ final class EnsembleClient: Sendable {
     private let tls: TLSContext?
     /// For how long a request is tried again.
     private let timeout: Duration
+    /// The same, if no node accepts a connection. The address is then probably wrong.
+    private let timeoutWithoutNodes: Duration
     /// The index of the endpoint that is asked first: the last one that has worked.
     private let preferred = Atomic(0)
 
-    init(_ endpoints: [Endpoint], credentials: HTTPHeaders, tls: TLSContext?, timeout: Duration) {
+    init(_ endpoints: [Endpoint], credentials: HTTPHeaders, tls: TLSContext?, timeout: Duration?) {
         self.endpoints = endpoints
         self.credentials = credentials
         self.tls = tls
-        self.timeout = timeout
+        self.timeout = timeout ?? .seconds(10)
+        timeoutWithoutNodes = timeout ?? .seconds(2)
     }
 
     /// Returns the first answer that is not a temporary failure.
@@ -45,31 +49,35 @@ final class EnsembleClient: Sendable {
                     return answer
                 } catch  where error.isTemporary && !Task.isCancelled {
                     reasons[index] = "\(endpoints[index]): \(error)"
-                    hasReachedNode = hasReachedNode || error.code != nil
+                    hasReachedNode = hasReachedNode || error.hasReachedNode
                     if let limit, .now - start > limit { break }
                 }
             }
-            // If no node runs at all, the address is probably wrong. Do not let the user wait.
-            let patience = limit ?? (hasReachedNode ? timeout : min(timeout, .seconds(2)))
-            guard .now - start < patience, await pause(.milliseconds(200)) else { break }
+            let allowed = limit ?? (hasReachedNode ? timeout : timeoutWithoutNodes)
+            guard .now - start < allowed, await pause(.milliseconds(200)) else { break }
         }
         let lines = reasons.compactMap { $0.map { "\n  " + $0 } }.joined()
         let hint = hasReachedNode ? "`aviary status` says why." : Self.addressHint
         throw ClientFailure(.unavailable, "no node can serve the request:\(lines)\n\(hint)")
     }
 
-    private static let addressHint = """
-        Start an ensemble (`aviary local`), or name its nodes with --endpoints or AVIARY_ENDPOINTS.
-        """
+    private static var addressHint: String {
+        let hasService = FileManager.default.fileExists(atPath: "/etc/aviary/aviary.cfg")
+        let start =
+            hasService
+            ? "Check the service (`systemctl status aviary`)" : "Start nodes (`aviary local`)"
+        return start + ", or name the right nodes with --endpoints or AVIARY_ENDPOINTS."
+    }
 
-    /// Like `send`, but continues until a node answers. Reports an outage once.
-    func persist(_ request: Request) async throws(ClientFailure) -> Answer {
-        var hasWarned = false
+    /// Like `send`, but continues until a node answers. Unless `isQuiet`, reports an outage once.
+    func persist(_ request: Request, isQuiet: Bool = false) async throws(ClientFailure) -> Answer {
+        var hasWarned = isQuiet
         while true {
             do {
                 return try await send(request)
             } catch  where error.status == .unavailable && !Task.isCancelled {
                 if !exchange(&hasWarned, with: true) { note("no node is available; still trying") }
+                _ = await pause(.milliseconds(200))
             }
         }
     }
@@ -78,8 +86,10 @@ final class EnsembleClient: Sendable {
         _ request: Request, _ endpoint: Endpoint, round: Int
     ) async throws(ClientFailure) -> Answer {
         // If a write goes to a node that hangs, its outcome is unknown. So check the node first.
-        if !request.isRepeatable, endpoints.count > 1 {
-            _ = try await ask(Request(.GET, "/readyz"), endpoint, patience: .seconds(1 + round))
+        // And a slow request would wait for such a node for a long time.
+        if !request.isRepeatable || request.isSlow, endpoints.count > 1 {
+            let probe = Request(.GET, request.isRepeatable ? "/livez" : "/readyz")
+            _ = try await ask(probe, endpoint, patience: .seconds(1 + round))
         }
         // A node answers a write within its own deadline, which is 10 s by default.
         let usual = request.isRepeatable ? .seconds(2 + 4 * round) : timeout + .seconds(5)
@@ -117,6 +127,7 @@ final class EnsembleClient: Sendable {
         where error.stage == .connecting || error.stage == .sent && request.isRepeatable:
             failure = ClientFailure(.unavailable, error.reason)
             failure.isTemporary = true
+            failure.hasReachedNode = error.stage == .sent
         case .failure(let error) where request.isRepeatable:
             failure = ClientFailure(.unavailable, "\(endpoint): \(error.reason)")
         case .failure(let error):

@@ -148,7 +148,8 @@ final class Exchange: ChannelInboundHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        let hint = endpoint.hasTLS || answer.status != 0 ? "" : " (does it need https://?)"
+        let hint =
+            endpoint.hasTLS || answer.status != 0 ? "" : " (if the node has TLS, add --cacert)"
         fail("the connection was closed" + hint)
     }
 

@@ -9,19 +9,20 @@ struct Endpoint: Equatable, Sendable, CustomStringConvertible {
     var address: PeerAddress
 
     /// Parses `host`, `host:port` or a URL without a path. Without a scheme, the port is 7181 by
-    /// default.
+    /// default, and only a loopback host is used without TLS. So a token is never sent over a
+    /// network in plain text by mistake.
     init?(_ text: some StringProtocol, prefersTLS: Bool = false) {
         let parts = String(text).split(separator: "://", omittingEmptySubsequences: false)
         let scheme = parts.count == 2 ? parts[0].lowercased() : nil
         guard parts.count <= 2, [nil, "http", "https"].contains(scheme), var host = parts.last
         else { return nil }
         if host.hasSuffix("/") { host.removeLast() }
-        hasTLS = scheme.map { $0 == "https" } ?? prefersTLS
-        let port = scheme == nil ? 7181 : hasTLS ? 443 : 80
+        let port = scheme == nil ? 7181 : scheme == "https" ? 443 : 80
         guard !host.contains("/"),
             let address = PeerAddress(parsing: host) ?? PeerAddress(parsing: "\(host):\(port)")
         else { return nil }
         self.address = address
+        hasTLS = scheme.map { $0 == "https" } ?? (prefersTLS || !address.host.isLoopbackHost)
     }
 
     var description: String { (hasTLS ? "https://" : "http://") + address.description }
@@ -90,6 +91,9 @@ struct Request: Sendable {
         request.isRepeatable = true
         return request
     }
+
+    /// Whether the node may be silent for longer than during an ordinary wait.
+    var isSlow: Bool { patience ?? .zero > .seconds(60) }
 
     /// For work that takes the longer the more data there are.
     func slow() -> Request {

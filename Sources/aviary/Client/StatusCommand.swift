@@ -34,10 +34,13 @@ struct StatusCommand: ClientCommand {
 
     private func show(_ cluster: JSONValue, seenBy node: String) {
         let tolerance = cluster["failureTolerance"]?.integer ?? 0
-        let failures = tolerance == 1 ? "1 node" : tolerance == 0 ? "no node" : "\(tolerance) nodes"
+        let failures =
+            tolerance == 0
+            ? "if a node fails, writes stop"
+            : tolerance == 1 ? "1 node may fail" : "\(tolerance) nodes may fail"
         let summary =
             cluster["healthy"] == .bool(true)
-            ? "Node \(cluster[cell: "leader"]) leads; \(failures) may fail." : "There is no leader."
+            ? "Node \(cluster[cell: "leader"]) leads; \(failures)." : "There is no leader."
         output(line: "\(summary) \(cluster[cell: "znodes"]) znodes. As seen by node \(node):\n")
         let head = [
             "NODE", "ROLE", "ADDRESS", "ZXID", "LAG", "READS/S", "WRITES/S", "DISK FREE", "VERSION",

@@ -1,3 +1,4 @@
+import CProcess
 import Foundation
 import Synchronization
 
@@ -10,7 +11,15 @@ final class Supervisor: Sendable {
     }
 
     private let state = Mutex(State())
-    private let signals = Signals(SIGINT, SIGTERM, SIGHUP, SIGQUIT)
+    private let signals: Signals
+
+    init() {
+        // After `nohup`, SIGHUP must stay ignored, here and in the command.
+        let hangup = aviary_is_signal_ignored(SIGHUP) ? [] : [SIGHUP]
+        signals = Signals([SIGINT, SIGTERM, SIGQUIT] + hangup)
+        // A process whose parent has ended becomes a child of this one, so it can still be found.
+        aviary_adopt_orphans()
+    }
 
     /// Sets the action that gives up whatever this process holds in the ensemble.
     func beforeExit(_ cleanUp: @escaping @Sendable () async -> Void) {
@@ -21,7 +30,7 @@ final class Supervisor: Sendable {
     func start(_ command: [String], _ variables: [String: String]) throws(ClientFailure) -> Child {
         try state.withLock { state throws(ClientFailure) in
             guard !state.isEnding else { throw ClientFailure(.other, "interrupted") }
-            let child = try Child(command, adding: variables, isBound: true)
+            let child = try Child(command, adding: variables)
             state.child = child
             return child
         }
@@ -29,7 +38,7 @@ final class Supervisor: Sendable {
 
     /// Runs `body`, cleans up, and ends the process with the status that `body` has returned.
     func run(_ body: () async throws -> Int32) async -> Never {
-        Task { while let number = await signals.next() { await take(number) } }
+        let listening = Task { while let number = await signals.next() { await take(number) } }
         let status: Int32
         var failure: (any Error)?
         do {
@@ -38,26 +47,21 @@ final class Supervisor: Sendable {
             status = ((error as? ClientFailure)?.status ?? .other).rawValue
             failure = error
         }
-        // A signal may already be ending the process. The failure is then only its consequence.
-        while state.withLock({ exchange(&$0.isEnding, with: true) }) {
-            _ = await pause(.seconds(1))
-        }
+        // If a signal is already ending the process, the failure is only its consequence.
+        let wasEnding = state.withLock { exchange(&$0.isEnding, with: true) }
+        if wasEnding { await listening.value }
         if let failure { note("\(failure)") }
         await end(status)
     }
 
     private func take(_ number: Int32) async {
-        let (child, wasEnding) = state.withLock { state in
-            (state.child, exchange(&state.isEnding, with: state.isEnding || state.child == nil))
+        let mustEnd = state.withLock { state in
+            if state.isEnding { return false }
+            state.child?.forward(number)
+            state.isEnding = state.child == nil
+            return state.isEnding
         }
-        guard let child else {
-            if !wasEnding { await end(128 + number) }
-            return
-        }
-        // The terminal has sent its signals to the command too.
-        let isFromTerminal =
-            (number == SIGINT || number == SIGQUIT) && tcgetpgrp(STDIN_FILENO) == getpgrp()
-        if !wasEnding, !(isFromTerminal && child.sharesTerminal) { child.send(number) }
+        if mustEnd { await end(128 + number) }
     }
 
     private func end(_ status: Int32) async -> Never {

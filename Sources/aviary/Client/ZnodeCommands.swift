@@ -1,4 +1,5 @@
 import ArgumentParser
+import Foundation
 import JSON
 import Jute
 import NIOHTTP1
@@ -63,7 +64,7 @@ struct SetCommand: ClientCommand {
             """)
 
     @Argument(help: "The znode.") var path: PathArgument
-    @Argument(help: valueHelp) var value = "-"
+    @Argument(help: valueHelp) var value: String?
     @Option(help: .init("Write only if the znode has this version.", valueName: "n"))
     var ifVersion: Int32?
     @Flag(help: "Write only if the znode does not exist.") var ifAbsent = false
@@ -71,11 +72,16 @@ struct SetCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        // Without an argument, an empty input usually comes from a variable that is not set.
+        let bytes = try value == nil && isatty(STDIN_FILENO) == 1 ? [] : readInput(value ?? "-")
+        guard value != nil || !bytes.isEmpty else {
+            throw ClientFailure(.usage, "the value is missing; use '' for an empty one")
+        }
         let request = Request(
             .PUT, "/v1/znodes", path.path,
             ["parents": ifVersion == nil ? "true" : nil, "version": ifVersion.map(String.init)]
         ).with(header: "If-None-Match", ifAbsent ? "*" : nil)
-        let answer = try await client.send(request.with(body: readInput(value)).fenced())
+        let answer = try await client.send(request.with(body: bytes).fenced())
         if format.json { output(json: try answer.json()) }
     }
 }
@@ -286,7 +292,10 @@ struct TreeCommand: ClientCommand {
 
     private func show(_ znode: JSONValue, at path: ZnodePath, label: String) {
         if format.json, case .object(var object) = znode {
-            object.members[0] = .init(key: Array("path".utf8), value: .string(path.bytes))
+            object.members.removeAll {
+                ["name", "path"].contains(String(decoding: $0.key, as: UTF8.self))
+            }
+            object.members.insert(.init(key: Array("path".utf8), value: .string(path.bytes)), at: 0)
             return output(json: .object(object))
         }
         let value = oneLine(znode.znodeValue ?? [])

@@ -62,7 +62,8 @@ extension Draft {
                     "\(origin): \(line.key) is also on line \(earlier); the last value is used")
             }
             if try !apply(line.key, line.value, from: origin) {
-                warnings.append("\(origin): \(line.key) is not used by Aviary")
+                warnings.append(
+                    "\(origin): \(line.key) is not used by Aviary" + Self.suggestion(for: line.key))
             }
         }
     }
@@ -107,7 +108,10 @@ extension Draft {
                 separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             let flag = String(parts.first ?? "")
             guard let name = Self.name(of: flag, ConfigurationKey.flag(of:)) else {
-                throw ConfigurationError(origin: flag, problem: "is not a flag of Aviary")
+                throw ConfigurationError(
+                    origin: flag,
+                    problem: "is not a flag of Aviary"
+                        + (flag.hasSuffix(".cfg") ? "; did you mean --config \(flag)?" : ""))
             }
             let value: String
             if parts.count == 2 {
@@ -137,7 +141,10 @@ extension Draft {
                 guard let prefix = ConfigurationKey.ownPrefixes.first(where: name.hasPrefix) else {
                     return false
                 }
-                throw BadValue(Self.known(below: prefix, \.name))
+                let suggestion = Self.suggestion(for: name)
+                throw BadValue(
+                    suggestion.isEmpty
+                        ? Self.known(below: prefix, \.name) : "there is no such key" + suggestion)
             }
         } catch {
             throw ConfigurationError(
@@ -207,5 +214,16 @@ extension Draft {
     ) -> String {
         let names = ConfigurationKey.all.filter { $0.name.hasPrefix(prefix) }.map(spelling)
         return "there is no such key; known keys: " + names.joined(separator: ", ")
+    }
+
+    /// Names a key that differs only by capital letters, or by one wrong, missing or moved letter.
+    private static func suggestion(for name: String) -> String {
+        let typed = Array(name.lowercased().utf8)
+        let similar = ConfigurationKey.all.first { key in
+            let letters = Array(key.name.lowercased().utf8)
+            guard abs(letters.count - typed.count) <= 1 else { return false }
+            return letters.difference(from: typed).count <= 2
+        }
+        return similar.map { "; did you mean \($0.name)?" } ?? ""
     }
 }

@@ -6,6 +6,7 @@ import pty
 import select
 import shutil
 import signal
+import socket
 import subprocess
 import time
 from pathlib import Path
@@ -80,12 +81,12 @@ def is_running(pid):
         return False
 
 
-def on_terminal(run, *arguments, answer=None):
+def on_terminal(run, *arguments, answer=None, program=None):
     """Runs a command in a terminal. `answer` is a prompt, and what is typed after it."""
     pid, terminal = pty.fork()
     if pid == 0:
         os.chdir(run.folder)
-        os.execve(aviary.binary(), ["aviary", *arguments], run.env)
+        os.execve(program or aviary.binary(), [program or "aviary", *arguments], run.env)
     shown = b""
     try:
         while select.select([terminal], [], [], 60)[0]:
@@ -129,6 +130,14 @@ class TestValues:
         run("rm", "-f", "/f")
         run("get", "/", "--token", "wrong", status=DENIED)
         assert "refused" in run("get", "/", "-e", f"127.0.0.1:{free_port()}", status=UNAVAILABLE)
+
+    def test_ordinary_mistakes_are_explained(self, run):
+        run("set", "/mistake/a", "1")
+        assert "value is missing" in run("set", "/mistake/a", status=64)
+        assert "-r deletes" in run("rm", "/mistake", status=CONFLICT)
+        assert "version 0" in run("set", "/mistake/a", "2", "--if-version", 7, status=CONFLICT)
+        assert "no command 'gte'" in run("gte", "/mistake", status=64)
+        assert run("get", "/mistake/a") == "1\n"
 
     def test_long_lists_and_trees(self, run, shared):
         names = [f"{number:05}" for number in range(6_000)]
@@ -245,6 +254,43 @@ class TestLocks:
         assert on_terminal(run, *command, answer=("ready", "\x03"))[0] == 128 + signal.SIGINT
         assert run("ls", "/tty") == ""
 
+    @pytest.mark.parametrize("has_terminal", [False, True])
+    @pytest.mark.parametrize("event", ["aviary rm -r /family", "kill $PPID", "kill -9 $PPID"])
+    def test_no_process_of_the_command_outlives_the_lock(self, run, tmp_path, has_terminal, event):
+        """The command is a wrapper, and its worker needs time to stop."""
+        (tmp_path / "worker").write_text("trap 'sleep 0.3; touch stopped; exit' TERM; trap '' HUP; echo $$ > pid; while :; do sleep 0.1; done")
+        script = f"sh worker & until [ -s pid ]; do sleep 0.1; done; {event}; wait"
+        command = ("lock", "/family", *SHORT, "--", "sh", "-c", script)
+        if has_terminal:
+            # The shell keeps the terminal open, as a user's shell does.
+            on_terminal(run, "-c", '"$@"; while kill -0 $(cat pid); do sleep 0.1; done', "sh", "aviary", *command, program="/bin/sh")
+        else:
+            run.start(*command).wait(30)
+        pid = run.wait_for_pid()
+        if "-9" in event:
+            run("lock", "/family", "--", "true")
+        assert not is_running(pid) and (tmp_path / "stopped").exists()
+
+    def test_a_command_with_redirected_input_can_ask_for_a_password(self, run):
+        script = "echo | aviary lock /password -- sh -c 'echo ready; read status < /dev/tty; exit $status'"
+        assert on_terminal(run, "-c", script, program="/bin/sh", answer=("ready", "9\n"))[0] == 9
+
+    def test_the_command_runs_as_it_would_without_a_lock(self, run, tmp_path):
+        def shell(script):
+            return subprocess.run(["bash", "-c", script], env=run.env, cwd=tmp_path, capture_output=True, timeout=60, check=False)
+
+        assert shell("trap '' CHLD; exec aviary lock /same -- sh -c 'exit 3'").returncode == 3
+        assert shell("nohup aviary lock /same -- sh -c 'kill -HUP $PPID $$; sleep 0.3; echo alive'").stdout == b"alive\n"
+        assert shell("""V=$'\\xff' aviary lock /same -- sh -c 'printf %s "$0$V"' $'\\xe9'""").stdout == b"\xe9\xff"
+        assert shell("echo 'echo $1' > plain; chmod +x plain; aviary lock /same -- ./plain x").stdout == b"x\n"
+        assert shell("aviary set /bytes $'\\xfe'; aviary get /bytes --raw").stdout == b"\xfe"
+
+    def test_a_registration_returns_after_another_one_has_replaced_it(self, run):
+        run.start("register", "/twice/web", "old", *SLEEPER)
+        run.wait_for_pid()
+        assert run("register", "/twice/web", "new", "--", "sh", "-c", "sleep 1.5; aviary get /twice/web") == "new\n"
+        eventually(lambda: run("ls", "/twice", "--values") == "web\told\n", "the first one is back")
+
     def test_a_deleted_entry_stops_the_command_and_its_writes(self, run, tmp_path):
         script = "trap 'aviary set /late x; echo $? > late; exit' TERM; aviary set /early x; " + SLEEPER[-1]
         holder = run.start("lock", "/gone", "--", "sh", "-c", script)
@@ -326,6 +372,15 @@ class TestTrouble:
         finally:
             hanging.process.resume()
         assert len(other.http.get("/v1/children/q").json["children"]) in (1, 2)
+
+    def test_slow_work_avoids_a_node_that_hangs(self, run):
+        run("set", "/slow", "x")
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            endpoints = f"127.0.0.1:{silent.getsockname()[1]},{run.env['AVIARY_ENDPOINTS']}"
+            assert run("export", "/slow", "-e", endpoints)
+
+    def test_another_machine_gets_a_token_only_with_tls(self, run):
+        assert "https://0.0.0.0:1" in run("get", "/", "-e", "0.0.0.0:1", "--token", "x", "--timeout", "0s", status=UNAVAILABLE)
 
     def test_tls_and_tokens(self, make_ensemble, make_shell, tmp_path):
         own, foreign = Authority(tmp_path / "own"), Authority(tmp_path / "foreign")

@@ -1,0 +1,37 @@
+import Foundation
+
+/// A running process that this process has started, directly or through others.
+struct Descendant {
+    let pid: pid_t
+    let parent: pid_t
+    let group: pid_t
+
+    /// Reads `/proc`. Daemons are left out: they have their own session, and must stay alive.
+    static func all() -> [Descendant] {
+        // Without /proc, only the process group of a command gets signals.
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
+        let session = getsid(0)
+        let members = names.compactMap { pid_t($0) }.filter { getsid($0) == session }
+        let children = Dictionary(grouping: members.compactMap(Descendant.init), by: \.parent)
+        var found = children[getpid()] ?? []
+        var visited = 0
+        while visited < found.count, found.count <= members.count {
+            found += children[found[visited].pid] ?? []
+            visited += 1
+        }
+        return found
+    }
+
+    /// Nil if the process has ended.
+    private init?(_ pid: pid_t) {
+        // The line is `pid (name) state parent group …`. The name can contain any byte.
+        guard let line = FileManager.default.contents(atPath: "/proc/\(pid)/stat"),
+            let nameEnd = line.lastIndex(of: UInt8(ascii: ")"))
+        else { return nil }
+        let fields = String(decoding: line[nameEnd...], as: UTF8.self).split(separator: " ")
+        guard fields.count > 3, fields[1] != "Z", let parent = pid_t(fields[2]),
+            let group = pid_t(fields[3])
+        else { return nil }
+        (self.pid, self.parent, self.group) = (pid, parent, group)
+    }
+}
