@@ -64,11 +64,12 @@ async function send(target, options) {
   throw Object.assign(new Error(problem.detail), { ...problem, status: response.status })
 }
 
-/** Sends a request. Returns `json`, `tag` and `zxid`. Throws the node's problem, with its members. */
+/** Sends a request. Returns `json`, `tag`, `zxid` and `nodeID`. Throws the node's problem, with its members. */
 export async function request(target, options = {}) {
   const response = await send(target, options)
   const json = response.status === 204 ? null : await response.json()
-  return { json, tag: response.headers.get('ETag'), zxid: response.headers.get('Aviary-Zxid') }
+  const { headers } = response
+  return { json, tag: headers.get('ETag'), zxid: headers.get('Aviary-Zxid'), nodeID: Number(headers.get('Aviary-Node')) }
 }
 
 /** Runs `work` again and again, with a pause, until the signal is aborted. */
@@ -119,13 +120,23 @@ export async function connect() {
     state.isConnected = false
     if (error?.status === 401 || error?.status === 403) {
       news.dispatchEvent(new CustomEvent('refused', { detail: token && error.message }))
-      await sleep(60_000, signal)
+      await waitForHome(signal)
       continue
     }
     const nodes = [...new Set([home, ...urls.values()])]
     state.node = nodes[(nodes.indexOf(state.node) + 1) % nodes.length]
     reconnect()
     await sleep(failures > nodes.length ? 1000 : 50)
+  }
+}
+
+/** Waits a minute, or until the node that has served the page answers again. It may know the token. */
+async function waitForHome(signal) {
+  for (let attempt = 0; attempt < 30 && !signal.aborted; attempt++) {
+    await sleep(2000, signal)
+    if (state.node === home) continue
+    const isBack = await request('whoami', { node: home, signal: AbortSignal.timeout(2000) }).then(() => true, () => false)
+    if (isBack) return void (state.node = home)
   }
 }
 
@@ -167,9 +178,17 @@ async function followCluster(onMessage) {
   }
 }
 
+const isLoopback = url => /^(127\.[\d.]+|localhost|\[::1\])$/.test(new URL(url).hostname)
+
+/**
+ * Whether the token may go to a member's URL. A loopback URL in a page from another machine would
+ * reach the viewer's own machine. And a page with TLS must not continue without it.
+ */
+const isSafe = url => (!isLoopback(url) || isLoopback(home)) && (url.startsWith('https:') || home.startsWith('http:'))
+
 function take(cluster) {
   for (const { id, addresses } of cluster.members) {
-    if (addresses.url && urls.get(id) !== home) urls.set(id, addresses.url)
+    if (addresses.url && isSafe(addresses.url) && urls.get(id) !== home) urls.set(id, addresses.url)
   }
   Object.assign(state, { cluster, isConnected: true })
   news.dispatchEvent(new Event('change'))

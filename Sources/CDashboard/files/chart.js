@@ -14,11 +14,12 @@ function roundUp(number) {
 /**
  * `samples` have a `time`. Each of `lines` has the `key` of its number in a sample, and perhaps a
  * `label`. A line has a gap where a number is null, or where samples are missing.
+ * The axis reaches at least to `least`.
  */
-export function chart({ title, samples, lines, format }) {
+export function chart({ title, samples, lines, format, least = 1 }) {
   const last = samples.at(-1)
   const span = Math.max(30_000, last.time - samples[0].time)
-  const top = roundUp(Math.max(1, ...lines.flatMap(({ key }) => samples.map(sample => sample[key] ?? 0))))
+  const top = roundUp(Math.max(least, ...lines.flatMap(({ key }) => samples.map(sample => sample[key] ?? 0))))
   const paths = lines.map(({ key }, index) => {
     const runs = []
     samples.forEach((sample, number) => {

@@ -30,9 +30,9 @@ const charts = [
   { title: 'Writes per second', lines: [{ key: 'writes' }], format: count },
   { title: 'Reads per second', lines: [{ key: 'reads' }], format: count },
   { title: 'Latency, slowest node', lines: [{ key: 'p50', label: 'p50' }, { key: 'p99', label: 'p99' }], format: duration },
-  { title: 'Held requests', lines: [{ key: 'waiting' }], format: count },
+  { title: 'Waiting requests', lines: [{ key: 'waiting' }], format: count },
   { title: 'Sessions', lines: [{ key: 'sessions' }], format: count },
-  { title: 'Fullest disk', lines: [{ key: 'disk' }], format: percent => `${Math.round(percent)} %` },
+  { title: 'Fullest disk', lines: [{ key: 'disk' }], least: 100, format: percent => `${Math.round(percent)} %` },
 ]
 
 export function showEnsemble(main, signal) {

@@ -35,6 +35,7 @@ export function historyView(path, signal) {
       },
     })
     render(list,
+      h('p.muted', 'Choose two versions, From and To, to see their difference below.'),
       table(['From', 'To', 'Time', 'Change', 'Version', may('admin') ? 'Restore' : 'Transaction'], changes.map(change => row(
         change.zxid + change.type, radio('from', change.zxid), radio('to', change.zxid), time(change.time), change.type, count(change.version),
         may('admin') ? button('Roll back…', () => askToRollBack(path, change), { 'aria-label': `Roll back to ${change.zxid}` }) : h('code', change.zxid)))),

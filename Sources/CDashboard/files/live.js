@@ -49,14 +49,18 @@ function eventsPanel(signal) {
     let [since, seen, rows] = [null, 0, []]
     const draw = () => {
       render(status, plural(seen, 'event'))
-      if (!isPaused) render(list, rows.length ? table(['Time', 'Change', 'Znode', 'Value'], rows.map(cells => eventRow(...cells))) : empty('Waiting for changes. Try ', h('code', 'aviary set /greeting hello')))
+      if (isPaused) return
+      render(list, rows.length
+        ? table(['Time', 'Change', 'Znode', 'Value'], rows.map(cells => eventRow(...cells)))
+        : empty('Waiting for changes. Try ', h('code', 'aviary set /greeting hello')))
     }
     repeat(ended, 200, async () => {
       const query = { path, scope: 'subtree', include: 'value', limit: 5000, since, wait: since && '2s' }
       const { json } = await request('events', { signal: ended, query })
       const events = json.events.filter(matches)
       seen += events.length
-      const newest = events.slice(-mostEvents).reverse().map((event, n) => [seen - n, time(event.type === 'deleted' || event.type === 'acl' ? Date.now() : event.stat.mtime).slice(11), event.type, event.path, preview(event)])
+      const newest = events.slice(-mostEvents).reverse().map(
+        (event, n) => [seen - n, timeOf(event), event.type, event.path, preview(event)])
       rows = newest.concat(rows).slice(0, mostEvents)
       since = json.next
       render(errors)
@@ -71,6 +75,9 @@ function eventsPanel(signal) {
   follow()
   return h('section.card', h('header', h('h2', 'Events'), h('div.actions', status, pause)), form, errors, list)
 }
+
+/** Only an event with a new value has its own time. */
+const timeOf = event => time(['created', 'changed'].includes(event.type) ? event.stat.mtime : Date.now()).slice(11)
 
 const eventRow = (number, moment, type, path, value) =>
   row(`${number}`, moment, h(`span.tag.${type}`, type), link(path), h('span.preview', value))
@@ -95,7 +102,8 @@ async function lockList(sessions, signal) {
   if (!paths.length) return empty('No lock is held.')
   const locks = []
   for (const path of paths.slice(0, mostLocks)) {
-    const lock = await request('locks' + escapePath(path), { signal }).then(answer => answer.json, error => error.status < 500 ? { holders: [], queue: [] } : Promise.reject(error))
+    const lock = await request('locks' + escapePath(path), { signal }).then(
+      answer => answer.json, error => error.status < 500 ? { holders: [], queue: [] } : Promise.reject(error))
     const contenders = [...lock.holders, ...lock.queue]
     const rows = contenders.slice(0, 8).map((entry, n) => row(
       entry.token, n < lock.holders.length ? h('span.tag.created', 'holds') : h('span.tag', 'waits'),

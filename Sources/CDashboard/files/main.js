@@ -38,7 +38,8 @@ function route() {
 function showBar() {
   const { cluster, isConnected, nodeID, user, isSignedIn } = state
   const [level, text] =
-    !isConnected ? ['critical', 'Not connected']
+    !isConnected && !cluster && !hasRole('read') ? ['warning', 'Not signed in']
+    : !isConnected ? ['critical', 'Not connected']
     : !cluster?.healthy ? ['critical', `No leader · via node ${nodeID}`]
     : cluster.advice.length ? ['warning', `Needs attention · via node ${nodeID}`]
     : ['good', `Healthy · via node ${nodeID}`]
@@ -50,21 +51,25 @@ function showBar() {
   account.textContent = isSignedIn ? `Sign out ${user.name ?? ''}` : 'Sign in'
 }
 
+/** The dialog that a node's refusal has opened. It closes when another node accepts the token. */
+let refusalDialog = null
+
 function askForToken(refusal) {
   if (document.querySelector('dialog')) return
   const isOpen = !refusal && !state.isSignedIn && hasRole('write')
   const hint = isOpen
     ? 'This node lets you make changes without a token, so you can leave this empty.'
     : 'An administrator’s token is in the file admin-token, in the node’s data directory.'
-  ask({
+  const dialog = ask({
     title: 'Sign in',
     content: [
-      h('p', refusal ? `This node does not accept your token. ${refusal}` : 'The page forgets the token when you close or reload it.'),
+      h('p', refusal ? `The node at ${state.node} does not accept your token. ${refusal}` : 'The page forgets the token when you close or reload it.'),
       field('Token', h('input', { name: 'token', type: 'password', autocomplete: 'off', required: !isOpen }), hint),
     ],
     action: 'Sign in',
     submit: form => signIn(form.token.value.trim() || null),
   })
+  if (refusal) refusalDialog = dialog
 }
 
 const root = document.documentElement
@@ -77,6 +82,7 @@ document.getElementById('theme').addEventListener('click', () => {
 account.addEventListener('click', () => state.isSignedIn ? signOut() : askForToken())
 addEventListener('hashchange', route)
 news.addEventListener('change', () => {
+  if (state.isConnected) refusalDialog?.close()
   showBar()
   route()
 })

@@ -32,9 +32,14 @@ export function showRecovery(main, signal) {
 }
 
 async function nodeView(id, heading, pageSignal) {
+  // Another program could listen at the address of a dead node, and would get the token.
+  const { role, up } = state.cluster.members.find(member => member.id === id)
+  if (role === 'down' && !up) throw new Error('The node does not answer.')
   if (!urls.has(id)) throw new Error('This node’s HTTP address is not known.')
   const options = { node: urls.get(id), signal: AbortSignal.any([pageSignal, AbortSignal.timeout(3000)]) }
-  const status = hasRole('admin') ? (await request('recovery', options)).json : (await request('cluster', options)).json.recovery
+  const { json, nodeID } = await request(hasRole('admin') ? 'recovery' : 'cluster', options)
+  if (nodeID !== id) throw new Error('Another node has answered in its place, probably through a load balancer.')
+  const status = hasRole('admin') ? json : json.recovery
   const received = status.progress?.receivedBytes
   const view = [
     heading(levels[status.state], status.state),

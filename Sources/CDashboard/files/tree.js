@@ -20,7 +20,9 @@ export function showTree(main, signal, address) {
     const { zxid: since } = await request('events', { signal, query: { path } })
     await Promise.all([children.load(), znode.load()])
     render(errors)
-    await request('events', { signal, query: { path, scope: 'subtree', since, limit: 1, wait: '25s' } })
+    // A browser has only six connections to a node, for all its tabs. So each wait is short.
+    const query = { path, scope: 'subtree', since, limit: 1, wait: '2s' }
+    for (let events = []; !events.length;) ({ events, next: query.since } = (await request('events', { signal, query })).json)
   }, error => render(errors, failure(error)))
 }
 

@@ -1,6 +1,6 @@
 // The panel of one znode: its value, its ACL and its history.
 
-import { may, request } from './api.js'
+import { may, request, state } from './api.js'
 import { difference } from './diff.js'
 import { ask, button, empty, facts, field, h, render, row, table } from './dom.js'
 import { bytesOf, count, duration, escapePath, hex, hexDump, indentJSON, parentPath, parseHex, plural, size, time, treeLink } from './format.js'
@@ -43,6 +43,7 @@ export function znodePanel(path, signal) {
     render(header,
       choice('View', ['Value', 'ACL', 'History'], tab, choose),
       h('div.actions',
+        !state.isSignedIn && znode?.json && button('Sign in to edit', () => document.getElementById('account').click()),
         canChange && tab === 'Value' && button('Edit', () => askToEdit(path, znode.json)),
         canChange && tab === 'ACL' && acl?.json && button('Edit ACL', () => askToEditACL(path, acl)),
         canChange && path !== '/' && button('Delete', () => askToDelete(path, znode.json), { class: 'risky' })))
@@ -75,8 +76,8 @@ const choice = (label, names, chosen, choose) => h('div.choice', { role: 'group'
   names.map(name => button(name, () => choose(name), { 'aria-pressed': `${name === chosen}` })))
 
 const statFacts = stat => facts({
-  Version: count(stat.version), Mode: stat.mode, Created: time(stat.ctime), Changed: time(stat.mtime),
-  'Created by': h('code', stat.czxid), 'Changed by': h('code', stat.mzxid),
+  Version: count(stat.version), Mode: stat.mode, Created: stat.ctime ? time(stat.ctime) : null, Changed: stat.mtime ? time(stat.mtime) : null,
+  'Created in transaction': h('code', stat.czxid), 'Changed in transaction': h('code', stat.mzxid),
   ...stat.ephemeralOwner && { Session: h('code', stat.ephemeralOwner) },
   ...stat.ttlMs && { 'Time to live': duration(stat.ttlMs) },
 })

@@ -11,7 +11,7 @@ import time
 import pytest
 from axe_playwright_python.sync_playwright import Axe
 from harness import aviary
-from harness.access import token_of, write_tokens
+from harness.access import admin_token, token_of, write_tokens
 from harness.client import acl, znode
 from harness.waiting import eventually
 from playwright.sync_api import expect, sync_playwright
@@ -30,7 +30,8 @@ def browser():
     if executable is None:
         pytest.skip("neither chromium nor google-chrome is installed")
     with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=executable)
+        rules = "--host-resolver-rules=MAP remote.test 127.0.0.1"
+        yield playwright.chromium.launch(executable_path=executable, args=[rules, "--no-proxy-server"])
 
 
 @pytest.fixture
@@ -306,6 +307,33 @@ def test_tokens_decide_what_the_page_may_do(make_ensemble, visit, tmp_path):
     sign_in(page, token_of("editor"))
     expect(page.get_by_role("button", name="New znode")).to_be_visible()
     assert page.evaluate("localStorage.length + sessionStorage.length + document.cookie.length") == 0
+
+
+def test_it_returns_to_its_node_if_the_others_refuse_the_token(make_ensemble, visit):
+    ensemble = make_ensemble().wait_sessions()
+    node = ensemble.followers()[0]
+    eventually(lambda: node.http.get("/").headers["Content-Security-Policy"].count("http://") == 3, "all are known")
+    page = visit(node)
+    sign_in(page, admin_token(node))
+    expect(page.locator("article.member")).to_have_count(3)
+    node.kill()
+    expect(page.get_by_role("dialog")).to_contain_text("does not accept your token")
+    node.start()
+    expect(page.get_by_role("dialog")).to_have_count(0)
+    expect(page.get_by_role("status")).to_contain_text(f"via node {node.id}")
+
+
+def test_a_page_from_another_machine_sends_nothing_to_loopback(make_ensemble, visit):
+    """Members behind a proxy announce loopback addresses, which mean the viewer's own machine."""
+    ensemble = make_ensemble(settings={"http.hosts": "remote.test", "http.anonymous": "read"})
+    node = ensemble.wait_sessions()[1]
+    eventually(lambda: node.http.get("/").headers["Content-Security-Policy"].count("http://") == 3, "all are known")
+    page, urls = visit(node, host="remote.test"), []
+    expect(page.get_by_role("status")).to_contain_text("Healthy")
+    page.on("request", lambda request: urls.append(request.url))
+    node.kill()
+    eventually(lambda: page.wait_for_timeout(100) or len(urls) >= 4, "the page has tried again")
+    assert all(url.startswith("http://remote.test") for url in urls)
 
 
 def test_a_held_node(make_ensemble, visit):
