@@ -79,7 +79,7 @@ package final class Gateway: HTTPHandler {
         self.logger = logger
         budget = RequestBudget(options.budget)
         requestLog = RequestLog(logger)
-        gate = OriginCheck(hosts: options.hosts, origins: options.origins)
+        gate = OriginCheck(hosts: options.hosts, origins: options.origins, hasTLS: options.hasTLS)
         authenticator = Authenticator(options.access)
         audit = AuditLog(options.audit, disk: disk, logger: logger)
         rateLimit = options.access.requestsPerSecond.map(RateLimit.init)
@@ -104,10 +104,10 @@ package final class Gateway: HTTPHandler {
         if head.contentLength == 0 { return .accept(limit: 0) }
         let traits = Resource.traits(of: head)
         let isShort =
-            !head.headers.contains("Expect") && head.contentLength ?? .max <= Self.shortWorkBytes
+            !head.headers.contains("Expect") && head.contentLength ?? .max <= 1 << 10
         if traits.contains(.uploads) || !isShort {
             // Check the head now, so that a bad request is refused before the client sends its
-            // body.
+            // body. Strangers must not use up the memory for bodies.
             var credentials = Credentials()
             do throws(Problem) {
                 _ = try admit(head, &credentials)
@@ -182,10 +182,7 @@ package final class Gateway: HTTPHandler {
         let call: Call
         do throws(Problem) {
             if let latest, ContinuousClock.now > latest { throw Problem.queuedTooLong }
-            let match = try admit(request.head, &credentials)
-            if !match.traits.contains(.essential) {
-                try rateLimit?.admit(request.head, credentials)
-            }
+            let match = try admitWithinRate(request.head, &credentials)
             call = try Call(request, match, credentials, requestID, client, self)
         } catch  where error.code == .sessionExpired && !hasNewestSecret {
             beginWithNewestSecret(request, client, requestID)
@@ -213,6 +210,21 @@ package final class Gateway: HTTPHandler {
             return nil
         }
         return result(call) { () throws(Problem) in try dispatch(call) }
+    }
+
+    /// Like `admit`, and counts the request for `http.rate.max`, also if it is refused.
+    private func admitWithinRate(
+        _ head: HTTPRequestHead, _ credentials: inout Credentials
+    ) throws(Problem) -> MatchedRequest {
+        let match: MatchedRequest
+        do {
+            match = try admit(head, &credentials)
+        } catch {
+            try rateLimit?.admit(head, credentials)
+            throw error
+        }
+        if !match.traits.contains(.essential) { try rateLimit?.admit(head, credentials) }
+        return match
     }
 
     /// Begins a request again when this node has applied all acknowledged writes. The request's

@@ -16,20 +16,32 @@ package final class RequestBudget: Sendable {
         package init() {}
     }
 
+    /// Amounts for each client, and their sum.
+    private struct Tally {
+        private(set) var total = 0
+        private var amounts: [String: Int] = [:]
+
+        subscript(client: String) -> Int { amounts[client] ?? 0 }
+
+        mutating func add(_ amount: Int, for client: String) {
+            total += amount
+            let sum = self[client] + amount
+            amounts[client] = sum == 0 ? nil : sum
+        }
+    }
+
     /// One request's part of the budget. The part is returned when this value is destroyed.
     struct Share: ~Copyable {
         fileprivate let budget: RequestBudget
-        fileprivate let bytes: Int
+        /// Nil if the request is small.
+        fileprivate var memory: (client: String, bytes: Int)?
         /// Nil if the request does not count for its address.
         fileprivate var network: String?
 
         deinit {
             budget.requests.subtract(1, ordering: .relaxed)
-            if bytes > 0 { budget.bytes.subtract(bytes, ordering: .relaxed) }
-            guard let network else { return }
-            budget.byNetwork.withLock { counts in
-                counts[network] = counts[network].flatMap { $0 > 1 ? $0 - 1 : nil }
-            }
+            if let memory { budget.bytes.withLock { $0.add(-memory.bytes, for: memory.client) } }
+            if let network { budget.byNetwork.withLock { $0.add(-1, for: network) } }
         }
     }
 
@@ -40,8 +52,8 @@ package final class RequestBudget: Sendable {
 
     private let limits: Limits
     private let requests = Atomic(0)
-    private let bytes = Atomic(0)
-    private let byNetwork = Mutex<[String: Int]>([:])
+    private let bytes = Mutex(Tally())
+    private let byNetwork = Mutex(Tally())
 
     init(_ limits: Limits) {
         self.limits = limits
@@ -49,28 +61,36 @@ package final class RequestBudget: Sendable {
 
     /// - Parameters:
     ///   - request: The request.
+    ///   - name: The client's name in `http.tokens`. Without one, the client is its address.
     ///   - parameters: The number of parameters in its query.
     ///   - isEssential: Whether it is served above the limits.
     /// - Returns: The request's share, which the caller keeps for as long as the request exists.
     /// - Throws: `busy` above a limit.
     func share(
-        for request: HTTPRequest, parameters: Int, isEssential: Bool
+        for request: HTTPRequest, of name: String?, parameters: Int, isEssential: Bool
     ) throws(Problem) -> Share {
-        // The head is kept as it was sent, and also parsed.
-        let size = 4 * request.headers.byteCount + 150 * parameters + request.body.count
-        let isSmall = request.headers.byteCount + request.body.count <= Self.smallBytes
-        var share = Share(budget: self, bytes: isSmall ? 0 : size)
+        var share = Share(budget: self)
         let count = requests.add(1, ordering: .relaxed).newValue
         var isAllowed = count <= limits.requests
-        if !isSmall, bytes.add(size, ordering: .relaxed).oldValue >= limits.bytes {
-            isAllowed = false
+        let isSmall = request.headers.byteCount + request.body.count <= Self.smallBytes
+        if !isSmall {
+            // The head is kept as it was sent, and also parsed.
+            let size = 4 * request.headers.byteCount + 150 * parameters + request.body.count
+            let client = name.map { "name \($0)" } ?? request.head.peerNetwork
+            share.memory = (client, size)
+            let fits = bytes.withLock { tally in
+                defer { tally.add(size, for: client) }
+                // A client gets at most half of the memory that the other clients have left free.
+                return tally.total + tally[client] < limits.bytes
+            }
+            if !fits { isAllowed = false }
         }
         if count > Self.uncounted {
             let network = request.head.peerNetwork
             share.network = network
-            let own = byNetwork.withLock { counts in
-                counts[network, default: 0] += 1
-                return counts[network, default: 0]
+            let own = byNetwork.withLock { tally in
+                tally.add(1, for: network)
+                return tally[network]
             }
             if own > limits.perAddress { isAllowed = false }
         }

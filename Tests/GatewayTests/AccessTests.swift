@@ -37,6 +37,12 @@ import Testing
         #expect(check(loopback, .get, host: host) == .misdirected)
     }
 
+    @Test func `a page without TLS is another origin for a node with TLS`() {
+        let (gate, host) = (OriginCheck(hasTLS: true), "localhost:7181")
+        #expect(check(gate, .put, host: host, origin: "https://" + host) == nil)
+        #expect(check(gate, .put, host: host, origin: "http://" + host) == .forbidden)
+    }
+
     @Test func `a page of another origin may read but not change`() {
         let gate = OriginCheck(origins: ["https://ui.test"])
         let host = "localhost:7181"

@@ -34,16 +34,22 @@ extension Gateway {
             authenticator.guesses.failures.add(1, ordering: .relaxed)
         }
         guard let kind = isRefusal ? .refusals : kind else { return }
-        // A refused client may have sent its token in the place of a user's name.
-        let hidden = isRefusal ? ["ip", "digest"] : ["ip"]
+        // A client may have sent its token in the place of a user's name.
+        let identities = credentials.publicIdentities.filter {
+            $0.scheme != "ip" && ($0.scheme != "digest" || !isRefusal && $0.id.utf8.count < 32)
+        }
         audit.add(kind) { json in
             json.member("who", credentials.principal?.name)
             json.member("role", credentials.role.rawValue)
             json.member(
                 "identities",
-                credentials.publicIdentities.filter { !hidden.contains($0.scheme) }.map {
+                identities.map {
                     Self.auditText("\($0.scheme):\($0.id)".utf8)
                 })
+            // A client with a wrong token has no identities, but it may have a certificate.
+            if identities.isEmpty, let subject = head.certificate?.subject {
+                json.member("certificate", Self.auditText(subject.utf8))
+            }
             json.member("from", head.peerAddress)
             json.member("method", head.method.rawValue)
             json.member("path", Self.auditText(head.rawPath))

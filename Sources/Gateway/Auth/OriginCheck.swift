@@ -14,11 +14,14 @@ package final class OriginCheck: Sendable {
     private let hosts: Set<String>
     /// `http.cors.origins`.
     let origins: [String]
+    /// A node without TLS also accepts `https` in its own origin, because a proxy may have TLS.
+    private let hasTLS: Bool
     /// The last known URL of each member. The URL of a member that has failed stays, because the
     /// dashboard that it has served continues with the other members.
     private let memberURLs = Mutex<[PeerID: String]>([:])
 
-    package init(hosts: [String] = [], origins: [String] = []) {
+    package init(hosts: [String] = [], origins: [String] = [], hasTLS: Bool = false) {
+        self.hasTLS = hasTLS
         self.hosts = Set(hosts.map { $0.lowercased() })
         self.origins = origins.map { $0.lowercased() }
     }
@@ -90,7 +93,7 @@ package final class OriginCheck: Sendable {
     private func isAllowed(_ origin: String, host: String?) -> Bool {
         if admits(origin: origin) { return true }
         guard let host else { return false }
-        return origin == "http://\(host)" || origin == "https://\(host)"
+        return (!hasTLS && origin == "http://\(host)") || origin == "https://\(host)"
     }
 
     /// The name in `name:port`, `name` or `[ipv6]:port`, without a final dot. Nil if `host` is

@@ -32,7 +32,7 @@ extension ClusterView {
     private var leaderAdvice: Advice? {
         if isHealthy { return nil }
         let voters = members.filter(\.isVoter)
-        let running = voters.count { $0.role != "down" }
+        let running = voters.count { $0.role != "down" || $0.isUp }
         guard running == voters.count else {
             return Advice(
                 isCritical: true,
@@ -48,13 +48,21 @@ extension ClusterView {
         return Advice(
             isCritical: true,
             problem: "There is no leader, so writes fail. All voters are running.",
-            action: "An election takes a few seconds at most. If it lasts, read the nodes' logs.")
+            action: """
+                An election takes a few seconds at most. If it lasts, read the nodes' logs. If you have \
+                added new nodes to one that has data, see "Special cases" in docs/members.md.
+                """)
     }
 
     private func advice(for member: ClusterMember) -> [Advice] {
         let node = "Node \(member.id)"
         var found = member.alarms.compactMap(Alarm.init).map { $0.advice(node) }
-        if member.role == "down" || member.failure != nil {
+        if member.role == "down", member.isUp, member.failure == nil {
+            found.append(
+                Advice(
+                    problem: "\(node) is running, but has not reported its state yet.",
+                    action: "Wait until there is a leader. If it lasts, read the node's log."))
+        } else if member.role == "down" || member.failure != nil {
             var advice = member.failure.advice(node)
             if isHealthy, member.isVoter, failureTolerance == 0 {
                 advice.problem += " If another voter fails, writes stop."
@@ -151,7 +159,7 @@ extension Alarm {
             case .backupFailed:
                 (
                     false, "could not make its last backup in time.",
-                    "Check that backup.directory exists, is writable and has room."
+                    "Check that backup.directory exists, is writable (systemd: ReadWritePaths) and has room."
                 )
             case .historyLost:
                 (

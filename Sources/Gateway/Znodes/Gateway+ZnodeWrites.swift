@@ -22,7 +22,9 @@ extension Gateway {
     func createChild(_ call: Call) throws(Problem) -> HTTPResponse? {
         let parent = call.path
         guard let name = try call.query.text("name", isASCII: false) else {
-            throw Problem(.badParameter, "The parameter name, for the child, is missing.")
+            throw Problem(
+                .badParameter,
+                "POST creates a child, and needs the parameter name. To write a value, use PUT.")
         }
         try ZnodePath.checkName(Array(name.utf8))
         let path = parent.appending(name.utf8)

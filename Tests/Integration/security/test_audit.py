@@ -187,6 +187,7 @@ def test_no_value_token_or_password_is_in_the_audit_log_or_the_output(make_ensem
     http.put(znode("/s"), value, **basic("carol", password)).expect(403)
     http.put(znode("/s"), value, Aviary_Session=session, **login, **BOB).expect(403)
     http.get(znode("/s"), **bearer("a-hidden-wrong-token")).expect(401)
+    http.put(znode("/u"), Aviary_Auth=f"digest {admin_token(node)}:x", **ALICE).expect(201)
     http.get(znode("/s"), Authorization=password).expect(401)
     http.get(znode("/s"), Aviary_Auth=f"digest {password}").expect(401)
     http.get(znode("/s", token=token_of("alice")), Host="evil.test").expect(421)

@@ -317,6 +317,32 @@ def test_each_name_and_each_address_has_its_own_request_rate(make_ensemble, tmp_
         eventually(lambda: one.get(znode("/"), **alice).status == 200, "it is served again", 5)
 
 
+def test_refused_requests_count_for_the_rate(make_ensemble):
+    node = make_ensemble(ALONE, {"http.rate.max": 5, "http.anonymous": "none"})[1]
+    with client_from("127.0.0.2", node) as stranger:
+        assert {stranger.get(znode("/")).status for _ in range(60)} == {401, 429}
+
+
+def test_a_stranger_is_refused_before_it_sends_a_body(make_ensemble, send):
+    node = make_ensemble(ALONE, {"http.anonymous": "none"})[1]
+    answer(send(node, "PUT /v1/znodes/a", 2_000)).expect(401)
+
+
+def test_one_client_cannot_use_up_the_memory_for_unfinished_requests(make_ensemble, tmp_path):
+    tokens = write_tokens(tmp_path / "tokens", reader="read", writer="write")
+    node = make_ensemble(ALONE, {"http.tokens": tokens, "http.memory.max": "32MiB"})[1]
+    body = '{"operations":[{"op":"get","path":"/"}]}'.ljust(MIB)
+    head = (
+        f"POST /v1/reads HTTP/1.1\r\nHost: localhost\r\nContent-Length: {MIB}\r\n"
+        f"Authorization: Bearer {token_of('reader')}\r\nAviary-Min-Zxid: 00000001ffffff00\r\n\r\n"
+    )
+    for _ in range(20):
+        with socket.create_connection(("127.0.0.1", node.seat.http)) as connection:
+            connection.sendall((head + body).encode())
+            wait_received(node)
+    node.http.put(znode("/a"), "x" * 100_000, **bearer(token_of("writer"))).expect(201)
+
+
 def test_health_metrics_and_members_are_served_at_the_limit_of_connections(make_ensemble, send):
     ensemble = make_ensemble(settings={"http.connections.max": 10, "http.waits.max": 10})
     node, streams = ensemble[1], []
