@@ -218,7 +218,7 @@ extension ElectionTransport {
         let isFirst = links[peer]?.lastDialFailed != true
         logger.log(
             level: !isFirst ? .debug : error is TLSError ? .warning : .info,
-            "cannot reach server \(peer) at \(address): \(describe(connectionError: error))")
+            "waiting for server \(peer) at \(address): \(describe(connectionError: error))")
         links[peer]?.lastDialFailed = true
         forgetIfUnlisted(peer)
     }
@@ -321,9 +321,9 @@ extension ElectionTransport {
         }
         guard let peer = connection.peer, links[peer]?.connection === connection else { return }
         // If two members connect to each other at the same moment, one connection is closed or
-        // reset. So this is no warning. The failure detector warns if the member is gone.
-        logger.info(
-            "lost an election connection",
+        // reset. That is normal. The failure detector warns if the member is gone.
+        logger.log(
+            level: end == .silent ? .info : .debug, "lost an election connection",
             metadata: ["peer": "\(peer)", "reason": "\(end)"])
         drop(peer)
     }

@@ -73,7 +73,12 @@ extension NodeLoop {
         connection.onClosed = { [unowned self, unowned connection] reason in
             guard leaderConnection === connection else { return }
             leaderConnection = nil
-            logger.info("connection to leader \(leader) closed: \(reason)")
+            if case .connectFailed(let problem) = reason {
+                // A new leader may begin to listen a moment after the election.
+                logger.info("waiting for leader \(leader): \(problem)")
+            } else {
+                logger.info("connection to leader \(leader) closed: \(reason)")
+            }
             step(.disconnectedFromLeader)
         }
         connection.connect(
