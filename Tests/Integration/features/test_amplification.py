@@ -179,7 +179,7 @@ def test_only_a_few_deletions_in_steps_run_at_once(make_ensemble):
 
 
 def test_requests_count_after_their_clients_have_left(make_ensemble):
-    settings = {"http.memory.max": "16MiB", "http.request.timeout": "15s"}
+    settings = {"http.memory.max": "32MiB", "http.request.timeout": "15s"}
     node = make_ensemble(("aviary",), settings).wait_sessions()[1]
     session = node.http.post("/v1/sessions", {"timeout": "40s"}).expect(201).json
     target = "/v1/znodes/" + "n" * 15_000

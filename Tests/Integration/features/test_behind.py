@@ -7,6 +7,7 @@ from harness.client import acl, children, znode
 from harness.events import Held
 
 READ_ONLY = [{"scheme": "world", "id": "anyone", "perms": ["read", "admin"]}]
+NO_CHILDREN = [{"scheme": "world", "id": "anyone", "perms": ["read", "write", "admin"]}]
 
 
 @pytest.fixture(scope="module")
@@ -63,7 +64,7 @@ def test_a_put_is_compared_with_the_newest_znode(ensemble):
                 {"op": "create", "path": "/mode", "mode": "container"},
             ]
             leader.http.post("/v1/transactions", {"operations": operations}).expect(200)
-            leader.http.put(acl("/acl"), READ_ONLY).expect(200)
+            leader.http.put(acl("/acl"), NO_CHILDREN).expect(200)
             other_mode = threads.submit(write, znode("/mode", mode="persistent"), {"text": "new"})
             other_acl = threads.submit(write, znode("/acl"), {"text": "new", "acl": everybody})
         finally:

@@ -1019,6 +1019,10 @@ def _role(view, member):
 
 def test_who_waits_on_a_node_that_stops_is_told(ensemble, base):
     node = ensemble.followers()[0]
+    eventually(
+        lambda: node.http.get("/v1/cluster", If_None_Match=node.http.get("/v1/cluster").etag, Prefer="wait=2").status == 304,
+        "the ensemble is calm after the restarts of earlier tests",
+    )
     etag = node.http.get(znode(base)).etag
     cursor = now(node.http)
     held = [

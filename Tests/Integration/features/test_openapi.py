@@ -101,12 +101,9 @@ def test_every_operation_is_there_and_none_is_missing(contract, http):
         target = path.replace("{id}", "0000000000000001").replace("{code}", "no-node")
         target = target.replace("{zxid}", "0000000000000001")
         target = target.replace("{path}", "x").replace("{token}", "y__lock__0000000000")
-        # An entry has the address of its lock, and one segment more.
-        resource = path.removesuffix("/{token}")
         methods = http.request("OPTIONS", target).expect(204).headers["Allow"].split(", ")
-        allowed[resource] = set(methods) - {"HEAD", "OPTIONS"}
-        operations = {name.upper() for name in item if name in ("get", "put", "post", "delete")}
-        listed[resource] = listed.get(resource, set()) | operations
+        allowed[path] = set(methods) - {"HEAD", "OPTIONS"}
+        listed[path] = {name.upper() for name in item if name in ("get", "put", "post", "delete")}
     assert listed == allowed
 
 

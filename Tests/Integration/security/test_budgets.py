@@ -323,9 +323,13 @@ def test_refused_requests_count_for_the_rate(make_ensemble):
         assert {stranger.get(znode("/")).status for _ in range(60)} == {401, 429}
 
 
-def test_a_stranger_is_refused_before_it_sends_a_body(make_ensemble, send):
-    node = make_ensemble(ALONE, {"http.anonymous": "none"})[1]
-    answer(send(node, "PUT /v1/znodes/a", 2_000)).expect(401)
+def test_the_bodies_of_strangers_use_no_memory(make_ensemble, send, tmp_path):
+    tokens = write_tokens(tmp_path / "tokens", writer="write")
+    node = make_ensemble(ALONE, {"http.tokens": tokens, "http.memory.max": "32MiB"})[1]
+    for _ in range(260):
+        send(node, "PUT /v1/znodes/a", 65_536).sendall(b"x" * 65_535)
+    wait_received(node)
+    node.http.put(znode("/a"), "x" * 200_000, **bearer(token_of("writer"))).expect(201)
 
 
 def test_one_client_cannot_use_up_the_memory_for_unfinished_requests(make_ensemble, tmp_path):

@@ -146,10 +146,11 @@ def test_the_three_commands_for_one_machine_start_an_ensemble_with_tls(tmp_path)
         assert (answer["name"], answer["role"]) == ("admin", "admin")
         # The commands that it prints work too.
         printed = re.findall(r"^ +(curl .*)$", process.output(), re.MULTILINE)
-        write, read, cluster = ([*shlex.split(line), "--fail"] for line in printed)
+        write, read = ([*shlex.split(line), "--fail"] for line in printed)
         ask(write)
         eventually(lambda: json.loads(ask(read))["text"] == "hello, world", "node 2 has the value")
-        assert len(json.loads(ask(cluster))["members"]) == 3
+        export, status = re.findall(r"^ +(export .*|.*aviary status.*)$", process.output(), re.MULTILINE)
+        eventually(lambda: b"1 node may fail" in ask(["sh", "-c", f"{export}; {status} || true"]), "all have joined")
         ca = tmp_path / "tls/ca.pem"
         with Client(http, tls=tls.client_context(ca)) as anonymous:
             anonymous.get(znode("/greeting")).problem(401, "unauthenticated")

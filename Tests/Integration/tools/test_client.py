@@ -390,7 +390,7 @@ class TestTrouble:
         assert "--token" in run("get", "/a", "--cacert", own.ca, status=DENIED)
         assert run("get", "/a", "--cacert", own.ca, "--token", admin_token(ensemble[1])) == "x\n"
         assert "--cacert" in run("get", "/a", "--cacert", foreign.ca, status=DENIED)
-        assert "https" in run("get", "/a", status=UNAVAILABLE)
+        assert "--cacert" in run("get", "/a", status=UNAVAILABLE)
         ensemble[1].http.get(znode("/a")).expect(200)
 
 

@@ -192,7 +192,7 @@ def test_values_and_their_forms(shared, visit):
     page = visit(shared[1], "tree/odd")
     page.get_by_role("link", name="<img").click()
     expect(page.locator("pre.value")).to_have_text('{ "big": 12345678901234567890, "s": "<b>{," }')
-    expect(page.get_by_role("button", name="Edit")).to_have_count(0)
+    expect(page.get_by_role("button", name="Edit", exact=True)).to_have_count(0)
     put(shared[1], "/shop", json.dumps({"name": "Example shop", "owner": "team-web", "open": True}))
     page = visit(shared[1], "tree/shop")
     sign_in(page)
@@ -325,7 +325,7 @@ def test_it_returns_to_its_node_if_the_others_refuse_the_token(make_ensemble, vi
 
 def test_a_page_from_another_machine_sends_nothing_to_loopback(make_ensemble, visit):
     """Members behind a proxy announce loopback addresses, which mean the viewer's own machine."""
-    ensemble = make_ensemble(settings={"http.hosts": "remote.test", "http.anonymous": "read"})
+    ensemble = make_ensemble(settings={"http.hosts": "remote.test", "http.anonymous": "write"})
     node = ensemble.wait_sessions()[1]
     eventually(lambda: node.http.get("/").headers["Content-Security-Policy"].count("http://") == 3, "all are known")
     page, urls = visit(node, host="remote.test"), []

@@ -183,6 +183,7 @@ class TestMonitoring:
 
         assert command(follower, "ruok") == {"command": "ruok", "error": None}
         assert command(follower, "x") == {"command": "x", "error": "Unknown command: x"}
+        eventually(lambda: command(leader, "mntr")["synced_followers"] == 2, "both have joined")
         monitor = command(leader, "mntr")
         assert (monitor["command"], monitor["server_state"]) == ("monitor", "leader")
         assert (monitor["synced_followers"], monitor["quorum_size"]) == (2, 3)
