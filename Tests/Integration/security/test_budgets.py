@@ -5,6 +5,7 @@ import http.client
 import select
 import socket
 import statistics
+import struct
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -344,6 +345,8 @@ def test_one_client_cannot_use_up_the_memory_for_unfinished_requests(make_ensemb
         with socket.create_connection(("127.0.0.1", node.seat.http)) as connection:
             connection.sendall((head + body).encode())
             wait_received(node)
+            node.http.get("/livez").expect(200)
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     node.http.put(znode("/a"), "x" * 100_000, **bearer(token_of("writer"))).expect(201)
 
 
