@@ -1,7 +1,8 @@
 import Jute
 import Simulation
-import Storage
 import Testing
+
+@testable import Storage
 
 /// Folders that ZooKeeper has written, before us or between two of our starts.
 @Suite struct ForeignLogTests {
@@ -56,6 +57,13 @@ import Testing
                 #expect(read == zxids(1, 1...2), "cut at \(end), then \(padding) zeros")
             }
         }
+    }
+
+    @Test func `a log of the original does not become ours at the second start`() throws {
+        let torn = ForeignLogTests.file(records(1, 1...3), padding: 0).dropLast(5)
+        let member = try ForeignLogTests.member([(zxid(1, 1), Array(torn))])
+        try member.disk.replaceLostSidecars(in: member.recover().directory.logPath)
+        #expect(try !member.names().contains("aviary.log.100000001"))
     }
 
     @Test func `the next log may have the name of the record that was torn`() throws {

@@ -49,7 +49,7 @@ extension DataDirectory {
         var failed: [SnapshotName] = []
         var damage: [StorageError] = []
         let snapshot = try loadSnapshot(beginSnapshot, body, failed: &failed, damage: &damage)
-        if isOurs, isReplicated, !isReadOnly { try disk.replaceLostSidecar(in: logPath) }
+        if isOurs, isReplicated, !isReadOnly { try disk.replaceLostSidecars(in: logPath) }
         let recovery = try LogRecovery(on: disk, in: logPath)
         if snapshot == nil, recovery.beginsWithForeignLog {
             let problem =
@@ -168,7 +168,7 @@ extension DataDirectory {
             }
         }
         if let newest = try disk.logs(in: logPath).last(where: { !gone.contains($0) }) {
-            try disk.expectLog(newest, in: logPath)
+            try disk.expectLog(newest, in: logPath, isStart: true)
         } else {
             try disk.expectNoLog(in: logPath)
         }

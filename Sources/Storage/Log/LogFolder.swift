@@ -20,12 +20,24 @@ extension Disk {
 extension Disk {
     /// Writes the name of the newest log file into the marker. On return, both the log file's entry
     /// in the folder and the marker are durable.
-    func expectLog(_ newest: Zxid, in directory: String) throws(StorageError) {
+    ///
+    /// The marker also names the newest log file that ZooKeeper has written. This name changes only
+    /// at a start (`isStart`), because ZooKeeper may have used the folder in between.
+    func expectLog(_ newest: Zxid, in directory: String, isStart: Bool = false) throws(StorageError)
+    {
         // If the marker were written before this sync, a power failure could leave a marker that
         // names a missing file.
         try syncDirectory(directory)
-        if try expectedLog(in: directory) == newest { return }
-        try write(values: ["newest": FileNames.log(newest)], as: FileNames.begun, in: directory)
+        let marker = try content(of: directory + "/" + FileNames.begun).flatMap {
+            ChecksummedText($0)
+        }
+        var foreign = marker?["foreign"]
+        if isStart || foreign == nil {
+            foreign = try logsWithoutSidecar(in: directory).last.map { FileNames.log($0) }
+        }
+        let values: KeyValuePairs = ["newest": FileNames.log(newest), "foreign": foreign ?? "none"]
+        if values.allSatisfy({ marker?[$0.key] == $0.value }) { return }
+        try write(values: values, as: FileNames.begun, in: directory)
     }
 
     /// Removes the marker. Durable on return. Called before the log files are removed on purpose,
@@ -35,14 +47,28 @@ extension Disk {
         try syncDirectory(directory)
     }
 
-    /// Creates an empty sidecar if the log file in the marker has none. Without a sidecar, the file
-    /// would count as ZooKeeper's, and a damaged end would count as an unfinished write.
-    func replaceLostSidecar(in directory: String) throws(StorageError) {
-        guard let newest = try expectedLog(in: directory),
-            try exists(directory + "/" + FileNames.log(newest))
+    /// Creates an empty sidecar for each log file that Aviary has written, but that has none. Without
+    /// a sidecar, the file would count as ZooKeeper's. A damaged end would then count as an
+    /// unfinished write, also in all earlier files.
+    func replaceLostSidecars(in directory: String) throws(StorageError) {
+        guard
+            let marker = try content(of: directory + "/" + FileNames.begun).flatMap({
+                ChecksummedText($0)
+            }),
+            let newest = marker["newest"].flatMap(FileNames.log(named:)),
+            let name = marker["foreign"]
         else { return }
-        let sidecar = directory + "/" + FileNames.sidecar(newest)
-        if try !exists(sidecar) { try replaceContent(of: sidecar, with: []) }
+        let foreign = FileNames.log(named: name) ?? .zero
+        for log in try logsWithoutSidecar(in: directory) where foreign < log && log <= newest {
+            try replaceContent(of: directory + "/" + FileNames.sidecar(log), with: [])
+        }
+    }
+
+    private func logsWithoutSidecar(in directory: String) throws(StorageError) -> [Zxid] {
+        let names = Set(try names(in: directory))
+        return names.compactMap(FileNames.log(named:)).filter {
+            !names.contains(FileNames.sidecar($0))
+        }.sorted()
     }
 
     /// The log file whose name is in the marker. If no log file has this name or a higher one, the

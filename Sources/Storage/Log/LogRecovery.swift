@@ -192,7 +192,7 @@ struct LogRecovery {
                 }
                 outcome.repeatable[record.zxid] = checksum
             }
-            let missing = lastHere == nil && (file.sidecar?.previous ?? .zero) > outcome.last
+            let missing = lastHere == nil ? try previous(of: file) > outcome.last : false
             guard record.zxid.directlyFollows(outcome.last), !missing else {
                 try judgeGap(
                     record, path: path, in: file, last: lastHere ?? outcome.last, outcome: &outcome)
@@ -214,6 +214,17 @@ struct LogRecovery {
             }
         }
         return outcome.damage == nil
+    }
+
+    /// The last transaction that is known to come before a log file; `.zero` if none is known.
+    private func previous(of file: LogFile) throws(StorageError) -> Zxid {
+        if let previous = file.sidecar?.previous { return previous }
+        // The header is damaged. But the sidecar of the file before may tell where that file ended.
+        guard let earlier = sidecars.last(where: { $0 < file.name }), isTrusted(earlier),
+            let watermark = try disk.sidecar(of: earlier, in: directory)?.watermark,
+            watermark.offset > LogFormat.header.count
+        else { return .zero }
+        return watermark.zxid
     }
 
     private func judgeEnd(

@@ -175,3 +175,34 @@ def test_a_log_that_is_cut_and_has_lost_its_sidecar_does_not_count_as_whole(make
     )
     ensemble.start(3)
     writes.check()
+
+
+@pytest.mark.parametrize("is_newest", [True, False])
+def test_a_lost_sidecar_does_not_hide_later_damage_to_the_log_before(make_ensemble, is_newest):
+    ensemble = make_ensemble()
+    writes = Writes(ensemble).add(3, ensemble[3])
+    member = ensemble[2]
+
+    def restart_both():
+        ensemble.kill()
+        ensemble.start(2, 3).wait_ready()
+        writes.add(20, member)
+
+    restart_both()
+    victim = member.log_files()[-1]
+    restart_both()
+    bare = member.log_files()[-1]
+    if not is_newest:
+        restart_both()
+    member.kill()
+    bare.with_name("aviary." + bare.name).unlink()
+    restart_both()
+    ensemble.kill()
+    if is_newest:
+        victim.unlink()
+    else:
+        victim.write_bytes(victim.read_bytes()[:600])
+    ensemble.start(1, 2)
+    eventually(lambda: _lacks(member), "2 knows its loss")
+    ensemble.start(3)
+    writes.check()
