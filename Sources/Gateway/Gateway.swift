@@ -110,7 +110,7 @@ package final class Gateway: HTTPHandler {
             // body. Strangers must not use up the memory for bodies.
             var credentials = Credentials()
             do throws(Problem) {
-                _ = try admit(head, &credentials)
+                _ = try admit(head, &credentials, countsIfAdmitted: false)
                 if traits.contains(.uploads) { return try uploadPolicy() }
             } catch {
                 return .refuse(refuse(head, credentials, requestIDs.id(for: head.headers), error))
@@ -134,7 +134,7 @@ package final class Gateway: HTTPHandler {
     }
 
     package func isEssential(_ head: HTTPRequestHead) -> Bool {
-        Resource.traits(of: head).contains(.essential)
+        !Resource.traits(of: head).isDisjoint(with: [.essential, .renews])
     }
 
     // MARK: One request
@@ -154,13 +154,34 @@ package final class Gateway: HTTPHandler {
         // other connections. A long query can have a thousand paths. It takes long to parse them
         // and to begin a wait for each of them.
         let latest = ContinuousClock.now + options.requestTimeout
-        Self.queries.async {
-            if let response = self.begin(request, client, latest: latest) {
-                client.reply(response)
+        return postpone(request, Credentials(), requestIDs.id(for: request.headers)) {
+            reservation in
+            Self.queries.async {
+                reservation.end()
+                if let response = self.begin(request, client, latest: latest) {
+                    client.reply(response)
+                }
+                self.flush()
             }
-            self.flush()
         }
-        return nil
+    }
+
+    /// Calls `enqueue` if the budget has room for a request that begins later.
+    ///
+    /// - Returns: Nil, or else the refusal.
+    private func postpone(
+        _ request: HTTPRequest, _ credentials: Credentials, _ requestID: ArraySlice<UInt8>,
+        _ enqueue: (RequestBudget.Reservation) -> Void
+    ) -> HTTPResponse? {
+        do {
+            let share = try budget.share(
+                for: request, of: credentials.principal?.name, parameters: 0, isEssential: false)
+            enqueue(RequestBudget.Reservation(share))
+            return nil
+        } catch {
+            request.receiver?.abandon()
+            return refuse(request.head, credentials, requestID, error)
+        }
     }
 
     /// Begins to answer a request, on any thread.
@@ -182,11 +203,12 @@ package final class Gateway: HTTPHandler {
         let call: Call
         do throws(Problem) {
             if let latest, ContinuousClock.now > latest { throw Problem.queuedTooLong }
-            let match = try admitWithinRate(request.head, &credentials)
+            let match = try admit(request.head, &credentials, countsIfAdmitted: true)
             call = try Call(request, match, credentials, requestID, client, self)
         } catch  where error.code == .sessionExpired && !hasNewestSecret {
-            beginWithNewestSecret(request, client, requestID)
-            return nil
+            return postpone(request, credentials, requestID) {
+                beginWithNewestSecret(request, client, requestID, $0)
+            }
         } catch {
             request.receiver?.abandon()
             return refuse(request.head, credentials, requestID, error)
@@ -212,9 +234,10 @@ package final class Gateway: HTTPHandler {
         return result(call) { () throws(Problem) in try dispatch(call) }
     }
 
-    /// Like `admit`, and counts the request for `http.rate.max`, also if it is refused.
-    private func admitWithinRate(
-        _ head: HTTPRequestHead, _ credentials: inout Credentials
+    /// Like `admit`, and counts a refused request for `http.rate.max`. With `countsIfAdmitted`, also
+    /// counts an admitted one.
+    private func admit(
+        _ head: HTTPRequestHead, _ credentials: inout Credentials, countsIfAdmitted: Bool
     ) throws(Problem) -> MatchedRequest {
         let match: MatchedRequest
         do {
@@ -223,7 +246,9 @@ package final class Gateway: HTTPHandler {
             try rateLimit?.admit(head, credentials)
             throw error
         }
-        if !match.traits.contains(.essential) { try rateLimit?.admit(head, credentials) }
+        let isExempt =
+            match.traits.contains(.essential) && head.headers.byteCount <= RequestBudget.smallBytes
+        if countsIfAdmitted, !isExempt { try rateLimit?.admit(head, credentials) }
         return match
     }
 
@@ -231,10 +256,12 @@ package final class Gateway: HTTPHandler {
     /// session token seems to be forged, but another node may have signed it with a secret that is
     /// new.
     private func beginWithNewestSecret(
-        _ request: HTTPRequest, _ client: any Client, _ requestID: ArraySlice<UInt8>
+        _ request: HTTPRequest, _ client: any Client, _ requestID: ArraySlice<UInt8>,
+        _ reservation: RequestBudget.Reservation
     ) {
         node.linearize(timeout: options.requestTimeout) { outcome in
             Self.parsing.async {
+                reservation.end()
                 if outcome != .ready {
                     request.receiver?.abandon()
                     let problem = self.unconfirmed(outcome)

@@ -6,6 +6,8 @@ import Synchronization
 /// The limits of connections are not enough. A request that waits in a queue, or for a zxid, stays
 /// in memory after its client has disconnected. And a long URL needs much more memory than a short
 /// one.
+///
+/// A client gets at most half of the requests and of the memory that the other clients have left.
 package final class RequestBudget: Sendable {
     package struct Limits: Sendable {
         package var requests = 20_000
@@ -35,25 +37,38 @@ package final class RequestBudget: Sendable {
         fileprivate let budget: RequestBudget
         /// Nil if the request is small.
         fileprivate var memory: (client: String, bytes: Int)?
-        /// Nil if the request does not count for its address.
-        fileprivate var network: String?
+        /// Nil if the request does not count for its address and its client.
+        fileprivate var sender: (network: String, client: String)?
 
         deinit {
             budget.requests.subtract(1, ordering: .relaxed)
             if let memory { budget.bytes.withLock { $0.add(-memory.bytes, for: memory.client) } }
-            if let network { budget.byNetwork.withLock { $0.add(-1, for: network) } }
+            guard let sender else { return }
+            budget.counts.withLock { counts in
+                counts.networks.add(-1, for: sender.network)
+                counts.clients.add(-1, for: sender.client)
+            }
         }
+    }
+
+    /// The share of a request that waits in a queue before it has a `Call`.
+    final class Reservation: Sendable {
+        private let share: Mutex<Share?>
+
+        init(_ share: consuming Share) { self.share = Mutex(consume share) }
+
+        func end() { share.withLock { $0 = nil } }
     }
 
     /// The first requests do not count for their addresses. This saves a lock in normal operation.
     private static let uncounted = 256
     /// A request with a smaller head and body is limited only by the number of requests.
-    private static let smallBytes = 2 << 10
+    static let smallBytes = 2 << 10
 
     private let limits: Limits
     private let requests = Atomic(0)
     private let bytes = Mutex(Tally())
-    private let byNetwork = Mutex(Tally())
+    private let counts = Mutex((networks: Tally(), clients: Tally()))
 
     init(_ limits: Limits) {
         self.limits = limits
@@ -69,6 +84,7 @@ package final class RequestBudget: Sendable {
     func share(
         for request: HTTPRequest, of name: String?, parameters: Int, isEssential: Bool
     ) throws(Problem) -> Share {
+        var client: String { name.map { "name \($0)" } ?? request.head.peerNetwork }
         var share = Share(budget: self)
         let count = requests.add(1, ordering: .relaxed).newValue
         var isAllowed = count <= limits.requests
@@ -76,23 +92,24 @@ package final class RequestBudget: Sendable {
         if !isSmall {
             // The head is kept as it was sent, and also parsed.
             let size = 4 * request.headers.byteCount + 150 * parameters + request.body.count
-            let client = name.map { "name \($0)" } ?? request.head.peerNetwork
+            let client = client
             share.memory = (client, size)
             let fits = bytes.withLock { tally in
                 defer { tally.add(size, for: client) }
-                // A client gets at most half of the memory that the other clients have left free.
                 return tally.total + tally[client] < limits.bytes
             }
             if !fits { isAllowed = false }
         }
         if count > Self.uncounted {
-            let network = request.head.peerNetwork
-            share.network = network
-            let own = byNetwork.withLock { tally in
-                tally.add(1, for: network)
-                return tally[network]
+            let (network, client) = (request.head.peerNetwork, client)
+            share.sender = (network, client)
+            let fits = counts.withLock { counts in
+                counts.networks.add(1, for: network)
+                counts.clients.add(1, for: client)
+                return counts.networks[network] <= limits.perAddress
+                    && count + counts.clients[client] <= limits.requests
             }
-            if own > limits.perAddress { isAllowed = false }
+            if !fits { isAllowed = false }
         }
         guard isAllowed || isEssential && isSmall else {
             throw Problem(.busy, "This node, or your address, has too many unfinished requests.")

@@ -29,6 +29,8 @@ extension Gateway {
         let isMember = credentials.isMember || credentials.hasMemberCertificate
         if isMember, match.traits.contains(.forMembers) { return match }
         try credentials.require(match.operation?.role ?? .none)
+        // Even a read could otherwise push the earlier lines out of the audit log.
+        if match.operation?.traits.contains(.audited) == true { try gate.checkOrigin(head) }
         guard case .path(let path) = match.target else { return match }
         try credentials.requireWithinSubtree(path)
         // Some writes create missing parents. The client must not create those above its subtree.

@@ -55,7 +55,9 @@ extension Gateway {
             json.member("path", Self.auditText(head.rawPath))
             // Other clients might have put a secret into their queries.
             if kind == .administration, let query = head.rawQuery {
-                json.member("query", Self.auditText(query))
+                // Empty parameters must not push the others out of the line.
+                let parameters = query.split(separator: UInt8(ascii: "&"))
+                json.member("query", Self.auditText(Array(parameters.joined(separator: "&".utf8))))
             }
             json.member("status", response.status)
             json.member("outcome", problem?.name ?? "ok")

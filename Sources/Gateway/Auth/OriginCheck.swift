@@ -61,12 +61,21 @@ package final class OriginCheck: Sendable {
                     || hosts.contains("*" + name.drop { $0 != "." })
             else { throw Problem(.misdirected) }
         }
-        if isRead { return }
+        if !isRead { try checkOrigin(head) }
+    }
+
+    /// Refuses a request that a foreign web page has caused.
+    func checkOrigin(_ head: HTTPRequestHead) throws(Problem) {
         let stated = head.headers.values("Origin")
-        if stated.isEmpty { return }
-        guard stated.count == 1, let text = String(ascii: stated[0]),
-            isAllowed(text.lowercased(), host: host)
-        else { throw Problem(.forbidden, "Web pages of this origin may not change anything here.") }
+        if stated.isEmpty {
+            // For an image or a link, a browser sends no origin, but it says that the page is foreign.
+            guard let site = head.headers["Sec-Fetch-Site"], isSame(site.suffix(5), as: "-site")
+            else { return }
+        } else if stated.count == 1, let origin = String(ascii: stated[0])?.lowercased() {
+            let host = head.headers["Host"].flatMap { String(ascii: $0)?.lowercased() }
+            if isAllowed(origin, host: host) { return }
+        }
+        throw Problem(.forbidden, "Web pages of this origin may not do this here.")
     }
 
     /// Whether the header `Host` has a loopback name.

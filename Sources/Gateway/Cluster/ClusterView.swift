@@ -183,6 +183,9 @@ struct ClusterMember: Equatable, Sendable {
             // The member has an open election connection, but has never answered over HTTP. Perhaps
             // it is a ZooKeeper server. So assume that it follows the leader.
             role = isVoter ? "follower" : "observer"
+        } else if !wasHeard, status.connected.contains(id) {
+            // Members learn each other's HTTP addresses only after the first election.
+            role = Status.Role.looking.rawValue
         }
     }
 }

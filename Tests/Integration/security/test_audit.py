@@ -110,6 +110,17 @@ def test_a_change_that_fails_has_a_line_with_its_problem(node):
     check(node, ADMINISTRATION, answer, "PUT", "/v1/recovery/flag", "root", "admin", "not-held")
 
 
+def test_a_foreign_page_cannot_fill_the_log_with_exports(node):
+    node.http.get(tree("/absent"), Origin="https://evil.test", **ROOT).problem(403, "forbidden")
+    node.http.get(tree("/absent"), Sec_Fetch_Site="cross-site", **ROOT).problem(403, "forbidden")
+    node.http.get(tree("/absent"), Sec_Fetch_Site="none", **ROOT).problem(404, "no-node")
+
+
+def test_padding_does_not_hide_a_parameter(node):
+    answer = node.http.get("/v1/tree/absent?" + "&" * 1_100 + "depth=1", **ROOT)
+    assert audit_line(node, ADMINISTRATION, answer)["query"] == "depth=1"
+
+
 def test_each_refusal_has_a_line(node):
     def refused(answer, status, *fields, **more):
         outcome = answer.expect(status).json["code"]

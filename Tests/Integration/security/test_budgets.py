@@ -318,10 +318,53 @@ def test_each_name_and_each_address_has_its_own_request_rate(make_ensemble, tmp_
         eventually(lambda: one.get(znode("/"), **alice).status == 200, "it is served again", 5)
 
 
-def test_refused_requests_count_for_the_rate(make_ensemble):
+@pytest.mark.parametrize("size", [0, 2_000])
+def test_refused_requests_count_for_the_rate(make_ensemble, size):
     node = make_ensemble(ALONE, {"http.rate.max": 5, "http.anonymous": "none"})[1]
     with client_from("127.0.0.2", node) as stranger:
-        assert {stranger.get(znode("/")).status for _ in range(60)} == {401, 429}
+        assert {stranger.put(znode("/a"), "x" * size).status for _ in range(60)} == {401, 429}
+
+
+def leave_after(node, request):
+    with socket.create_connection(("127.0.0.1", node.seat.http)) as connection:
+        connection.sendall(request.encode())
+        wait_received(node)
+        node.http.get("/livez").expect(200)
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+
+
+def test_one_client_cannot_use_up_the_number_of_unfinished_requests(make_ensemble, tmp_path):
+    tokens = write_tokens(tmp_path / "tokens", reader="read", writer="write")
+    settings = {"http.connections.max": 200, "http.waits.max": 100, "http.request.timeout": "60s"}
+    node = make_ensemble(ALONE, {"http.tokens": tokens, **settings})[1]
+    reader = f"Authorization: Bearer {token_of('reader')}\r\nAviary-Min-Zxid: 00000001ffffff00"
+    for _ in range(420):
+        leave_after(node, f"GET /v1/znodes/ HTTP/1.1\r\nHost: localhost\r\n{reader}\r\n\r\n")
+    node.http.put(znode("/a"), **bearer(token_of("writer"))).expect(201)
+
+
+def test_long_queries_of_strangers_count_while_they_wait(make_ensemble):
+    node = make_ensemble(ALONE, {"http.memory.max": "32MiB", "http.anonymous": "none"})[1]
+    before = node.process.peak_memory_bytes()
+    request = f"GET /livez?{'a&' * 7_900} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode()
+    for _ in range(6_000):
+        with socket.create_connection(("127.0.0.1", node.seat.http)) as connection:
+            connection.sendall(request)
+            time.sleep(0.0002)
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    assert node.process.peak_memory_bytes() - before < 40 * MIB
+
+
+def test_requests_with_a_forged_session_count_while_they_wait(make_ensemble):
+    ensemble = make_ensemble(settings={"http.memory.max": "32MiB", "tickTime": 6_000}).wait_sessions()
+    node, target = ensemble.leader(), "/v1/znodes/" + "n" * 15_000
+    for follower in ensemble.followers():
+        follower.process.pause()
+    forged = "Aviary-Session: 0100000000000001." + "0" * 32
+    for _ in range(200):
+        leave_after(node, f"GET {target} HTTP/1.1\r\nHost: localhost\r\n{forged}\r\n\r\n")
+    node.http.get(target).problem(429, "busy")
+    ensemble.kill()
 
 
 def test_the_bodies_of_strangers_use_no_memory(make_ensemble, send, tmp_path):
@@ -342,17 +385,14 @@ def test_one_client_cannot_use_up_the_memory_for_unfinished_requests(make_ensemb
         f"Authorization: Bearer {token_of('reader')}\r\nAviary-Min-Zxid: 00000001ffffff00\r\n\r\n"
     )
     for _ in range(20):
-        with socket.create_connection(("127.0.0.1", node.seat.http)) as connection:
-            connection.sendall((head + body).encode())
-            wait_received(node)
-            node.http.get("/livez").expect(200)
-            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        leave_after(node, head + body)
     node.http.put(znode("/a"), "x" * 100_000, **bearer(token_of("writer"))).expect(201)
 
 
 def test_health_metrics_and_members_are_served_at_the_limit_of_connections(make_ensemble, send):
     ensemble = make_ensemble(settings={"http.connections.max": 10, "http.waits.max": 10})
-    node, streams = ensemble[1], []
+    node, streams = ensemble.wait_sessions()[1], []
+    session = node.http.post("/v1/sessions", {"timeout": "40s"}).expect(201).json
 
     def is_full():
         connection = send(node)
@@ -378,6 +418,8 @@ def test_health_metrics_and_members_are_served_at_the_limit_of_connections(make_
     with node.client() as client:
         client.get(znode("/")).problem(429, "busy")
     check_essentials(node)
+    with node.client() as client:
+        client.post(f"/v1/sessions/{session['id']}/keepalive", Aviary_Session=session["token"]).expect(200)
     before = reports()
     eventually(lambda: reports() >= before + 4, "the other members still get its status", 15, 0.1)
     for stream in streams:
