@@ -71,7 +71,7 @@ let package = Package(
         // The allocator, from Debian's libjemalloc-dev.
         .systemLibrary(
             name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
-        // Two calls of the system that Swift cannot make.
+        // Calls of the system that Swift cannot make.
         .systemLibrary(name: "CProcess"),
         // libmicrohttpd, from Debian's libmicrohttpd-dev.
         .systemLibrary(

@@ -52,7 +52,10 @@ extension OpenedNode {
         }
         if let identity = directory.identity, identity.node != settings.id {
             throw .layout(
-                "the data belong to node \(identity.node), and this is node \(settings.id)")
+                """
+                the data belong to node \(identity.node), and this is node \(settings.id): correct \
+                myid, or empty the data directory to join as a new member
+                """)
         }
         var options = DataTree.Options()
         options.extendedTypes = settings.replica.extendedTypes

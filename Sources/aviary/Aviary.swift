@@ -67,6 +67,7 @@ enum Program {
         // Ignore SIGPIPE. Otherwise the process would end when it writes to a pipe or a connection
         // whose reader has closed it.
         signal(SIGPIPE, SIG_IGN)
+        Keeper.runIfRequested()
         // ArgumentParser would only say that there are unexpected arguments.
         let names = Aviary.configuration.subcommands.map { $0._commandName }
         if let name = CommandLine.arguments.dropFirst().first, !name.hasPrefix("-"),

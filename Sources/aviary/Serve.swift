@@ -1,4 +1,5 @@
 import ArgumentParser
+import CProcess
 import Foundation
 import Logging
 import Node
@@ -58,6 +59,9 @@ struct Serve: AsyncParsableCommand {
             while true {
                 let member = try await Member.start(
                     configuration, logger: logger, onRestart: { told.yield(.restart) })
+                if !aviary_notify_ready() {
+                    logger.warning("cannot tell systemd that the node has started")
+                }
                 var order = await orders.next()
                 while order == .reload {
                     logger.info("SIGHUP: reading the configuration, certificates and tokens again")

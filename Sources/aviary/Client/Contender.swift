@@ -87,7 +87,7 @@ struct Contender: Sendable {
             Task { _ = lost.yield("its session cannot be renewed: \(await renewal.value)") },
             Task {
                 if await client.isDeleted(znode, after: entry[cell: "zxid"]) {
-                    lost.yield("its entry was deleted")
+                    lost.yield("its entry was deleted or has expired")
                 }
             },
             Task {

@@ -22,6 +22,14 @@ struct Descendant {
         return found
     }
 
+    /// Returns when all have ended.
+    static func killAll() {
+        while case let left = all(), !left.isEmpty {
+            for process in left { kill(process.pid, SIGKILL) }
+            usleep(20_000)
+        }
+    }
+
     /// Nil if the process has ended.
     private init?(_ pid: pid_t) {
         // The line is `pid (name) state parent group …`. The name can contain any byte.

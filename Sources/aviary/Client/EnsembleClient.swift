@@ -45,7 +45,9 @@ final class EnsembleClient: Sendable {
             for index in endpoints.indices.map({ ($0 + first) % endpoints.count }) {
                 do throws(ClientFailure) {
                     let answer = try await attempt(request, endpoints[index], round: round)
-                    preferred.store(index, ordering: .relaxed)
+                    // A node without a leader learns of no changes. So do not wait there again.
+                    let isCutOff = answer.headers.first(name: "Aviary-Role") == "looking"
+                    preferred.store(isCutOff ? index + 1 : index, ordering: .relaxed)
                     return answer
                 } catch  where error.isTemporary && !Task.isCancelled {
                     reasons[index] = "\(endpoints[index]): \(error)"
@@ -65,8 +67,8 @@ final class EnsembleClient: Sendable {
         let hasService = FileManager.default.fileExists(atPath: "/etc/aviary/aviary.cfg")
         let start =
             hasService
-            ? "Check the service (`systemctl status aviary`)" : "Start nodes (`aviary local`)"
-        return start + ", or name the right nodes with --endpoints or AVIARY_ENDPOINTS."
+            ? "check `systemctl status aviary`." : "start some with `aviary local`."
+        return "Name the right nodes with --endpoints or AVIARY_ENDPOINTS, or " + start
     }
 
     /// Like `send`, but continues until a node answers. Unless `isQuiet`, reports an outage once.
@@ -122,7 +124,9 @@ final class EnsembleClient: Sendable {
             if case .file = request.body { failure.isTemporary = false }
         case .failure(let error) where error.stage == .refusedCertificate:
             failure = ClientFailure(
-                .denied, "\(endpoint): \(error.reason); see --cacert and --cert")
+                .denied,
+                "\(endpoint): \(error.reason.trimmingCharacters(in: [" ", "."])); see --cacert and --cert"
+            )
         case .failure(let error)
         where error.stage == .connecting || error.stage == .sent && request.isRepeatable:
             failure = ClientFailure(.unavailable, error.reason)

@@ -22,7 +22,12 @@ struct Endpoint: Equatable, Sendable, CustomStringConvertible {
             let address = PeerAddress(parsing: host) ?? PeerAddress(parsing: "\(host):\(port)")
         else { return nil }
         self.address = address
-        hasTLS = scheme.map { $0 == "https" } ?? (prefersTLS || !address.host.isLoopbackHost)
+        // The system may ask the DNS for names such as `a.localhost` and `127.0.0.08`.
+        let isLocal =
+            ["localhost", "::1"].contains(address.host)
+            || address.host.wholeMatch(
+                of: /127(\.(0|[1-9][0-9]?|1[0-9][0-9]|2[0-4][0-9]|25[0-5])){3}/) != nil
+        hasTLS = scheme.map { $0 == "https" } ?? (prefersTLS || !isLocal)
     }
 
     var description: String { (hasTLS ? "https://" : "http://") + address.description }

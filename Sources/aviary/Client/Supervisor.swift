@@ -17,8 +17,6 @@ final class Supervisor: Sendable {
         // After `nohup`, SIGHUP must stay ignored, here and in the command.
         let hangup = aviary_is_signal_ignored(SIGHUP) ? [] : [SIGHUP]
         signals = Signals([SIGINT, SIGTERM, SIGQUIT] + hangup)
-        // A process whose parent has ended becomes a child of this one, so it can still be found.
-        aviary_adopt_orphans()
     }
 
     /// Sets the action that gives up whatever this process holds in the ensemble.
@@ -66,6 +64,14 @@ final class Supervisor: Sendable {
 
     private func end(_ status: Int32) async -> Never {
         await state.withLock { $0.cleanUp }?()
+        // A shell stops its script after Ctrl-C only if the signal has ended the command.
+        if status == 128 + SIGINT {
+            var all = sigset_t()
+            sigfillset(&all)
+            signal(SIGINT, SIG_DFL)
+            pthread_sigmask(SIG_UNBLOCK, &all, nil)
+            raise(SIGINT)
+        }
         exit(status)
     }
 }

@@ -213,6 +213,20 @@ class TestChanges:
             "events has printed all",
         )
 
+    def test_watch_leaves_a_node_that_has_no_leader(self, make_networked_ensemble, make_shell):
+        ensemble = make_networked_ensemble(settings={"tickTime": 500}).wait_sessions()
+        lonely, others = ensemble.followers()[0], [ensemble.leader(), ensemble.followers()[1]]
+        run = make_shell([lonely, *others])
+        run.env["AVIARY_ENDPOINTS"] = ",".join(f"http://{member.http.host}:7181" for member in [lonely, *others])
+        with ensemble.network.at():
+            run("set", "/color", "old")
+            watcher = run.start("watch", "/color")
+        eventually(lambda: "old" in watcher.output(), "it watches")
+        for other in others:
+            ensemble.cut(lonely, other)
+        eventually(lambda: others[0].http.put(znode("/color"), "new").status == 200, "it is written")
+        eventually(lambda: "new" in watcher.output(), "it has the new value", 60)
+
     def test_watch_runs_a_command(self, run, tmp_path):
         run("set", "/c/a", "1")
         run.start("watch", "/c/a", "--", "sh", "-c", 'cat > value; echo "$AVIARY_PATH" >> value')
@@ -251,25 +265,35 @@ class TestLocks:
     def test_the_command_can_use_the_terminal(self, run):
         command = ("lock", "/tty", "--", "sh", "-c", "echo ready; read status; exit $status")
         assert on_terminal(run, *command, answer=("ready", "9\n"))[0] == 9
-        assert on_terminal(run, *command, answer=("ready", "\x03"))[0] == 128 + signal.SIGINT
+        assert on_terminal(run, *command, answer=("ready", "\x03"))[0] == -signal.SIGINT
         assert run("ls", "/tty") == ""
 
     @pytest.mark.parametrize("has_terminal", [False, True])
-    @pytest.mark.parametrize("event", ["aviary rm -r /family", "kill $PPID", "kill -9 $PPID"])
-    def test_no_process_of_the_command_outlives_the_lock(self, run, tmp_path, has_terminal, event):
+    @pytest.mark.parametrize(
+        "event", ["aviary rm -r /family", "kill $holder", "kill -9 $holder", "kill $holder; sleep 0.1; kill -9 $holder"]
+    )
+    @pytest.mark.parametrize("start", ["sh worker &", "(timeout 60 sh worker &);"])
+    def test_no_process_of_the_command_outlives_the_lock(self, run, tmp_path, has_terminal, event, start):
         """The command is a wrapper, and its worker needs time to stop."""
-        (tmp_path / "worker").write_text("trap 'sleep 0.3; touch stopped; exit' TERM; trap '' HUP; echo $$ > pid; while :; do sleep 0.1; done")
-        script = f"sh worker & until [ -s pid ]; do sleep 0.1; done; {event}; wait"
-        command = ("lock", "/family", *SHORT, "--", "sh", "-c", script)
+        (tmp_path / "worker").write_text(
+            "trap 'trap \"\" TERM; sleep 0.3; touch stopped; exit' TERM; echo $$ > pid; while :; do sleep 0.1; done"
+        )
+        script = f"{start} until [ -s pid ]; do sleep 0.1; done; holder=$(cat holder); (trap '' TERM; {event}); sleep 60"
+        holder = ("sh", "-c", 'echo $$ > holder; exec "$@"', "sh", "aviary", "lock", "/family", *SHORT, "--", "sh", "-c", script)
+        # The next holder checks the worker.
+        both = '"$@"; aviary lock /family -- test -e stopped'
         if has_terminal:
-            # The shell keeps the terminal open, as a user's shell does.
-            on_terminal(run, "-c", '"$@"; while kill -0 $(cat pid); do sleep 0.1; done', "sh", "aviary", *command, program="/bin/sh")
+            assert on_terminal(run, "-c", both, "sh", *holder, program="/bin/sh")[0] == 0
         else:
-            run.start(*command).wait(30)
-        pid = run.wait_for_pid()
-        if "-9" in event:
-            run("lock", "/family", "--", "true")
-        assert not is_running(pid) and (tmp_path / "stopped").exists()
+            subprocess.run(["sh", "-c", both, "sh", *holder], env=run.env, cwd=tmp_path, start_new_session=True, timeout=50, check=True)
+
+    def test_a_second_ctrl_c_ends_background_processes(self, run):
+        command = ("lock", "/background", "--", "sh", "-c", "sleep 100 & sleep 0.2; kill -INT $$")
+        assert on_terminal(run, *command, answer=("Ctrl-C sends", "\x03"))[0] == -signal.SIGINT
+
+    def test_a_program_with_its_own_session_is_stopped(self, run):
+        command = ("lock", "/session", "--", "setsid", "sh", "-c", "aviary rm -r /session; exec sleep 100")
+        assert on_terminal(run, *command)[0] == LOST
 
     def test_a_command_with_redirected_input_can_ask_for_a_password(self, run):
         script = "echo | aviary lock /password -- sh -c 'echo ready; read status < /dev/tty; exit $status'"
@@ -280,7 +304,7 @@ class TestLocks:
             return subprocess.run(["bash", "-c", script], env=run.env, cwd=tmp_path, capture_output=True, timeout=60, check=False)
 
         assert shell("trap '' CHLD; exec aviary lock /same -- sh -c 'exit 3'").returncode == 3
-        assert shell("nohup aviary lock /same -- sh -c 'kill -HUP $PPID $$; sleep 0.3; echo alive'").stdout == b"alive\n"
+        assert shell("H=$$ exec nohup aviary lock /same -- sh -c 'kill -HUP $H $$; sleep 0.3; echo alive'").stdout == b"alive\n"
         assert shell("""V=$'\\xff' aviary lock /same -- sh -c 'printf %s "$0$V"' $'\\xe9'""").stdout == b"\xe9\xff"
         assert shell("echo 'echo $1' > plain; chmod +x plain; aviary lock /same -- ./plain x").stdout == b"x\n"
         assert shell("aviary set /bytes $'\\xfe'; aviary get /bytes --raw").stdout == b"\xfe"

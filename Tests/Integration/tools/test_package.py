@@ -212,7 +212,7 @@ def test_the_hardening_leaves_the_node_what_it_needs(machine):
 
 def test_three_installed_nodes_become_an_ensemble(packages, tmp_path):
     """The commands of the page, on three machines whose nodes have already run alone."""
-    making, joining = blocks(PAGE, "Three machines", "sh")
+    making, joining, asking = blocks(PAGE, "Three machines", "sh")
     subprocess.run(
         ["bash", "-ec", f'aviary() {{ "{aviary.binary()}" "$@"; }}\n{making.text}'],
         cwd=tmp_path,
@@ -242,3 +242,4 @@ def test_three_installed_nodes_become_an_ensemble(packages, tmp_path):
             return cluster["healthy"] and cluster["failureTolerance"] == 1
 
         eventually(is_healthy, "all three are in the ensemble", timeout=60)
+        assert "leads" in machines["c"].run(f"cd /tmp\n{asking.text.rstrip()} || [ $? = 1 ]")
