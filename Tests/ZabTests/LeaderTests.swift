@@ -360,6 +360,23 @@ import Testing
         #expect(leader.peer.state.standing?.canLead == false)
     }
 
+    /// Each write is soon committed after the one before it, but they all wait longer and longer.
+    @Test func `a leader steps down if its disk falls further and further behind`() {
+        var leader = PeerHarness(id: 3)
+        let follower = leader.lead(with: [1])[0]
+        var seconds: UInt32 = 0
+        while leader.status.role == .leading, seconds < 60 {
+            seconds += 1
+            for _ in 0..<4 { leader.propose() }
+            leader.acknowledge(zxid(1, 4 * seconds), on: follower)
+            leader.step(
+                .logged(through: zxid(1, seconds), generation: leader.peer.state.generation))
+            leader.pass(1_000)
+        }
+        #expect((10...30).contains(seconds))
+        #expect(leader.peer.state.standing?.canLead == false)
+    }
+
     /// The network may drop large packets only. With small messages alone, the leader would keep
     /// its quorum, and no large write would ever arrive.
     @Test func `LEADERINFO, PING and their answers are larger than a packet of any network`() {

@@ -30,6 +30,7 @@ extension Leader {
 
     mutating func extendDeadlines(by duration: Milliseconds) {
         phaseDeadline += duration
+        sample.since += duration
         for connection in connections { followers[connection]?.deadline += duration }
     }
 
@@ -42,9 +43,12 @@ extension Leader {
             pending = oldest
             pendingSince = state.now
         }
+        if sample.zxid <= state.history.lastCommitted {
+            sample = (state.history.lastLogged, state.now)
+        }
         // A follower with such a slow disk would be disconnected. Perhaps the other voters can form
         // a quorum with each other, although this leader does not reach enough of them.
-        if state.now - pendingSince >= state.timing.syncPeriod, state.history.durable < oldest,
+        if state.now - sample.since >= state.timing.syncPeriod, state.history.durable < sample.zxid,
             state.ensemble.quorum.isQuorum(state.ensemble.voters.subtracting([state.id]))
         {
             // This counts as a repeated failure, so the others prefer another candidate.

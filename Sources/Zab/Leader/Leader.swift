@@ -109,6 +109,8 @@ struct Leader: Sendable {
     /// When the time limit for the commit of `pending` began. It begins again when a learner
     /// receives a part of the leader's whole state.
     var pendingSince: Milliseconds
+    /// A transaction that was the newest one at this time. It shows how long a write waits in all.
+    var sample: (zxid: Zxid, since: Milliseconds) = (.zero, 0)
 
     init(_ state: inout PeerState) {
         initialEnd = state.end
