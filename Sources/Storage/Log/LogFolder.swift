@@ -47,8 +47,8 @@ extension Disk {
         try syncDirectory(directory)
     }
 
-    /// Creates an empty sidecar for each log file that Aviary has written, but that has none. Without
-    /// a sidecar, the file would count as ZooKeeper's. A damaged end would then count as an
+    /// Creates an empty sidecar for each log file that Aviary has written, but that has none.
+    /// Without a sidecar, the file would count as ZooKeeper's. A damaged end would then count as an
     /// unfinished write, also in all earlier files.
     func replaceLostSidecars(in directory: String) throws(StorageError) {
         guard

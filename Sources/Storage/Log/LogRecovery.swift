@@ -203,7 +203,7 @@ struct LogRecovery {
         }
         guard let end = scanner.end else { return true }
         if isTrusted(file.name) {
-            judgeEnd(
+            try judgeEnd(
                 end, of: file, scanner: scanner,
                 last: lastHere ?? file.sidecar?.previous ?? outcome.last, outcome: &outcome)
         } else {
@@ -230,7 +230,7 @@ struct LogRecovery {
     private func judgeEnd(
         _ end: LogFileScanner.End, of file: LogFile, scanner: LogFileScanner, last: Zxid,
         outcome: inout Outcome
-    ) {
+    ) throws(StorageError) {
         let start = LogFormat.header.count
         let synced = file.sidecar?.watermark?.offset ?? start
         let isBelowWatermark = end.offset < synced && synced > start
@@ -238,7 +238,10 @@ struct LogRecovery {
         // file is created. If the disk has damaged the header, it is unknown how much of the log
         // was synced.
         let isSidecarRotten = file.sidecar?.previous == nil
-        let isTorn = end.problem != nil && end.problem != .hole
+        var isTorn = end.problem != nil && end.problem != .hole
+        if isSidecarRotten, end.problem == .hole {
+            isTorn = try hasData(after: end.offset, in: scanner.path)
+        }
         if !isBelowWatermark && !(isSidecarRotten && isTorn) {
             if end.offset <= start {
                 outcome.repairs.append(.remove(log: file.name))
@@ -253,6 +256,17 @@ struct LogRecovery {
             expected: file.sidecar?.record(at: end.offset))
         outcome.isBoundKnown = outcome.isBoundKnown && !isSidecarRotten
         setAside(file.name, from: end.offset, last: last, outcome: &outcome)
+    }
+
+    /// Whether a file has other bytes than zeros from this offset on.
+    private func hasData(after offset: Int, in path: String) throws(StorageError) -> Bool {
+        let file = try disk.open(path, .read)
+        let (size, step) = (try file.size(), 1 << 20)
+        for start in stride(from: offset, to: size, by: step) {
+            let bytes = try file.read(min(step, size - start), at: start)
+            if bytes.contains(where: { $0 != 0 }) { return true }
+        }
+        return false
     }
 
     private func setAside(

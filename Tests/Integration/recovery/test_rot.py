@@ -159,7 +159,8 @@ def _lacks(member):
     return state["state"] in ("repairing", "stranded") and state["cause"] == "lost-data"
 
 
-def test_a_log_that_is_cut_and_has_lost_its_sidecar_does_not_count_as_whole(make_ensemble):
+@pytest.mark.parametrize("damage", ["cut", "hole"])
+def test_a_damaged_log_that_has_lost_its_sidecar_does_not_count_as_whole(make_ensemble, damage):
     ensemble = make_ensemble()
     writes = Writes(ensemble).add(3, ensemble[3])
     ensemble[1].kill()
@@ -168,7 +169,12 @@ def test_a_log_that_is_cut_and_has_lost_its_sidecar_does_not_count_as_whole(make
     log = ensemble[2].log_files()[-1]
     log.with_name("aviary." + log.name).unlink()
     content = log.read_bytes().rstrip(b"\0")
-    log.write_bytes(content[: content.index(b"/w00030") + 3])
+    if damage == "cut":
+        log.write_bytes(content[: content.index(b"/w00030") + 3])
+    else:
+        # Twelve bytes before a record are its checksum and its length.
+        header = records(log)[30].start - 12
+        log.write_bytes(content[:header] + bytes(512) + content[header + 512 :])
     ensemble.start(1, 2)
     eventually(
         lambda: ensemble[2].http.get("/v1/recovery").json["cause"] == "lost-data", "2 knows its loss"
