@@ -48,7 +48,9 @@ final class Call: Sendable {
         self.credentials = credentials
         receivedAt = request.head.contentLength == 0 ? request.head.receivedAt : .now
         // A client that has lost the role for sessions must not be able to keep its session alive.
-        session = try credentials.role < .write ? nil : gateway.session(request.headers)
+        // And a request that is served above all limits must not wait for a session.
+        let ignoresSession = credentials.role < .write || match.traits.contains(.essential)
+        session = try ignoresSession ? nil : gateway.session(request.headers)
         fence = try Fence.parse(request.headers)
         if let fence { try credentials.requireWithinSubtree(fence.lock) }
         wait =

@@ -234,8 +234,8 @@ package final class Gateway: HTTPHandler {
         return result(call) { () throws(Problem) in try dispatch(call) }
     }
 
-    /// Like `admit`, and counts a refused request for `http.rate.max`. With `countsIfAdmitted`, also
-    /// counts an admitted one.
+    /// Like `admit`, and counts a refused request for `http.rate.max`. With `countsIfAdmitted`,
+    /// also counts an admitted one.
     private func admit(
         _ head: HTTPRequestHead, _ credentials: inout Credentials, countsIfAdmitted: Bool
     ) throws(Problem) -> MatchedRequest {

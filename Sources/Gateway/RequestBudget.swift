@@ -61,7 +61,7 @@ package final class RequestBudget: Sendable {
     }
 
     /// The first requests do not count for their addresses. This saves a lock in normal operation.
-    private static let uncounted = 256
+    private var uncounted: Int { min(256, limits.requests / 8) }
     /// A request with a smaller head and body is limited only by the number of requests.
     static let smallBytes = 2 << 10
 
@@ -100,7 +100,7 @@ package final class RequestBudget: Sendable {
             }
             if !fits { isAllowed = false }
         }
-        if count > Self.uncounted {
+        if count > uncounted {
             let (network, client) = (request.head.peerNetwork, client)
             share.sender = (network, client)
             let fits = counts.withLock { counts in

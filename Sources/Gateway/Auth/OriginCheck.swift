@@ -68,7 +68,8 @@ package final class OriginCheck: Sendable {
     func checkOrigin(_ head: HTTPRequestHead) throws(Problem) {
         let stated = head.headers.values("Origin")
         if stated.isEmpty {
-            // For an image or a link, a browser sends no origin, but it says that the page is foreign.
+            // For an image or a link, a browser sends no origin, but it says that the page is
+            // foreign.
             guard let site = head.headers["Sec-Fetch-Site"], isSame(site.suffix(5), as: "-site")
             else { return }
         } else if stated.count == 1, let origin = String(ascii: stated[0])?.lowercased() {

@@ -325,6 +325,11 @@ def test_refused_requests_count_for_the_rate(make_ensemble, size):
         assert {stranger.put(znode("/a"), "x" * size).status for _ in range(60)} == {401, 429}
 
 
+def test_a_health_check_never_waits_for_a_session(make_ensemble):
+    node = make_ensemble(ALONE)[1]
+    node.http.get("/livez", Aviary_Session="0100000000000001." + "0" * 32).expect(200)
+
+
 def leave_after(node, request):
     with socket.create_connection(("127.0.0.1", node.seat.http)) as connection:
         connection.sendall(request.encode())
@@ -335,10 +340,10 @@ def leave_after(node, request):
 
 def test_one_client_cannot_use_up_the_number_of_unfinished_requests(make_ensemble, tmp_path):
     tokens = write_tokens(tmp_path / "tokens", reader="read", writer="write")
-    settings = {"http.connections.max": 200, "http.waits.max": 100, "http.request.timeout": "60s"}
+    settings = {"http.connections.max": 100, "http.waits.max": 50, "http.request.timeout": "60s"}
     node = make_ensemble(ALONE, {"http.tokens": tokens, **settings})[1]
     reader = f"Authorization: Bearer {token_of('reader')}\r\nAviary-Min-Zxid: 00000001ffffff00"
-    for _ in range(420):
+    for _ in range(220):
         leave_after(node, f"GET /v1/znodes/ HTTP/1.1\r\nHost: localhost\r\n{reader}\r\n\r\n")
     node.http.put(znode("/a"), **bearer(token_of("writer"))).expect(201)
 
