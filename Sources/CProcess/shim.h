@@ -15,6 +15,11 @@ static inline void aviary_adopt_orphans(void) {
     prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
 }
 
+/// Sets the name that `ps` and `pgrep` use.
+static inline void aviary_name_process(const char *name) {
+    prctl(PR_SET_NAME, name, 0, 0, 0);
+}
+
 static inline bool aviary_is_signal_ignored(int number) {
     struct sigaction action;
     return sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN;

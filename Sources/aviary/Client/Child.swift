@@ -25,8 +25,10 @@ final class Child: Sendable {
         defer { close(pipe.reading) }
         // The keeper inherits this end.
         _ = fcntl(pipe.reading, F_SETFD, 0)
+        let inherited = Keeper.inherited.map(String.init).joined(separator: ",")
+        // Signals for the command must not end the keeper, so it blocks them from its start.
         var spawn = Spawn(
-            arguments: [Keeper.name, "\(pipe.reading)"].map { Array($0.utf8) }
+            arguments: [Keeper.name, "\(pipe.reading)", inherited].map { Array($0.utf8) }
                 + cStrings(CommandLine.unsafeArgv).suffix(command.count),
             blockedSignals: [SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTTOU])
         for (name, value) in variables {

@@ -6,7 +6,8 @@ import TLS
 
 /// Sends requests to whichever node can serve them.
 ///
-/// A write goes to another node only if it certainly had no effect, or if it is marked as repeatable.
+/// A write goes to another node only if it certainly had no effect, or if it is marked as
+/// repeatable.
 final class EnsembleClient: Sendable {
     private let endpoints: [Endpoint]
     /// Added to every request.

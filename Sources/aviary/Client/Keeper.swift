@@ -6,15 +6,18 @@ import Synchronization
 /// command and all its processes. Otherwise they would continue when their lock has expired.
 ///
 /// The keeper is this program under another name, so that `pkill aviary` does not reach it. Its
-/// arguments are the descriptor of a pipe, and the command. Each byte from the pipe is a signal for
-/// the command's processes. The keeper ends with the command's exit status.
+/// arguments are the descriptor of a pipe, `inherited`, and the command. Each byte from the pipe is
+/// a signal for the command's processes. The keeper ends with the command's exit status.
 final class Keeper: Sendable {
     static let name = "command-keeper"
     /// Tells the keeper that the command has got a signal from elsewhere.
     static let noSignal: Int32 = 0
 
+    /// The descriptors that this program was started with. The command gets only these.
+    static let inherited = openDescriptors()
+
     private let command: pid_t
-    /// Whether the command has its own process group. It has none if it may use a terminal.
+    /// Whether the command has its own process group. It has none if `aviary` has a terminal.
     private let hasGroup = foregroundGroup() == nil
     private let isInterrupted = Atomic(false)
     private let hasEnded = Atomic(false)
@@ -23,17 +26,31 @@ final class Keeper: Sendable {
 
     /// If this process was started as a keeper, does the keeper's work and ends the process.
     static func runIfRequested() {
-        let arguments = CommandLine.arguments
-        guard arguments.count > 2, arguments[0] == name, let orders = Int32(arguments[1]) else {
+        let (arguments, descriptors) = (CommandLine.arguments, inherited)
+        guard arguments.count > 3, arguments[0] == name, let orders = Int32(arguments[1]) else {
             return
         }
+        let wanted = arguments[2].split(separator: ",").compactMap { Int32($0) }
+        for descriptor in descriptors where descriptor != orders && !wanted.contains(descriptor) {
+            close(descriptor)
+        }
         _ = fcntl(orders, F_SETFD, FD_CLOEXEC)
+        aviary_name_process(name)
         aviary_adopt_orphans()
-        let keeper = Keeper(Array(cStrings(CommandLine.unsafeArgv).dropFirst(2)))
+        let keeper = Keeper(Array(cStrings(CommandLine.unsafeArgv).dropFirst(3)))
         // From now on, signals for the group of `aviary` do not reach the keeper.
         setpgid(0, 0)
         Thread.detachNewThread { keeper.obey(orders) }
         exit(keeper.wait())
+    }
+
+    private static func openDescriptors() -> [Int32] {
+        let names =
+            (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? [
+                "0", "1", "2",
+            ]
+        // One of the names was the descriptor of the folder itself.
+        return names.compactMap { Int32($0) }.filter { fcntl($0, F_GETFD) >= 0 }
     }
 
     private init(_ arguments: [[UInt8]]) {
@@ -57,7 +74,7 @@ final class Keeper: Sendable {
     private func obey(_ orders: Int32) {
         var order: UInt8 = 0
         while read(orders, &order, 1) == 1 {
-            // Background processes of a shell script ignore Ctrl-C.
+            // Background processes of a shell script ignore Ctrl-C. So a later one becomes SIGTERM.
             let insists = order == Self.noSignal && hasComplained.load(ordering: .relaxed)
             send(insists ? SIGTERM : Int32(order))
         }
@@ -71,11 +88,18 @@ final class Keeper: Sendable {
     private func send(_ signal: Int32) {
         isInterrupted.store(true, ordering: .relaxed)
         if signal == Self.noSignal { return }
-        // The command is named itself, because it is no `Descendant` if it has begun a session.
-        let first = hasGroup ? [-command] : hasEnded.load(ordering: .relaxed) ? [] : [command]
-        let others = Descendant.all().filter { (hasGroup ? $0.group : $0.pid) != command }
-        for target in first + others.map(\.pid) {
-            kill(target, signal)
+        var targets = Descendant.all().filter { (hasGroup ? $0.group : $0.pid) != command }.map(
+            \.pid)
+        if hasGroup {
+            targets.append(-command)
+        } else if !hasEnded.load(ordering: .relaxed) {
+            // The command is no `Descendant` if it has begun its own session.
+            targets.append(command)
+        }
+        for target in targets {
+            if kill(target, signal) != 0, errno == EPERM, signal != SIGKILL {
+                note("cannot stop process \(abs(target)), because it belongs to another user")
+            }
             // A stopped process would not act on the signal.
             kill(target, SIGCONT)
         }

@@ -8,6 +8,7 @@ final class Supervisor: Sendable {
         var child: Child?
         var cleanUp: (@Sendable () async -> Void)?
         var isEnding = false
+        var hasGotSIGINT = false
     }
 
     private let state = Mutex(State())
@@ -54,6 +55,7 @@ final class Supervisor: Sendable {
 
     private func take(_ number: Int32) async {
         let mustEnd = state.withLock { state in
+            if number == SIGINT { state.hasGotSIGINT = true }
             if state.isEnding { return false }
             state.child?.forward(number)
             state.isEnding = state.child == nil
@@ -65,7 +67,7 @@ final class Supervisor: Sendable {
     private func end(_ status: Int32) async -> Never {
         await state.withLock { $0.cleanUp }?()
         // A shell stops its script after Ctrl-C only if the signal has ended the command.
-        if status == 128 + SIGINT {
+        if status == 128 + SIGINT, state.withLock({ $0.hasGotSIGINT }) {
             var all = sigset_t()
             sigfillset(&all)
             signal(SIGINT, SIG_DFL)

@@ -307,6 +307,8 @@ class TestLocks:
         assert shell("H=$$ exec nohup aviary lock /same -- sh -c 'kill -HUP $H $$; sleep 0.3; echo alive'").stdout == b"alive\n"
         assert shell("""V=$'\\xff' aviary lock /same -- sh -c 'printf %s "$0$V"' $'\\xe9'""").stdout == b"\xe9\xff"
         assert shell("echo 'echo $1' > plain; chmod +x plain; aviary lock /same -- ./plain x").stdout == b"x\n"
+        assert shell("aviary lock /same -- sh -c 'ls /proc/$$/fd' 9</dev/null").stdout.split() == [b"0", b"1", b"2", b"9"]
+        assert shell("aviary lock /same -- sh -c 'exit 130'; echo $?").stdout == b"130\n"
         assert shell("aviary set /bytes $'\\xfe'; aviary get /bytes --raw").stdout == b"\xfe"
 
     def test_a_registration_returns_after_another_one_has_replaced_it(self, run):
