@@ -67,8 +67,10 @@ def test_a_leader_in_the_minority_hands_over_first(make_ensemble):
     ensemble = make_ensemble()
     leader = ensemble[3]
     diverge(ensemble, leader)
-    # With the highest number and the same history it leads again.
-    ensemble.start().wait_ready()
+    # With the highest number and the same history it leads again, if it is there in time.
+    ensemble.start(3)
+    eventually(lambda: leader.http.get("/livez").status == 200, "it runs")
+    ensemble.start(1, 2).wait_ready()
     eventually(lambda: leader.metric("aviary_repairs_total") == 1, "it has been noticed", 30)
     assert "leading in broadcast" in leader.process.output().rsplit("serving HTTP", 1)[1]
     eventually(lambda: ensemble.leader().id != 3, "another one leads", 30)

@@ -340,7 +340,7 @@ def leave_after(node, request):
 
 def test_one_client_cannot_use_up_the_number_of_unfinished_requests(make_ensemble, tmp_path):
     tokens = write_tokens(tmp_path / "tokens", reader="read", writer="write")
-    settings = {"http.connections.max": 100, "http.waits.max": 50, "http.request.timeout": "60s"}
+    settings = {"http.connections.max": 100, "http.waits.max": 50, "http.request.timeout": "120s"}
     node = make_ensemble(ALONE, {"http.tokens": tokens, **settings})[1]
     reader = f"Authorization: Bearer {token_of('reader')}\r\nAviary-Min-Zxid: 00000001ffffff00"
     for _ in range(220):
@@ -361,7 +361,8 @@ def test_long_queries_of_strangers_count_while_they_wait(make_ensemble):
 
 
 def test_requests_with_a_forged_session_count_while_they_wait(make_ensemble):
-    ensemble = make_ensemble(settings={"http.memory.max": "32MiB", "tickTime": 6_000}).wait_sessions()
+    settings = {"http.memory.max": "32MiB", "http.request.timeout": "120s", "syncLimit": 1_000}
+    ensemble = make_ensemble(settings=settings).wait_sessions()
     node, target = ensemble.leader(), "/v1/znodes/" + "n" * 15_000
     for follower in ensemble.followers():
         follower.process.pause()
