@@ -32,6 +32,8 @@ enum Roles {
 
     static func check(_ response: HTTPResponse, to request: Request) {
         guard response.status < 400, request.method != "OPTIONS" else { return }
+        // The files of the dashboard need no role.
+        if response.headers.value(of: "Content-Security-Policy") != nil { return }
         func isBelow(_ starts: String...) -> Bool {
             starts.contains(where: request.target.hasPrefix)
         }
