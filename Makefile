@@ -11,7 +11,7 @@ RELEASE := .build/release/aviary
 # The executable must run without Swift installed.
 BUILD_RELEASE := swift build -c release --static-swift-stdlib
 ANNOUNCE_FIRST_BUILD = [[ -e $(RELEASE) ]] || \
-	echo "The first build takes about five minutes on two cores. Later builds are faster."
+	echo "The first build takes 5 to 10 minutes on two cores. Later builds are faster."
 PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks Package.swift
 # Tests that wait for real connections, and tests that depend on real time.
