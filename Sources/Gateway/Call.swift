@@ -39,7 +39,7 @@ final class Call: Sendable {
         _ gateway: Gateway
     ) throws(Problem) {
         share = try gateway.budget.share(
-            for: request, of: credentials.principal?.name, parameters: match.query.count,
+            for: request, of: credentials, parameters: match.query.count,
             isEssential: !match.traits.isDisjoint(with: [.essential, .renews]))
         self.request = request
         self.requestID = requestID

@@ -76,15 +76,14 @@ package final class RequestBudget: Sendable {
 
     /// - Parameters:
     ///   - request: The request.
-    ///   - name: The client's name in `http.tokens`. Without one, the client is its address.
+    ///   - credentials: Its client.
     ///   - parameters: The number of parameters in its query.
     ///   - isEssential: Whether it is served above the limits.
     /// - Returns: The request's share, which the caller keeps for as long as the request exists.
     /// - Throws: `busy` above a limit.
     func share(
-        for request: HTTPRequest, of name: String?, parameters: Int, isEssential: Bool
+        for request: HTTPRequest, of credentials: Credentials, parameters: Int, isEssential: Bool
     ) throws(Problem) -> Share {
-        var client: String { name.map { "name \($0)" } ?? request.head.peerNetwork }
         var share = Share(budget: self)
         let count = requests.add(1, ordering: .relaxed).newValue
         var isAllowed = count <= limits.requests
@@ -92,7 +91,7 @@ package final class RequestBudget: Sendable {
         if !isSmall {
             // The head is kept as it was sent, and also parsed.
             let size = 4 * request.headers.byteCount + 150 * parameters + request.body.count
-            let client = client
+            let client = credentials.client(of: request.head)
             share.memory = (client, size)
             let fits = bytes.withLock { tally in
                 defer { tally.add(size, for: client) }
@@ -101,7 +100,7 @@ package final class RequestBudget: Sendable {
             if !fits { isAllowed = false }
         }
         if count > uncounted {
-            let (network, client) = (request.head.peerNetwork, client)
+            let (network, client) = (request.head.peerNetwork, credentials.client(of: request.head))
             share.sender = (network, client)
             let fits = counts.withLock { counts in
                 counts.networks.add(1, for: network)

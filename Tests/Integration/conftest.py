@@ -11,6 +11,7 @@ from harness import CANNOT, zookeeper
 from harness.ensemble import Ensemble
 from harness.faults.networks import NetworkedEnsemble, why_no_networks
 from harness.processes import kill_all, take_faults
+from playwright.sync_api import sync_playwright
 
 _failed = pytest.StashKey[bool]()
 
@@ -87,6 +88,17 @@ def make_networked_ensemble(make_ensemble):
     if reason:
         pytest.skip(f"{CANNOT} make networks: {reason}")
     return functools.partial(make_ensemble, networked=True)
+
+
+@pytest.fixture(scope="module")
+def browser():
+    """Chromium, for which the name remote.test means loopback."""
+    executable = shutil.which("chromium") or shutil.which("google-chrome")
+    if executable is None:
+        pytest.skip("neither chromium nor google-chrome is installed")
+    arguments = ["--host-resolver-rules=MAP remote.test 127.0.0.1", "--no-proxy-server"]
+    with sync_playwright() as playwright:
+        yield playwright.chromium.launch(executable_path=executable, args=arguments)
 
 
 @pytest.fixture(scope="session")

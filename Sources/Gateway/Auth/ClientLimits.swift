@@ -52,6 +52,13 @@ struct RecentClients<State: Sendable>: Sendable {
     }
 }
 
+extension Credentials {
+    /// Who a request counts for in the limits: a name in `http.tokens`, or else an address.
+    func client(of head: HTTPRequestHead) -> String {
+        principal.map { "name \($0.name)" } ?? head.peerNetwork
+    }
+}
+
 /// Limits the number of requests of each client (`http.rate.max`).
 final class RateLimit: Sendable {
     private let clients: Mutex<RecentClients<Allowance>>
@@ -60,9 +67,9 @@ final class RateLimit: Sendable {
         clients = Mutex(RecentClients(Allowance(perSecond: perSecond, burst: perSecond)))
     }
 
-    /// Counts a request. A client is a name in `http.tokens`, or else an address.
+    /// Counts a request.
     func admit(_ head: HTTPRequestHead, _ credentials: Credentials) throws(Problem) {
-        let client = credentials.principal.map { "name \($0.name)" } ?? head.peerNetwork
+        let client = credentials.client(of: head)
         guard clients.withLock({ $0.update(client) { $0.take(at: head.receivedAt) } }) else {
             throw Problem(.throttled, "You have sent too many requests in the last second.")
         }

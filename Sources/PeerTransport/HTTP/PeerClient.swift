@@ -48,7 +48,7 @@ package final class PeerClient: Sendable {
 package enum PeerAnswer: Equatable, Sendable {
     /// The body of an answer with status 200, which certainly comes from a member.
     case body([UInt8])
-    /// Like `body`, but anybody may have sent the answer.
+    /// Like `body`, but the sender of the answer is not checked.
     case unproven([UInt8])
     /// The answer cannot be used, for example because its status is not 200, or the address is
     /// invalid.

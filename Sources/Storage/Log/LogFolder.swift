@@ -28,9 +28,7 @@ extension Disk {
         // If the marker were written before this sync, a power failure could leave a marker that
         // names a missing file.
         try syncDirectory(directory)
-        let marker = try content(of: directory + "/" + FileNames.begun).flatMap {
-            ChecksummedText($0)
-        }
+        let marker = try readMarker(in: directory)
         var foreign = marker?["foreign"]
         if isStart || foreign == nil {
             foreign = try logsWithoutSidecar(in: directory).last.map { FileNames.log($0) }
@@ -52,9 +50,7 @@ extension Disk {
     /// unfinished write, also in all earlier files.
     func replaceLostSidecars(in directory: String) throws(StorageError) {
         guard
-            let marker = try content(of: directory + "/" + FileNames.begun).flatMap({
-                ChecksummedText($0)
-            }),
+            let marker = try readMarker(in: directory),
             let newest = marker["newest"].flatMap(FileNames.log(named:)),
             let name = marker["foreign"]
         else { return }
@@ -62,6 +58,11 @@ extension Disk {
         for log in try logsWithoutSidecar(in: directory) where foreign < log && log <= newest {
             try replaceContent(of: directory + "/" + FileNames.sidecar(log), with: [])
         }
+    }
+
+    /// Nil if the marker is missing or damaged.
+    private func readMarker(in directory: String) throws(StorageError) -> ChecksummedText? {
+        try content(of: directory + "/" + FileNames.begun).flatMap { ChecksummedText($0) }
     }
 
     private func logsWithoutSidecar(in directory: String) throws(StorageError) -> [Zxid] {

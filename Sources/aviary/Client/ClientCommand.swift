@@ -239,4 +239,8 @@ struct FreshnessOptions: ParsableArguments {
     var at: MomentArgument?
 
     var consistency: String? { local || at != nil ? nil : "linearizable" }
+
+    func read(_ resource: String, _ path: ZnodePath) -> Request {
+        Request(.GET, resource, path, ["consistency": consistency, "at": at?.text])
+    }
 }

@@ -8,10 +8,8 @@ struct Descendant {
 
     /// Reads `/proc`. Daemons are left out: they have their own session, and must stay alive.
     static func all() -> [Descendant] {
-        // Without /proc, only the process group of a command gets signals.
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
         let session = getsid(0)
-        let members = names.compactMap { pid_t($0) }.filter { getsid($0) == session }
+        let members = numbers(in: "/proc").filter { getsid($0) == session }
         let children = Dictionary(grouping: members.compactMap(Descendant.init), by: \.parent)
         var found = children[getpid()] ?? []
         var visited = 0
@@ -41,5 +39,16 @@ struct Descendant {
             let group = pid_t(fields[3])
         else { return nil }
         (self.pid, self.parent, self.group) = (pid, parent, group)
+    }
+}
+
+/// The entries of a folder of `/proc` that are numbers. If it cannot be read, there are none.
+func numbers(in folder: String) -> [Int32] {
+    do {
+        return try FileManager.default.contentsOfDirectory(atPath: folder).compactMap { Int32($0) }
+    } catch {
+        // Most commands work without /proc. Those that need it cannot start their `Keeper`.
+        if FileManager.default.fileExists(atPath: folder) { note("\(folder): \(error)") }
+        return []
     }
 }

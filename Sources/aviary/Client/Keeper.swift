@@ -13,8 +13,9 @@ final class Keeper: Sendable {
     /// Tells the keeper that the command has got a signal from elsewhere.
     static let noSignal: Int32 = 0
 
-    /// The descriptors that this program was started with. The command gets only these.
-    static let inherited = openDescriptors()
+    /// The descriptors that this program was started with. The command gets only these. The filter
+    /// removes the descriptor with which the folder was read.
+    static let inherited = numbers(in: "/proc/self/fd").filter { fcntl($0, F_GETFD) >= 0 }
 
     private let command: pid_t
     /// Whether the command has its own process group. It has none if `aviary` has a terminal.
@@ -26,6 +27,7 @@ final class Keeper: Sendable {
 
     /// If this process was started as a keeper, does the keeper's work and ends the process.
     static func runIfRequested() {
+        // `inherited` is lazy, so every process must read it here, before it opens anything.
         let (arguments, descriptors) = (CommandLine.arguments, inherited)
         guard arguments.count > 3, arguments[0] == name, let orders = Int32(arguments[1]) else {
             return
@@ -42,15 +44,6 @@ final class Keeper: Sendable {
         setpgid(0, 0)
         Thread.detachNewThread { keeper.obey(orders) }
         exit(keeper.wait())
-    }
-
-    private static func openDescriptors() -> [Int32] {
-        let names =
-            (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? [
-                "0", "1", "2",
-            ]
-        // One of the names was the descriptor of the folder itself.
-        return names.compactMap { Int32($0) }.filter { fcntl($0, F_GETFD) >= 0 }
     }
 
     private init(_ arguments: [[UInt8]]) {
@@ -88,8 +81,8 @@ final class Keeper: Sendable {
     private func send(_ signal: Int32) {
         isInterrupted.store(true, ordering: .relaxed)
         if signal == Self.noSignal { return }
-        var targets = Descendant.all().filter { (hasGroup ? $0.group : $0.pid) != command }.map(
-            \.pid)
+        let others = Descendant.all().filter { (hasGroup ? $0.group : $0.pid) != command }
+        var targets = others.map(\.pid)
         if hasGroup {
             targets.append(-command)
         } else if !hasEnded.load(ordering: .relaxed) {

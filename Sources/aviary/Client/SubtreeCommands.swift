@@ -118,9 +118,7 @@ struct ExportCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
-        var request = Request(
-            .GET, "/v1/tree", path.path,
-            ["consistency": freshness.consistency, "at": freshness.at?.text])
+        var request = freshness.read("/v1/tree", path.path)
         request.patience = .seconds(120)
         let progress = ProgressBar("exporting")
         defer { progress.end() }

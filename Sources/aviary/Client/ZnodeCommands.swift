@@ -23,11 +23,7 @@ struct GetCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
-        let znode = try await client.send(
-            Request(
-                .GET, "/v1/znodes", path.path,
-                ["consistency": freshness.consistency, "at": freshness.at?.text])
-        ).json()
+        let znode = try await client.send(freshness.read("/v1/znodes", path.path)).json()
         if format.json { return output(json: znode) }
         if stat, case .object(let stat)? = znode["stat"] {
             return output(
@@ -254,11 +250,7 @@ struct TreeCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
-        let top = try await client.send(
-            Request(
-                .GET, "/v1/znodes", path.path,
-                ["consistency": freshness.consistency, "at": freshness.at?.text])
-        ).json()
+        let top = try await client.send(freshness.read("/v1/znodes", path.path)).json()
         show(top, at: path.path, label: "\(path.path)")
         // For each open level: the children that are still to be shown, the next one last.
         var levels = [(path: path.path, rest: try await children(top, path.path, level: 0, client))]

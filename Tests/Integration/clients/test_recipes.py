@@ -1,6 +1,5 @@
 """Every program of docs/recipes.md does what the page says, also during failures."""
 
-import shutil
 import time
 
 import pytest
@@ -8,7 +7,6 @@ from harness import documents
 from harness.client import children, znode
 from harness.ports import free_port
 from harness.waiting import eventually
-from playwright.sync_api import sync_playwright
 
 from .programs import PAGE, SETUP, Runner
 
@@ -19,15 +17,6 @@ ADD, WORK, COUNTER = "Add a job", "Do the jobs", "A counter"
 
 # No session lives longer than this without a renewal: its timeout, and two ticks.
 SESSION_SECONDS = 12
-
-
-@pytest.fixture(scope="module")
-def browser():
-    executable = shutil.which("chromium") or shutil.which("google-chrome")
-    if executable is None:
-        pytest.skip("neither chromium nor google-chrome is installed")
-    with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=executable)
 
 
 @pytest.fixture

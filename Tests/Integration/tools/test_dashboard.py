@@ -4,7 +4,6 @@ import contextlib
 import json
 import random
 import re
-import shutil
 import threading
 import time
 
@@ -14,7 +13,7 @@ from harness import aviary
 from harness.access import admin_token, token_of, write_tokens
 from harness.client import acl, znode
 from harness.waiting import eventually
-from playwright.sync_api import expect, sync_playwright
+from playwright.sync_api import expect
 from recovery.test_held_nodes import LOST, diverged, wait_held
 
 SCREENSHOTS = aviary.ROOT / ".build/screenshots"
@@ -22,16 +21,6 @@ DESKTOP, PHONE = {"width": 1360, "height": 860}, {"width": 390, "height": 844}
 CONFIG = {"database": {"host": "db1.internal", "pool": 20}, "features": ["search", "checkout"]}
 
 expect.set_options(timeout=30_000)
-
-
-@pytest.fixture(scope="module")
-def browser():
-    executable = shutil.which("chromium") or shutil.which("google-chrome")
-    if executable is None:
-        pytest.skip("neither chromium nor google-chrome is installed")
-    with sync_playwright() as playwright:
-        rules = "--host-resolver-rules=MAP remote.test 127.0.0.1"
-        yield playwright.chromium.launch(executable_path=executable, args=[rules, "--no-proxy-server"])
 
 
 @pytest.fixture
