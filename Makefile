@@ -11,7 +11,7 @@ RELEASE := .build/release/aviary
 # The executable must run without Swift installed.
 BUILD_RELEASE := swift build -c release --static-swift-stdlib
 ANNOUNCE_FIRST_BUILD = [[ -e $(RELEASE) ]] || \
-	echo "The first build takes 5 to 10 minutes on two cores. Later builds are faster."
+	echo "The first build takes about 5 minutes on two cores. Later builds are faster."
 PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks Package.swift
 # Tests that wait for real connections, and tests that depend on real time.
@@ -136,6 +136,12 @@ soak: release ## Kill, freeze and cut off members while clients check all: an ho
 	export AVIARY_RIVALS_SECONDS=$$((60 * $(or $(MINUTES),60)))
 	exec $(PYTEST) -s -o faulthandler_timeout=0 \
 		Tests/Integration/ensembles/test_linearizability.py
+
+.PHONY: exactly-once
+exactly-once: release ## Repeat writes with keys while leaders fail: 500,000, or `WRITES=…`.
+	@scripts/install-dependencies test
+	export AVIARY_BINARY="$(CURDIR)/$(RELEASE)" AVIARY_KEYED_WRITES=$(or $(WRITES),500000)
+	exec $(PYTEST) -s -o faulthandler_timeout=0 Tests/Integration/ensembles/test_exactly_once.py
 
 bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/performance.md; 20 minutes.
 	"$$(scripts/python bench)" Benchmarks/run.py --json docs/performance.json \

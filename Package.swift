@@ -62,7 +62,7 @@ let package = Package(
         .target(
             name: "Storage", dependencies: ["Jute", "ZnodeTree", deque, logging],
             swiftSettings: strict),
-        // Checksums, from Debian's libdeflate-dev.
+        // Checksums and gzip, from Debian's libdeflate-dev.
         .systemLibrary(
             name: "CDeflate", pkgConfig: "libdeflate", providers: [.apt(["libdeflate-dev"])]),
         // Hash functions and Base64, from Debian's nettle-dev.
@@ -110,18 +110,26 @@ let package = Package(
         .target(
             name: "Gateway",
             dependencies: [
-                "CDashboard", "COpenAPI", "JSON", "Jute", "Zab", "ZnodeTree", "Replica", "Storage",
+                "CDashboard", "CDeflate", "COpenAPI", "JSON", "Jute", "Zab", "ZnodeTree", "Replica",
+                "Storage",
                 "Node", "PeerTransport", "HTTPServer", "TLS", logging,
             ],
             swiftSettings: strict),
-        // The program: its configuration, and its commands for servers and for clients.
+        // The commands that talk to an ensemble over HTTP.
+        .target(
+            name: "Client",
+            dependencies: [
+                "CProcess", "JSON", "Jute", "PeerTransport", "TLS", arguments, nioCore, nioHTTP1,
+                nioPosix,
+            ],
+            swiftSettings: strict),
+        // The program: its configuration, and its commands for servers.
         .executableTarget(
             name: "aviary",
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
-                "Gateway", "JSON", "TLS", "CDeflate", "CJemalloc", "CProcess", arguments, logging,
-                nioCore,
-                nioHTTP1, nioPosix,
+                "Gateway", "Client", "JSON", "TLS", "CDeflate", "CJemalloc", "CProcess", arguments,
+                logging, nioCore, nioPosix,
             ],
             swiftSettings: strict),
 
@@ -221,7 +229,8 @@ let package = Package(
         .testTarget(
             name: "ConfigurationTests", dependencies: ["aviary", "Gateway", "Node", "Storage"],
             swiftSettings: strict),
-        .testTarget(name: "LocalEnsembleTests", dependencies: ["aviary"], swiftSettings: strict),
+        .testTarget(
+            name: "LocalEnsembleTests", dependencies: ["aviary", "Client"], swiftSettings: strict),
     ],
     swiftLanguageModes: [.v6]
 )

@@ -4,9 +4,12 @@ info:
   version: 0.2.0
   summary: ZooKeeper you can curl.
   description: |
-    This document describes what this version serves. A few planned resources and headers are not
+    This document describes what this version serves. Changes of the members are planned, but not
     built yet. They answer 501 `unimplemented`, and nothing is applied. Any other unknown resource
     answers 404.
+
+    With `Accept-Encoding: gzip`, JSON answers above 1 KiB are compressed. Their `ETag` stays the
+    same.
 
     Any node of the ensemble answers any request. A zxid has 16 lower-case hex digits; in requests,
     `0x100000007` works too. Times are milliseconds since 1970. Durations in requests are `30s`,
@@ -54,6 +57,8 @@ paths:
     parameters:
       - $ref: '#/components/parameters/path'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     get:
       tags: [data]
@@ -75,6 +80,7 @@ paths:
         - $ref: '#/components/parameters/raw'
         - $ref: '#/components/parameters/encoding'
         - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/ifNoneMatch'
         - $ref: '#/components/parameters/ifMatchRead'
@@ -87,6 +93,7 @@ paths:
           description: The znode.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
             ETag: {$ref: '#/components/headers/etag'}
             Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
           content:
@@ -117,6 +124,7 @@ paths:
         - $ref: '#/components/parameters/raw'
         - $ref: '#/components/parameters/encoding'
         - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/ifNoneMatch'
         - $ref: '#/components/parameters/ifMatchRead'
@@ -129,6 +137,7 @@ paths:
           description: The znode exists.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
             ETag: {$ref: '#/components/headers/etag'}
             Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
             Aviary-Stat-Version: {schema: {type: integer, format: int32}}
@@ -183,10 +192,12 @@ paths:
         - $ref: '#/components/parameters/ifMatch'
         - $ref: '#/components/parameters/createOnly'
         - $ref: '#/components/parameters/fence'
+        - $ref: '#/components/parameters/idempotencyKey'
       requestBody: {$ref: '#/components/requestBodies/Value'}
       responses:
         '200': {$ref: '#/components/responses/Written'}
         '201': {$ref: '#/components/responses/Created'}
+        '204': {$ref: '#/components/responses/AnswerGone'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -196,6 +207,7 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -220,9 +232,11 @@ paths:
         - $ref: '#/components/parameters/mode'
         - $ref: '#/components/parameters/ttl'
         - $ref: '#/components/parameters/fence'
+        - $ref: '#/components/parameters/idempotencyKey'
       requestBody: {$ref: '#/components/requestBodies/Value'}
       responses:
         '201': {$ref: '#/components/responses/Created'}
+        '204': {$ref: '#/components/responses/AnswerGone'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -232,6 +246,7 @@ paths:
         '412': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -258,6 +273,7 @@ paths:
         - $ref: '#/components/parameters/version'
         - $ref: '#/components/parameters/ifMatch'
         - $ref: '#/components/parameters/fence'
+        - $ref: '#/components/parameters/idempotencyKey'
       responses:
         '204':
           description: The znode was deleted.
@@ -271,6 +287,7 @@ paths:
         '410': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '413': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -281,6 +298,8 @@ paths:
     parameters:
       - $ref: '#/components/parameters/path'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     get:
       tags: [data]
@@ -311,6 +330,7 @@ paths:
             `stat`, `data`, or both with a comma between them. Each child is then an object.
           schema: {type: string, examples: ['stat,data']}
         - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/ifNoneMatch'
         - $ref: '#/components/parameters/ifMatchRead'
@@ -322,6 +342,7 @@ paths:
           description: A page of children.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
             ETag: {$ref: '#/components/headers/etag'}
             Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
           content:
@@ -347,6 +368,8 @@ paths:
     parameters:
       - $ref: '#/components/parameters/path'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     get:
       tags: [data]
@@ -357,6 +380,7 @@ paths:
         With a wait and `If-None-Match`, the request is held until the tag changes.
       parameters:
         - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/ifNoneMatch'
         - $ref: '#/components/parameters/ifMatchRead'
@@ -367,6 +391,7 @@ paths:
           description: The access control list.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
             ETag: {$ref: '#/components/headers/etag'}
             Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
           content:
@@ -415,6 +440,8 @@ paths:
   /v1/transactions:
     parameters:
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     post:
       tags: [data]
@@ -424,6 +451,7 @@ paths:
         Operations that create or change an entry of a lock or election are refused with 403.
       parameters:
         - $ref: '#/components/parameters/fence'
+        - $ref: '#/components/parameters/idempotencyKey'
       requestBody:
         required: true
         content:
@@ -453,6 +481,7 @@ paths:
                   results:
                     type: array
                     items: {$ref: '#/components/schemas/TransactionResult'}
+        '204': {$ref: '#/components/responses/AnswerGone'}
         '400': {$ref: '#/components/responses/TransactionProblem'}
         '401': {$ref: '#/components/responses/TransactionProblem'}
         '403': {$ref: '#/components/responses/TransactionProblem'}
@@ -462,6 +491,7 @@ paths:
         '412': {$ref: '#/components/responses/TransactionProblem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -471,12 +501,15 @@ paths:
   /v1/reads:
     parameters:
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
     post:
       tags: [data]
       operationId: readSeveral
       summary: Several reads of the same state.
       parameters:
         - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
       requestBody:
         required: true
@@ -503,6 +536,7 @@ paths:
           description: One result for each operation, each with its own status.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
           content:
             application/json:
               schema:
@@ -527,6 +561,137 @@ paths:
         '415': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/outcomes/{key}:
+    parameters:
+      - name: key
+        in: path
+        required: true
+        description: The `Idempotency-Key` of a write. Send the same credentials as with the write.
+        schema: {$ref: '#/components/schemas/IdempotencyKey'}
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+    get:
+      tags: [data]
+      operationId: readOutcome
+      summary: Whether the write with this key was applied, and its answer.
+      description: |
+        The read is linearizable. 404 `no-outcome` means that the write is not applied so far. A
+        copy may still be on its way, so send the write again with the same key, or cancel the key.
+      responses:
+        '200':
+          description: The key is used.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Outcome'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [data]
+      operationId: cancelKey
+      summary: Make sure that no write with this key is applied later.
+      description: If a write with this key is applied already, the answer is 409 `already-committed`.
+      responses:
+        '204':
+          description: The key is cancelled.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/quotas/{path}:
+    parameters:
+      - $ref: '#/components/parameters/path'
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+    get:
+      tags: [data]
+      operationId: readQuota
+      summary: The hard limits of a subtree, and how much it uses.
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
+        - $ref: '#/components/parameters/minZxid'
+      responses:
+        '200': {$ref: '#/components/responses/Quota'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      tags: [data]
+      operationId: putQuota
+      summary: Set the hard limits of a subtree.
+      description: |
+        For administrators. From now on, a write that would exceed a limit is refused with 507
+        `quota`. Deletes and writes that add nothing always work. The subtree need not exist. It
+        must neither contain nor be inside a subtree with a quota (409 `quota-overlap`). A ZooKeeper
+        leader checks the limits only with `enforceQuota=true`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              description: Has at least one limit. A missing limit is removed.
+              additionalProperties: false
+              properties:
+                maxZnodes: {$ref: '#/components/schemas/Limit'}
+                maxBytes: {$ref: '#/components/schemas/Limit'}
+      responses:
+        '200': {$ref: '#/components/responses/Quota'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+    delete:
+      tags: [data]
+      operationId: deleteQuota
+      summary: Remove the quota of a subtree.
+      description: For administrators.
+      responses:
+        '204':
+          description: The quota was removed.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
 
   /v1/events:
     get:
@@ -598,8 +763,10 @@ paths:
           schema: {type: integer, minimum: 1, maximum: 10000, default: 500}
         - name: include
           in: query
-          description: Adds the new value to `created` and `changed` events.
-          schema: {type: string, enum: [value]}
+          description: |
+            `value` adds the new value to the events `created` and `changed`. `previous` adds the
+            earlier value and stat to `changed` and `deleted`.
+          schema: {enum: [value, previous, 'value,previous']}
         - name: credentials
           in: query
           description: |
@@ -843,12 +1010,14 @@ paths:
           description: How many levels below the znode are exported; all by default.
           schema: {type: integer, minimum: 0, maximum: 1000000}
         - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
       responses:
         '200':
           description: The subtree.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
           content:
             application/x-ndjson:
               schema:
@@ -1135,6 +1304,8 @@ paths:
   /v1/sessions:
     parameters:
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
     get:
       tags: [sessions]
       operationId: listSessions
@@ -1170,7 +1341,9 @@ paths:
                 timeout:
                   description: >-
                     The node changes a value outside the configured range (`minSessionTimeout` to
-                    `maxSessionTimeout`) to the nearest allowed one. The default is the longest.
+                    `http.session.max`, by default 4 s to 1 h) to the nearest allowed one. The
+                    default is `maxSessionTimeout` (40 s). That is also the longest timeout while
+                    the ensemble has 100,000 sessions or more.
                   $ref: '#/components/schemas/Duration'
       responses:
         '201':
@@ -1202,6 +1375,8 @@ paths:
     parameters:
       - $ref: '#/components/parameters/sessionID'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     get:
       tags: [sessions]
@@ -1241,6 +1416,8 @@ paths:
     parameters:
       - $ref: '#/components/parameters/sessionID'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     post:
       tags: [sessions]
@@ -1268,6 +1445,8 @@ paths:
     parameters:
       - $ref: '#/components/parameters/path'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     get:
       tags: [recipes]
@@ -1278,6 +1457,7 @@ paths:
         404 until a client has requested the lock for the first time.
       parameters:
         - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/ifNoneMatch'
         - $ref: '#/components/parameters/ifMatchRead'
@@ -1288,6 +1468,7 @@ paths:
           description: The holders, and the queue in its order; the first 10,000 entries.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
             ETag: {$ref: '#/components/headers/etag'}
             Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
           content:
@@ -1374,6 +1555,8 @@ paths:
       - $ref: '#/components/parameters/path'
       - $ref: '#/components/parameters/entryToken'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     get:
       tags: [recipes]
@@ -1419,6 +1602,8 @@ paths:
     parameters:
       - $ref: '#/components/parameters/path'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     get:
       tags: [recipes]
@@ -1429,6 +1614,7 @@ paths:
         404 until the election has had its first candidate.
       parameters:
         - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
         - $ref: '#/components/parameters/ifNoneMatch'
         - $ref: '#/components/parameters/ifMatchRead'
@@ -1439,6 +1625,7 @@ paths:
           description: The leader, and the candidates in their order.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
             ETag: {$ref: '#/components/headers/etag'}
             Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
           content:
@@ -1517,6 +1704,8 @@ paths:
       - $ref: '#/components/parameters/path'
       - $ref: '#/components/parameters/entryToken'
       - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
       - $ref: '#/components/parameters/session'
     get:
       tags: [recipes]
@@ -1943,6 +2132,37 @@ components:
         `local`: the committed state of this node. `linearizable`: a state that contains every write
         that any node acknowledged before the request.
       schema: {enum: [local, linearizable], default: local}
+    maxStale:
+      name: maxStale
+      in: query
+      description: |
+        The answer has every write that was acknowledged longer ago than this. If the node cannot
+        make sure of that within a second, the answer is 503 `too-stale`. With a wait, this is
+        checked when the wait begins.
+      schema: {$ref: '#/components/schemas/Duration'}
+    timeout:
+      name: timeout
+      in: query
+      description: |
+        For how long the request may wait for other members, at most `http.request.timeout`. A wait
+        for a change does not count. After this time, the answer is 503, or 504 for a write that
+        was sent to the leader. Every resource accepts this parameter.
+      schema: {$ref: '#/components/schemas/Duration'}
+    requestTimeout:
+      name: Request-Timeout
+      in: header
+      description: Like `timeout`, which is used if a request has both.
+      schema: {$ref: '#/components/schemas/Duration'}
+    idempotencyKey:
+      name: Idempotency-Key
+      in: header
+      description: |
+        A new random text for each write. The write is then applied at most once, however often it
+        is sent, and to whichever nodes. A copy of an applied write gets the first answer, with
+        `Idempotency-Replayed: true`. A refused write leaves the key unused. Another request with a
+        used key gets 422 `key-reused`. A key is kept for at least ten minutes
+        (`idempotency.retention`).
+      schema: {$ref: '#/components/schemas/IdempotencyKey'}
     ifNoneMatch:
       name: If-None-Match
       in: header
@@ -2041,6 +2261,14 @@ components:
     zxid:
       description: The zxid of the state that was read, or of the transaction that was made.
       schema: {$ref: '#/components/schemas/Zxid'}
+    age:
+      description: |
+        The state has every write that was acknowledged more than this many milliseconds ago.
+        Missing if the node does not know such a time.
+      schema: {type: integer, format: int64}
+    replayed:
+      description: Present if the write was applied earlier, with the same `Idempotency-Key`.
+      schema: {type: string, enum: ['true']}
     etag:
       description: |
         For a znode as bytes, `"<mzxid>"`; as JSON, `"<mzxid>.<pzxid>.<aversion>"`. For children,
@@ -2091,6 +2319,7 @@ components:
         Aviary-Zxid: {$ref: '#/components/headers/zxid'}
         ETag: {$ref: '#/components/headers/etag'}
         Aviary-Condition: {$ref: '#/components/headers/condition'}
+        Idempotency-Replayed: {$ref: '#/components/headers/replayed'}
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Written'}
@@ -2100,9 +2329,24 @@ components:
         Aviary-Zxid: {$ref: '#/components/headers/zxid'}
         ETag: {$ref: '#/components/headers/etag'}
         Location: {$ref: '#/components/headers/location'}
+        Idempotency-Replayed: {$ref: '#/components/headers/replayed'}
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Written'}
+    AnswerGone:
+      description: |
+        The write was applied earlier, with the same `Idempotency-Key`. No member's history has it
+        any more, so only its zxid is known.
+      headers:
+        Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+        Idempotency-Replayed: {$ref: '#/components/headers/replayed'}
+    Quota:
+      description: The quota.
+      headers:
+        Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Quota'}
     NotModified:
       description: 'The tag is current. After a wait: it has not changed.'
       headers:
@@ -2432,6 +2676,46 @@ components:
         status: {type: integer}
         code: {type: string}
         stat: {$ref: '#/components/schemas/Stat'}
+    IdempotencyKey:
+      type: string
+      pattern: '^[!-~]{1,255}$'
+    Outcome:
+      type: object
+      required: [state, zxid]
+      properties:
+        state: {enum: [committed, cancelled]}
+        zxid: {$ref: '#/components/schemas/Zxid'}
+        response:
+          description: |
+            The answer to the write. Missing if no member's history has the write any more. The
+            results of a transaction do not include its checks.
+          type: object
+          required: [status]
+          properties:
+            status: {type: integer}
+            body:
+              type: object
+              required: [zxid]
+              properties:
+                zxid: {$ref: '#/components/schemas/Zxid'}
+                path: {$ref: '#/components/schemas/Path'}
+                stat: {$ref: '#/components/schemas/Stat'}
+                results:
+                  type: array
+                  items: {$ref: '#/components/schemas/TransactionResult'}
+    Limit:
+      type: [integer, 'null']
+      format: int64
+      minimum: 0
+    Quota:
+      type: object
+      required: [path, maxZnodes, maxBytes, znodes, bytes]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        maxZnodes: {$ref: '#/components/schemas/Limit'}
+        maxBytes: {$ref: '#/components/schemas/Limit'}
+        znodes: {type: integer, format: int64, description: 'The znodes, including the top one.'}
+        bytes: {type: integer, format: int64, description: The size of all values.}
     Session:
       type: object
       required: [id, timeoutMs, ephemerals]
@@ -2459,6 +2743,17 @@ components:
           $ref: '#/components/schemas/Stat'
         text: {type: string, description: The new value if it is valid UTF-8.}
         base64: {type: string, contentEncoding: base64, description: The value if it is not valid UTF-8.}
+        previous:
+          description: |
+            With `include=previous`, for `changed` and `deleted`: the znode just before the event.
+            If one transaction has replaced or deleted more than 8 MiB, the later values may be
+            missing. Read them with `at`.
+          type: object
+          required: [stat]
+          properties:
+            text: {type: string}
+            base64: {type: string, contentEncoding: base64}
+            stat: {$ref: '#/components/schemas/Stat'}
     Events:
       type: object
       required: [events, next, more]
@@ -2952,6 +3247,13 @@ components:
         - mode-mismatch
         - owned
         - contended
+        - no-outcome
+        - already-committed
+        - key-cancelled
+        - key-reused
+        - no-quota
+        - quota-overlap
+        - too-stale
         - held
         - snapshot-running
         - no-snapshot

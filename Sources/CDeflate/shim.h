@@ -1,4 +1,4 @@
-// libdeflate's checksums, which use what the processor has for them.
+// libdeflate: gzip, and checksums that use the processor's instructions for them.
 #ifndef AVIARY_CDEFLATE_SHIM_H
 #define AVIARY_CDEFLATE_SHIM_H
 

@@ -19,9 +19,20 @@ final class Call: Sendable {
     /// The lock that the client must hold for its write (header `Aviary-Fence`). Nil if the request
     /// names no lock.
     let fence: Fence?
+    /// The header `Idempotency-Key`.
+    let key: IdempotencyKey?
+    /// Whether the request has looked for the record of its key; see `checksKey`.
+    let isKeyChecked = Atomic(false)
     /// The longest time that the request waits for a change. Nil if it must be answered
     /// immediately.
     let wait: Duration?
+    /// The time limit of the request, without its wait.
+    private let timeout: Duration
+    /// When the time is over that the client has allowed. Nil if the client has stated no limit, or
+    /// if the request may wait. Each step of the request then has the whole `timeout`.
+    private let deadline: ContinuousClock.Instant?
+    /// For reads: the age of the served state just before it was read; see `StateAge`.
+    let age = Mutex<Duration?>(nil)
     let client: any Client
     /// Whether an administrator uses another client's session or lock; see `requireAdministrator`.
     let actsForOwner = Atomic(false)
@@ -53,13 +64,31 @@ final class Call: Sendable {
         session = try ignoresSession ? nil : gateway.session(request.headers)
         fence = try Fence.parse(request.headers)
         if let fence { try credentials.requireWithinSubtree(fence.lock) }
+        key = try IdempotencyKey.parse(request.headers, credentials)
         wait =
             match.traits.contains(.waits)
             ? try WaitPreference.parse(
                 headers: request.headers, query: match.query, maximum: gateway.options.maximumWait)
             : nil
+        let stated = try Call.timeout(request.headers, match.query)
+        timeout = min(stated ?? gateway.options.requestTimeout, gateway.options.requestTimeout)
+        deadline = stated != nil && wait == nil ? receivedAt + timeout : nil
         use = gateway.node.sessionUses.begin(session, silence: { client.peerSilence })
     }
+
+    /// Reads `?timeout=` or `Request-Timeout`.
+    private static func timeout(_ headers: HTTPHeaders, _ query: Query) throws(Problem) -> Duration?
+    {
+        if let stated = try query.duration("timeout") { return stated }
+        guard let text = headers["Request-Timeout"] else { return nil }
+        guard let stated = String(ascii: text).flatMap({ Duration(parsing: $0) }) else {
+            throw Problem(.badRequest, "Request-Timeout must be a duration, such as 2s or 500ms.")
+        }
+        return stated
+    }
+
+    /// For how long the next step of the request may wait for other members.
+    var timeLeft: Duration { deadline.map { max(.zero, $0 - .now) } ?? timeout }
 
     /// Notes that the request now waits for other members, and returns the time.
     @discardableResult
@@ -75,9 +104,11 @@ final class Call: Sendable {
     var identities: [Identity] { credentials.identities }
     /// What the replica must know about the client for a write.
     var caller: Caller {
-        Caller(
+        var caller = Caller(
             identities: identities, session: session, fence: fence?.path,
             hasLeft: { [client] in client.hasLeft })
+        caller.key = key.map { ($0, fingerprint) }
+        return caller
     }
 
     /// Like `caller`, but ACLs do not apply (identity `super`), and the entries of locks may be

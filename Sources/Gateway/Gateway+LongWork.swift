@@ -43,7 +43,7 @@ extension Gateway {
         _ call: Call, _ queue: DispatchQueue = Gateway.reading, isBegun: Bool = false,
         _ proceed: @escaping @Sendable () -> Void
     ) {
-        let latest = isBegun ? nil : ContinuousClock.now + options.requestTimeout
+        let latest = isBegun ? nil : ContinuousClock.now + call.timeLeft
         queue.async {
             if latest.map({ ContinuousClock.now < $0 }) ?? true {
                 proceed()

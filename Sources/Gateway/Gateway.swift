@@ -25,6 +25,7 @@ package final class Gateway: HTTPHandler {
     let options: GatewayOptions
     let metrics = RequestMetrics()
     let members: Members
+    let stateAge = StateAge()
     /// The newest result of `clusterState`, for `recentClusterState`.
     let lastClusterState = Mutex<ClusterState?>(nil)
     /// The entity tag of the cluster's state at the last call of `watchCluster`.
@@ -296,6 +297,7 @@ package final class Gateway: HTTPHandler {
 
     private func dispatch(_ call: Call) throws(Problem) -> HTTPResponse? {
         guard let operation = call.match.operation else { return options(call) }
+        if answersAsCopy(call) { return nil }
         guard let fence = call.fence else { return try run(operation, call) }
         return try answer(call, aside: isCrowded(fence.lock)) { () throws(Problem) in
             try self.fenced(by: fence, call) { () throws(Problem) in try self.run(operation, call) }
@@ -314,8 +316,8 @@ package final class Gateway: HTTPHandler {
 
     // MARK: Answers
 
-    /// Counts an answer in the metrics and in the audit log. Adds `Preference-Applied` if the
-    /// request has a wait, and the header fields for web pages of other origins (CORS).
+    /// Counts an answer in the metrics and in the audit log, compresses it, and adds the header
+    /// fields that depend only on the request.
     private func finish(_ response: HTTPResponse, _ call: Call, problem: ProblemCode? = nil)
         -> HTTPResponse
     {
@@ -328,6 +330,12 @@ package final class Gateway: HTTPHandler {
         if let wait = call.wait {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
         }
+        if let age = call.age.withLock({ $0 }) {
+            // After a wait, the state was read again.
+            let present = call.wait == nil ? age : stateAge.value ?? age
+            response.headers.add("Aviary-Age-Ms", String(present.milliseconds))
+        }
+        response.compress(for: call.headers)
         account(
             for: &response, problem, call.request.head, call.credentials, as: auditKind(of: call))
         return gate.allow(call.headers, response)
@@ -352,6 +360,7 @@ package final class Gateway: HTTPHandler {
             guard let response = try make() else { return nil }
             return finish(response, call)
         } catch {
+            if checksKey(before: error, call) { return nil }
             call.request.receiver?.abandon()
             let response = response(to: error, call.requestID, isHeld: call.wait != nil)
             return finish(response, call, problem: error.code)
@@ -412,7 +421,7 @@ package final class Gateway: HTTPHandler {
         _ call: Call, status: Int = 200, zxid: Zxid, tag: EntityTag? = nil,
         reserving capacity: Int = 256, _ members: (inout JSONWriter) -> Void
     ) -> HTTPResponse {
-        let body = JSONWriter.object(reserving: capacity, members)
+        let body = JSONWriter.line(reserving: capacity, members)
         return response(call, status: status, zxid: zxid, tag: tag, body)
     }
 

@@ -17,8 +17,13 @@ package struct GatewayOptions: Sendable {
     package var origins: [String] = []
     /// Whether znodes can have a TTL (`extendedTypesEnabled`).
     package var extendedTypes = true
-    /// The shortest and the longest timeout that a session can have.
+    /// `minSessionTimeout` and `maxSessionTimeout`.
     package var sessionTimeout = Duration.seconds(4)...Duration.seconds(40)
+    /// The longest timeout that a client can ask for (`http.session.max`), if this is more than
+    /// `maxSessionTimeout`.
+    package var longestSession = Duration.seconds(3_600)
+    /// For how long an idempotency key is kept at least (`idempotency.retention`).
+    package var keyRetention = Duration.seconds(600)
 
     /// The longest body of an import (`http.import.max`).
     package var maximumImportBytes = 4 << 30

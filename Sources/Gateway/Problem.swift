@@ -41,7 +41,7 @@ package struct Problem: Error, Sendable {
 
     /// The body, as one JSON object.
     package var body: [UInt8] {
-        JSONWriter.object(reserving: 512) { json in
+        JSONWriter.line(reserving: 512) { json in
             json.member("type", "/v1/problems/\(code.name)")
             json.member("title", code.title)
             json.member("status", status)

@@ -88,6 +88,30 @@ package struct ProblemCode: Equatable, Sendable {
     package static let contended = ProblemCode(
         "contended", 409, "Too much contention",
         "At every attempt, other clients changed the same znodes.", isRetryable: true)
+    package static let noOutcome = ProblemCode(
+        "no-outcome", 404, "Key is unused",
+        """
+        No write with this key is applied so far, but one may still be on its way. Send the write \
+        again with the same key, or cancel the key with DELETE.
+        """)
+    package static let alreadyCommitted = ProblemCode(
+        "already-committed", 409, "Write is committed",
+        "The write with this key is committed, so the key cannot be cancelled.")
+    package static let keyCancelled = ProblemCode(
+        "key-cancelled", 409, "Key is cancelled",
+        "This idempotency key was cancelled. No write with this key is applied.")
+    package static let keyReused = ProblemCode(
+        "key-reused", 422, "Key belongs to another request",
+        "Another request has used this idempotency key. Use a new key for each write.")
+    package static let noQuota = ProblemCode(
+        "no-quota", 404, "No such quota", "This subtree has no quota of its own.")
+    package static let quotaOverlap = ProblemCode(
+        "quota-overlap", 409, "Quotas overlap",
+        "A subtree with a quota cannot contain another subtree with a quota.")
+    package static let tooStale = ProblemCode(
+        "too-stale", 503, "State may be too old",
+        "No leader has confirmed this node's state within maxStale. Ask another node.",
+        isRetryable: true)
     package static let held = ProblemCode(
         "held", 409, "Lock is held",
         "Another client holds the lock, and this request does not queue for it.",
@@ -216,7 +240,7 @@ package struct ProblemCode: Equatable, Sendable {
         "http-version", 505, "HTTP version not supported",
         "The server supports HTTP/1.1 and HTTP/1.0.")
     package static let quota = ProblemCode(
-        "quota", 507, "Quota exceeded", "A hard quota of an ancestor does not allow this.")
+        "quota", 507, "Quota exceeded", "The write would exceed the quota of its subtree.")
     package static let noSpace = ProblemCode(
         "no-space", 507, "No room for more data",
         """
@@ -229,13 +253,13 @@ extension ProblemCode: CaseIterable {
     package static let allCases: [ProblemCode] = [
         badRequest, badParameter, badZxid, badPath, badSession, badACL, unauthenticated, forbidden,
         noRoute, noNode, noParent, methodNotAllowed, requestTimeout, abandoned, nodeExists,
-        notEmpty, ephemeralParent, modeMismatch, owned, contended, held, snapshotRunning,
-        noSnapshot, badSnapshot, notHeld, noReport, fenceLost, failedDependency, sessionExpired,
-        sessionMoved, zxidDiverged, historyGone, cursorExpired, cursorDiverged, preconditionFailed,
-        tooLarge, transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed,
-        misdirected, preconditionRequired, busy, throttled, headersTooLarge, internalError,
-        unimplemented, needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping,
-        outcomeUnknown,
+        notEmpty, ephemeralParent, modeMismatch, owned, contended, noOutcome, alreadyCommitted,
+        keyCancelled, keyReused, noQuota, quotaOverlap, tooStale, held, snapshotRunning, noSnapshot,
+        badSnapshot, notHeld, noReport, fenceLost, failedDependency, sessionExpired, sessionMoved,
+        zxidDiverged, historyGone, cursorExpired, cursorDiverged, preconditionFailed, tooLarge,
+        transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed, misdirected,
+        preconditionRequired, busy, throttled, headersTooLarge, internalError, unimplemented,
+        needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
         httpVersion, quota, noSpace,
     ]
 

@@ -55,7 +55,7 @@ extension Resource {
 
         package let method: HTTPMethod
         let run: Handler
-        /// The names of the query parameters that the operation accepts.
+        /// The names of the query parameters that the operation accepts, besides `timeout`.
         package let parameters: [String]
         let traits: Traits
 
@@ -101,7 +101,7 @@ extension Resource {
         static let json = Traits(rawValue: 4)
         /// The body is written to a file while it arrives.
         static let uploads = Traits(rawValue: 8)
-        /// A write that can depend on a lock. The header `Aviary-Fence` names the lock.
+        /// A write that can have the headers `Aviary-Fence` and `Idempotency-Key`.
         static let fenced = Traits(rawValue: 16)
         /// The query may have several `path` parameters.
         static let severalPaths = Traits(rawValue: 32)
@@ -132,6 +132,8 @@ package enum Target: Equatable, Sendable {
     case path(ZnodePath)
     case session(SessionID)
     case snapshot(Zxid)
+    /// An idempotency key.
+    case key([UInt8])
     /// The name of a problem, a command or a file.
     case name(String)
 }
@@ -153,7 +155,7 @@ package struct MatchedRequest: Sendable {
     /// Finds the resource and the method of a request, and checks the parameters.
     ///
     /// - Throws: `no-route`, `method-not-allowed`, `bad-path`, `bad-parameter`, and
-    ///   `unimplemented` for planned resources and headers that this version does not have.
+    ///   `unimplemented` for planned resources that this version does not have.
     package init(_ head: HTTPRequestHead) throws(Problem) {
         guard let (place, parameter) = Resource.find(head.rawPath) else {
             for (pattern, text) in Resource.unbuilt where pattern.match(head.rawPath) != nil {
@@ -181,7 +183,7 @@ package struct MatchedRequest: Sendable {
         query = try Query(head.rawQuery)
         if !query.isEmpty {
             try query.check(
-                known: operation.parameters,
+                known: operation.parameters + ["timeout"],
                 lists: operation.traits.contains(.severalPaths) ? ["path"] : [])
         }
         for name: StaticString in ["Idempotency-Key", "Aviary-Fence"]
@@ -195,9 +197,6 @@ package struct MatchedRequest: Sendable {
             throw Problem(
                 .badRequest, "A PUT replaces the whole value, so it has no Content-Range.")
         }
-        if head.headers.contains("Idempotency-Key") {
-            throw Problem(.unimplemented, "The header Idempotency-Key is not built yet.")
-        }
     }
 }
 
@@ -206,7 +205,7 @@ package struct MatchedRequest: Sendable {
 /// segment.
 struct AddressPattern: Sendable {
     private enum Parameter: String {
-        case path, id, zxid, code, name
+        case path, id, zxid, code, name, key
     }
 
     private let head: [UInt8]
@@ -248,6 +247,7 @@ struct AddressPattern: Sendable {
         case nil: return .nothing
         case .path: return .path(try ZnodePath(percentEncoded: text))
         case .code, .name: return .name(String(ascii: text) ?? "")
+        case .key: return .key(PercentEncoding.decode(text, plusIsSpace: false) ?? [])
         case .id:
             guard let id = String(ascii: text).flatMap({ SessionID(parsing: $0) }) else {
                 throw Problem(.badSession, "A session id is 16 hex digits.")

@@ -9,7 +9,8 @@ extension Resource {
         Resource(
             "/v1/znodes/{path}", metric: "znodes",
             .get(
-                Gateway.readZnode, ["raw", "encoding", "consistency", "wait", "until", "at"], .waits
+                Gateway.readZnode,
+                ["raw", "encoding", "consistency", "maxStale", "wait", "until", "at"], .waits
             ),
             .put(Gateway.putZnode, ["parents", "mode", "ttl", "version"], .fenced),
             .post(
@@ -20,17 +21,29 @@ extension Resource {
             "/v1/children/{path}", metric: "children",
             .get(
                 Gateway.readChildren,
-                ["limit", "cursor", "prefix", "include", "consistency", "wait", "at"], .waits)),
+                ["limit", "cursor", "prefix", "include", "consistency", "maxStale", "wait", "at"],
+                .waits)),
         Resource(
             "/v1/acl/{path}", metric: "acl",
-            .get(Gateway.readACL, ["consistency", "wait"], .waits),
+            .get(Gateway.readACL, ["consistency", "maxStale", "wait"], .waits),
             .put(Gateway.putACL, ["version"], [.json, .audited])),
         Resource(
             "/v1/transactions", metric: "transactions",
             .post(Gateway.transact, [], [.json, .fenced, .unconditional])),
         Resource(
             "/v1/reads", metric: "reads",
-            .post(Gateway.readSeveral, ["consistency"], [.json, .unconditional, .onlyReads])),
+            .post(
+                Gateway.readSeveral, ["consistency", "maxStale"],
+                [.json, .unconditional, .onlyReads])),
+        Resource(
+            "/v1/outcomes/{key}", metric: "outcomes",
+            .get(Gateway.readOutcome, [], .unconditional),
+            .delete(Gateway.cancelKey, [], .unconditional)),
+        Resource(
+            "/v1/quotas/{path}", metric: "quotas",
+            .get(Gateway.readQuota, ["consistency", "maxStale"], .unconditional),
+            .put(Gateway.putQuota, [], [.json, .administrative, .unconditional]),
+            .delete(Gateway.deleteQuota, [], [.administrative, .unconditional])),
 
         // MARK: Coordination
 
@@ -67,7 +80,7 @@ extension Resource {
         Resource(
             "/v1/tree/{path}", metric: "tree",
             .get(
-                Gateway.readTree, ["consistency", "at", "depth"],
+                Gateway.readTree, ["consistency", "maxStale", "at", "depth"],
                 [.administrative, .unconditional, .audited]),
             .put(
                 Gateway.putTree, ["onConflict", "prune", "dryRun", "atomic"],
@@ -128,7 +141,7 @@ extension Resource {
             address, metric: metric,
             .get(
                 { gateway in { call throws(Problem) in try gateway.readContention(kind, call) } },
-                ["consistency", "wait"], .waits),
+                ["consistency", "maxStale", "wait"], .waits),
             .post(
                 { gateway in { call throws(Problem) in try gateway.contend(kind, call) } },
                 ["wait"], [.waits, .json, .unconditional, .onQueue]),
@@ -137,7 +150,6 @@ extension Resource {
 
     /// Planned resources that this version does not have.
     static let unbuilt: [(AddressPattern, String)] = [
-        (AddressPattern("/v1/outcomes/{path}"), "/v1/outcomes is not built yet."),
         (AddressPattern("/v1/cluster/leadership"), "Changing the ensemble is not built yet."),
         (AddressPattern("/v1/cluster/members/{path}"), "Changing the ensemble is not built yet."),
     ]

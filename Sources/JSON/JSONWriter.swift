@@ -20,6 +20,15 @@ package struct JSONWriter: Sendable {
         return json.bytes
     }
 
+    /// Like `object`, with a newline at the end. So a shell's prompt begins on a new line.
+    package static func line(
+        reserving capacity: Int = 256, _ members: (inout JSONWriter) -> Void
+    ) -> [UInt8] {
+        var bytes = object(reserving: capacity, members)
+        bytes.append(UInt8(ascii: "\n"))
+        return bytes
+    }
+
     package mutating func object(_ members: (inout JSONWriter) -> Void) {
         begin(UInt8(ascii: "{"))
         members(&self)

@@ -9,6 +9,8 @@ package enum SystemPath {
     package static let secret: ZnodePath = "/aviary/secret"
     /// The names of the ensemble and of its history.
     package static let lineage: ZnodePath = "/aviary/lineage"
+    /// The parent of the records of idempotency keys.
+    package static let outcomes: ZnodePath = "/aviary/outcomes"
     /// The paths of guards begin with this path. No znode may exist there.
     package static let guards: ZnodePath = "/aviary/guard"
 

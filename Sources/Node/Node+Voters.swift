@@ -66,7 +66,7 @@ extension OpenedNode {
         let own =
             SystemPath.builtIn + [
                 SystemPath.aviary, SystemPath.secret, SystemPath.lineage, SystemPath.nodes,
-                SystemPath.node(node),
+                SystemPath.outcomes, SystemPath.node(node),
             ]
         return tree.nodeCount == own.count(where: { tree.find($0) != nil })
     }

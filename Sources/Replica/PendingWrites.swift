@@ -48,6 +48,8 @@ struct PendingWrite: Sendable {
         /// read everything from the earlier connection. So if one of these requests still has no
         /// answer, it never reached the leader.
         case reconnection([RequestKey])
+        /// Deletes old records of idempotency keys.
+        case sweep
         /// A write of the node itself. The node needs no answer, because it sees the transaction
         /// when it is applied.
         case node

@@ -261,6 +261,7 @@ extension Replica {
         let isSame = served.read { $0.lastApplied == zxid && $0.digest == state.digest }
         served.write { $0 = state }
         hidePendingWrites()
+        keySweep.forgetAges()
         counters.unrepairedMismatches = 0
         learnLineage()
         environment.replacedState(

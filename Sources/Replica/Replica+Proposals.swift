@@ -64,7 +64,7 @@ extension Replica {
             operation = .failure(.sessionMoved)
         }
         if refusesGrowth, case .success(let asked) = operation, asked.grows,
-            !isAnnouncement(asked)
+            !isHousekeeping(asked)
         {
             operation = .failure(.noSpace)
         }
@@ -75,9 +75,9 @@ extension Replica {
             now)
     }
 
-    /// Whether a member publishes its address with this request. Such a request must be accepted
-    /// even if a disk is full.
-    private func isAnnouncement(_ operation: Operation) -> Bool {
+    /// Whether a member publishes its address with this request, or deletes old records of keys.
+    /// Such a request must be accepted even if a disk is full.
+    private func isHousekeeping(_ operation: Operation) -> Bool {
         guard case .multi(let operations) = operation else { return false }
         return operations.allSatisfy { $0.path?.isAtOrBelow(SystemPath.aviary) ?? false }
     }

@@ -74,6 +74,7 @@ extension Replica {
             (SystemPath.aviary, [], rootACL), (SystemPath.nodes, [], ACL.open),
             (SystemPath.secret, secret, [ACL([], .anyone)]),
             (SystemPath.lineage, lineage.data, [ACL(.read, .anyone)]),
+            (SystemPath.outcomes, [], IdempotencyKey.acl),
         ]
         return served.read { tree in
             znodes.filter { tree.find($0.path) == nil }.map { path, data, acl in

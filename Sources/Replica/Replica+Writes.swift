@@ -43,6 +43,9 @@ extension Replica {
             // After the next connection, the node sends another empty write.
             case .unavailable, .unknown: break
             }
+        case .sweep:
+            keySweep.isUnderWay = false
+            if case .committed = outcome, keySweep.isBehind { sweepKeys(peer.state.now) }
         case .node:
             if case .committed = outcome { break }
             gateway = .none
@@ -87,6 +90,7 @@ extension Replica {
         let compiled: RequestCompiler.Compiled
         do throws(RequestCompiler.Refusal) {
             compiled = try compiler.compile(write.write).fenced(by: write.caller.fence)
+                .keyed(by: write.caller, write.write.recordKind)
         } catch {
             if write.viewIsFresh {
                 return end(write, .refused(write.write.located(error, in: compiler.tree)))
@@ -136,7 +140,8 @@ extension Replica {
     private func send(
         _ write: PendingWrite, _ operation: Operation, _ key: RequestKey, _ now: Milliseconds
     ) {
-        let identities = write.caller.identities
+        var identities = write.caller.identities
+        if write.caller.key != nil { identities.append(IdempotencyKey.keeper) }
         let isSent: Bool
         pending[key] = write
         pending[key]?.sentIn = status.epoch
@@ -218,7 +223,7 @@ extension Replica {
             .committed(
                 .init(
                     zxid: result.zxid, results: results ?? result.results,
-                    isCreation: compiled.isCreation,
+                    changes: result.changes,
                     usedVersionCheck: compiled.usesVersionCheck)))
     }
 
@@ -239,7 +244,10 @@ extension Replica {
         var refusal = WriteOutcome.Refusal(.noSpace, zxid: result.zxid)
         if error == .marshallingError {
             refusal.reason = .tooLarge(compiled.operation)
-        } else if failing == 0, compiled.isFenced, error == .noNode {
+        } else if failing == 0, compiled.isKeyed, error == .nodeExists || error == .noNode {
+            // The parent of the records is missing only just after an upgrade.
+            refusal.reason = error == .nodeExists ? .keyUsed : .contended
+        } else if failing == compiled.fenceIndex, error == .noNode {
             refusal.reason = .fenceLost
         } else if error != .noSpace {
             refusal.reason = write.write.reason(for: error, of: compiled.operations[failing])

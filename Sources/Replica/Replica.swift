@@ -22,6 +22,8 @@ package final class Replica {
         /// How many ephemerals of ended sessions the leader may delete in an eighth of a tick
         /// (`ClosingQueue`).
         package var ephemeralsAtOnce = 10_000
+        /// For how long the record of an idempotency key is kept at least.
+        package var keyRetentionMs: Milliseconds = 600_000
 
         package init() {}
     }
@@ -83,6 +85,7 @@ package final class Replica {
     var moves: [SessionID: (after: Zxid, at: Milliseconds)] = [:]
     /// If `moves` has more sessions than this, old ones are removed.
     var mostMoves = 1_024
+    var keySweep: KeySweep
     var reads = PendingReads()
     /// Callers that wait for the leader to say whether a session exists.
     var keepalives: [SessionID: [(Bool?) -> Void]] = [:]
@@ -145,6 +148,7 @@ package final class Replica {
         self.random = random
         tracker = SessionTracker(tickMs: Int64(options.tickMs))
         closings = ClosingQueue(ephemeralsAtOnce: options.ephemeralsAtOnce)
+        keySweep = KeySweep(retention: options.keyRetentionMs)
         numbers = RequestNumbers(
             node: peer.state.id, after: .random(in: 0...0xFF_FFFF, using: &self.random))
         sessionIDs = SessionIDGenerator(serverID: peer.state.id, clockMs: clock)
@@ -181,6 +185,7 @@ package final class Replica {
             keepSessions(now)
             openGateway(now)
             expireRequests(now)
+            sweepKeys(now)
             beginReads(now)
         }
         settle(now)

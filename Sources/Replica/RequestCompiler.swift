@@ -14,10 +14,11 @@ package struct RequestCompiler: Sendable {
         /// For each of the client's operations, its index in the multi; nil if the request is not a
         /// multi.
         var indices: [Int]?
-        var isCreation = false
         var usesVersionCheck = false
-        /// Whether the first operation checks that the fence exists.
-        var isFenced = false
+        /// Whether the first operation creates the record of an idempotency key.
+        var isKeyed = false
+        /// The index of the operation that checks that the fence exists.
+        var fenceIndex: Int?
         /// Whether the znode must be an ephemeral of the caller's session after the write.
         var isForOwner = false
 
@@ -30,11 +31,30 @@ package struct RequestCompiler: Sendable {
         /// `znode` is nil, no check is added.
         func fenced(by znode: ZnodePath?) -> Compiled {
             guard let znode else { return self }
-            var fenced = self
-            fenced.isFenced = true
-            fenced.operation = .multi([.check(path: znode, version: -1)] + operations)
-            fenced.indices = (indices ?? Array(operations.indices)).map { $0 + 1 }
+            var fenced = after(.check(path: znode, version: -1))
+            fenced.fenceIndex = 0
             return fenced
+        }
+
+        /// This request with the creation of a key's record in front. The record comes first, so
+        /// that a copy of an applied write fails because of the record, and for no other reason.
+        func keyed(by caller: Caller, _ kind: KeyRecord.Kind) -> Compiled {
+            guard let (key, fingerprint) = caller.key else { return self }
+            let record = KeyRecord(
+                kind: kind, usedVersionCheck: usesVersionCheck, fingerprint: fingerprint)
+            var keyed = after(
+                .create(CreateOperation(path: key.path, data: record.data, acl: IdempotencyKey.acl))
+            )
+            keyed.isKeyed = true
+            return keyed
+        }
+
+        private func after(_ first: Operation) -> Compiled {
+            var longer = self
+            longer.operation = .multi([first] + operations)
+            longer.indices = (indices ?? Array(operations.indices)).map { $0 + 1 }
+            longer.fenceIndex = fenceIndex.map { $0 + 1 }
+            return longer
         }
     }
 
@@ -136,7 +156,7 @@ package struct RequestCompiler: Sendable {
             var compiled = try guarded(path, same) { .delete(path: path, version: $0) }
             compiled.indices = [compiled.operations.count]
             compiled.operation = .multi(compiled.operations + [created])
-            (compiled.isCreation, compiled.isForOwner) = (true, true)
+            compiled.isForOwner = true
             return compiled
         }
         let same = try replacement(of: existing, by: creation, condition)
@@ -199,11 +219,9 @@ package struct RequestCompiler: Sendable {
                 path: path, data: data, acl: creation.acl ?? ACL.open,
                 mode: creation.mode ?? .persistent(sequential: false)))
         let missing = creation.parents ? try missingAncestors(of: path) : []
-        guard !missing.isEmpty else { return Compiled(operation: operation, isCreation: true) }
+        guard !missing.isEmpty else { return Compiled(operation: operation) }
         let ancestors = missing.map { Operation.create(CreateOperation(path: $0)) }
-        return Compiled(
-            operation: .multi(ancestors + [operation]), indices: [ancestors.count],
-            isCreation: true)
+        return Compiled(operation: .multi(ancestors + [operation]), indices: [ancestors.count])
     }
 
     /// The ancestors that do not exist, top down.

@@ -10,6 +10,8 @@ package struct Caller: Sendable {
     /// A write is applied only if this znode exists. The check is a part of the write's
     /// transaction.
     package var fence: ZnodePath?
+    /// The write is applied only if its key is unused. The fingerprint is for the key's record.
+    package var key: (name: IdempotencyKey, fingerprint: [UInt8])?
     /// Whether the write may create or change entries of locks. Other writes may only delete
     /// entries. The reason is that the versions of an entry's znode count the requests that share
     /// the entry, and a change would increase one of these versions.
@@ -153,9 +155,14 @@ extension Operation {
         // A session is small, and nodes need their own sessions to forward deletes. New sessions of
         // clients are refused by the node that receives the request.
         case .delete, .check, .createSession, .closeSession, .deleteContainer: false
-        case .multi(let operations): operations.contains(where: \.grows)
+        case .multi(let operations):
+            // A delete frees more than the record of its key needs.
+            operations.contains { $0.grows && !IdempotencyKey.isRecording($0) }
+                || (operations.contains(where: \.grows) && !operations.contains(where: \.isDelete))
         }
     }
+
+    private var isDelete: Bool { if case .delete = self { true } else { false } }
 
     fileprivate var dataBytes: Int {
         switch self {
@@ -192,7 +199,8 @@ package enum WriteOutcome: Sendable {
         package var zxid: Zxid
         /// One result for each of the client's operations, in the same order.
         package var results: [OperationResult]
-        package var isCreation: Bool
+        /// All changes of the transaction.
+        package var changes: [Change]
         /// Whether a Java leader has compared the znode's version instead of the ETag.
         package var usedVersionCheck: Bool
     }
@@ -235,6 +243,8 @@ package enum WriteOutcome: Sendable {
         case sessionMoved
         /// The fence, a znode that must exist, does not exist.
         case fenceLost
+        /// The key of the write has a record already.
+        case keyUsed
         /// The write would create or change an entry of a lock.
         case lockEntry
         /// The write needs a guard, which only an Aviary leader checks.

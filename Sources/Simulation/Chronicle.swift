@@ -1,4 +1,5 @@
 import Jute
+import Replica
 import ZnodeTree
 
 /// A guarantee that the simulated nodes have broken, such as: no acknowledged write is lost.
@@ -35,6 +36,8 @@ struct Chronicle {
     private var effects: [Int: Zxid] = [:]
     /// The writes that are certainly not applied, according to a node's answer to the client.
     private var denied: Set<Int> = []
+    /// The number of each write with an idempotency key, by the path of the key's record.
+    private var keyed: [ZnodePath: Int] = [:]
     /// The session and process of each write that was sent in a session.
     private var sources: [Int: Attempt.Source] = [:]
     /// The last write of each source that has taken effect.
@@ -105,12 +108,26 @@ struct Chronicle {
         guard let proposed = logged[zxid] else { throw BrokenPromise("no node has logged \(zxid)") }
         let record = try record(proposed.payload, zxid)
         try expires(record, at: proposed.time)
+        for change in result.changes where change.kind == .deleted {
+            try forgetKey(change, at: proposed.time)
+        }
         let effect = tree.apply(record)
         for (path, data) in effect.written where Self.clientPaths.contains(path) {
             guard let number = Int(String(decoding: data, as: UTF8.self)) else { continue }
             try took(number, effectAt: zxid)
         }
         return effect.goneWithSession
+    }
+
+    /// Called for each deleted znode. If it is the record of a key, it must be old enough. The
+    /// key's write may then take effect again.
+    private mutating func forgetKey(_ deletion: Change, at time: Int64) throws(BrokenPromise) {
+        guard let number = keyed[deletion.path], let created = logged[deletion.znode.stat.czxid]
+        else { return }
+        guard time - created.time >= NodeSimulation.keyRetention else {
+            throw BrokenPromise("the key of write \(number) lasted \(time - created.time) ms")
+        }
+        effects[number] = nil
     }
 
     private mutating func expires(_ record: TxnRecord, at time: Int64) throws(BrokenPromise) {
@@ -165,7 +182,8 @@ struct Chronicle {
 
     // MARK: What clients are told
 
-    mutating func began(_ attempt: Attempt) {
+    mutating func began(_ attempt: Attempt, key: IdempotencyKey? = nil) {
+        if let key { keyed[key.path] = attempt.number }
         sources[attempt.number] = attempt.source
     }
 

@@ -60,7 +60,7 @@ extension NodeSimulation {
     static let keys = Chronicle.clientPaths.filter { $0.text.hasPrefix("/key") }
     static let ephemerals = Chronicle.clientPaths.filter { $0.text.hasPrefix("/ephemeral") }
 
-    private func number() -> Int {
+    func number() -> Int {
         lastAttempt += 1
         return lastAttempt
     }
@@ -112,7 +112,7 @@ extension NodeSimulation {
     }
 
     /// Sends a client's request. The client continues when the answer arrives.
-    private func ask<Outcome: Sendable>(
+    func ask<Outcome: Sendable>(
         _ node: SimulatedNode, for client: Client?, _ request: Int,
         _ send: @escaping (Replica, @escaping @Sendable (Outcome) -> Void) -> Void,
         then: @escaping (Outcome) -> Void

@@ -28,7 +28,7 @@ package enum Happening: Int, CaseIterable, Sendable {
 
     // Clients.
     case writeAcknowledged, writeDenied, writeUnknown, clientGaveUp
-    case conditionHeld, conditionFailed, transactionCommitted, deletion
+    case copyRecognized, conditionHeld, conditionFailed, transactionCommitted, deletion
     case sessionOpened, sessionClosed, sessionExpired, sessionMoved, sessionConfirmed
     case ephemeralCreated, ephemeralGoneWithSession
     case linearizableRead, localRead, localReadWithoutLeader

@@ -21,6 +21,7 @@ package final class NodeSimulation {
     /// Whether the last part of the run has begun, in which all nodes must recover.
     private(set) var haveAllComeBack = false
     private let hasWrongDigests: Bool
+    private let hasKeys: Bool
 
     var chronicle = Chronicle()
     var clients: [Client] = []
@@ -57,6 +58,7 @@ package final class NodeSimulation {
         ensemble = Ensemble(quorum: .majority(voters: Set(1...voters)))
         self.random = random
         hasWrongDigests = voters > 1 && seed % 4 == 3
+        hasKeys = seed % 7 == 2
         self.keepsTrace = keepsTrace
         self.strangeDisk = voters > 1 ? strangeDisk : nil
         nodes = (1...voters + observers).map { SimulatedNode(id: $0, world: self) }
@@ -97,6 +99,7 @@ package final class NodeSimulation {
         after(faults.disturbanceInterval) { [self] in disturbAgainAndAgain() }
         if strangeDisk != nil { after(5_000) { [self] in exchangeDisk() } }
         if hasWrongDigests { planWrongDigests() }
+        if hasKeys { writeWithKey() }
         try run(for: faults.chaosDuration)
         if random.oneIn(4) { try loseWhileLooking() }
         isChaotic = false

@@ -106,6 +106,7 @@ final class SimulatedNode {
         var options = Replica.Options()
         options.snapshots.transactions = world.faults.snapshotInterval
         options.ephemeralsAtOnce = 1
+        options.keyRetentionMs = NodeSimulation.keyRetention
         var directory = DataDirectory.Configuration(dataDirectory: "/data")
         // Smaller than in production. The allocated space is read at each start, and there are many
         // starts here.

@@ -16,6 +16,7 @@ extension DataTree {
         // a sum overflows.
         stats.count &+= count
         stats.bytes &+= bytes
+        stats.hard = HardLimits()
         replaceData(of: number, path: statsPath, with: stats.text)
     }
 

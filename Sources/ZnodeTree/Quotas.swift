@@ -1,10 +1,10 @@
-import Jute
+package import Jute
 
 /// The paths of quotas. A subtree has a quota if there is a znode `zookeeper_limits` for it below
 /// `/zookeeper/quota`.
 ///
 /// - Source: docs/internals/semantics.md, "Quotas".
-enum Quotas {
+package enum Quotas {
     static let prefix = SystemPath.quota.bytes
     static let limitsName = Array("zookeeper_limits".utf8)
     static let statsName = Array("zookeeper_stats".utf8)
@@ -24,21 +24,39 @@ enum Quotas {
         path.name.elementsEqual(statsName) && path.bytes.starts(with: prefix)
     }
 
+    /// Whether a name in the path is also the name of one of a quota's znodes.
+    package static func hasReservedName(_ path: ZnodePath) -> Bool {
+        path.bytes.split(separator: UInt8(ascii: "/")).contains {
+            $0.elementsEqual(limitsName) || $0.elementsEqual(statsName)
+        }
+    }
+
+    /// The parent of the two znodes of a subtree's quota.
+    static func folder(of subject: ZnodePath) -> ZnodePath {
+        ZnodePath(bytes: prefix + subject.bytes)
+    }
+
+    static func znodes(of subject: ZnodePath) -> (limits: ZnodePath, stats: ZnodePath) {
+        (folder(of: subject).appending(limitsName), folder(of: subject).appending(statsName))
+    }
+
     static func statsPath(of path: ArraySlice<UInt8>) -> [UInt8] {
         prefix + path + [UInt8(ascii: "/")] + statsName
     }
 }
 
-/// The content of `zookeeper_stats`.
-struct QuotaValues: Equatable, Sendable {
-    var count: Int64 = -1
-    var bytes: Int64 = -1
+/// The content of `zookeeper_stats` or of `zookeeper_limits`.
+package struct QuotaValues: Equatable, Sendable {
+    /// The usage, or the soft limits.
+    package var count: Int64 = -1
+    package var bytes: Int64 = -1
+    var hard = HardLimits()
 }
 
 extension QuotaValues {
     private static let longestText = 256
 
-    /// Reads `count=N,bytes=M`, and ignores other keys; nil if the text has another form.
+    /// Reads the counts and the hard limits, and ignores other keys; nil if the text has another form.
     ///
     /// - Parameter text: The data of the znode.
     init?(text: some Collection<UInt8>) {
@@ -57,10 +75,15 @@ extension QuotaValues {
             switch String(decoding: parts[0], as: UTF8.self) {
             case "count": count = value
             case "bytes": bytes = value
+            case "countHardLimit": hard.znodes = value < 0 ? nil : value
+            case "byteHardLimit": hard.bytes = value < 0 ? nil : value
             default: break
             }
         }
     }
 
-    var text: [UInt8] { Array("count=\(count),bytes=\(bytes)".utf8) }
+    var text: [UInt8] {
+        let limits = "=;byteHardLimit=\(hard.bytes ?? -1);countHardLimit=\(hard.znodes ?? -1)"
+        return Array(("count=\(count),bytes=\(bytes)" + (hard == HardLimits() ? "" : limits)).utf8)
+    }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Client
 import Dispatch
 import Foundation
 import Node
@@ -24,31 +25,16 @@ struct Aviary: AsyncParsableCommand {
             in its own --help. For completion with Tab, load the output of \
             `aviary --generate-completion-script bash` (or zsh, or fish).
 
-            \(ClientFailure.help)
+            \(ClientCommands.exitStatusHelp)
             """,
         version: version,
-        groupedSubcommands: [
-            CommandGroup(
-                name: "Data",
-                subcommands: [
-                    GetCommand.self, SetCommand.self, CreateCommand.self, RemoveCommand.self,
-                    ListCommand.self, TreeCommand.self, WatchCommand.self, EventsCommand.self,
-                ]),
-            CommandGroup(
-                name: "Coordination",
-                subcommands: [LockCommand.self, ElectCommand.self, RegisterCommand.self]),
-            CommandGroup(
-                name: "Administration",
-                subcommands: [
-                    StatusCommand.self, HistoryCommand.self, RollbackCommand.self,
-                    ExportCommand.self, ImportCommand.self,
-                ]),
+        groupedSubcommands: ClientCommands.groups + [
             CommandGroup(
                 name: "Server",
                 subcommands: [
                     Serve.self, Local.self, CertificatesCommand.self, ConfigCommand.self,
                     DataCommand.self,
-                ]),
+                ])
         ])
 }
 
@@ -67,16 +53,15 @@ enum Program {
         // Ignore SIGPIPE. Otherwise the process would end when it writes to a pipe or a connection
         // whose reader has closed it.
         signal(SIGPIPE, SIG_IGN)
-        Keeper.runIfRequested()
+        ClientCommands.keepIfRequested()
         // ArgumentParser would only say that there are unexpected arguments.
         let names = Aviary.configuration.subcommands.map { $0._commandName }
         if let name = CommandLine.arguments.dropFirst().first, !name.hasPrefix("-"),
             name != "help", !names.contains(name)
         {
-            note(
+            ClientCommands.refuseArguments(
                 "there is no command '\(name)'. The commands are: \(names.joined(separator: ", "))."
             )
-            exit(ClientFailure.Status.usage.rawValue)
         }
         Task {
             await Aviary.main()

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CProcess
+import Client
 import Foundation
 import Logging
 import Node

@@ -45,7 +45,8 @@ enum Roles {
             case "Bearer tenant":
                 !isBelow(
                     "/v1/znodes", "/v1/children", "/v1/acl", "/v1/transactions", "/v1/reads",
-                    "/v1/events", "/v1/locks", "/v1/elections", "/v1/tree", "/v1/history")
+                    "/v1/events", "/v1/locks", "/v1/elections", "/v1/tree", "/v1/history",
+                    "/v1/quotas")
             default: true
             }
         precondition(isAllowed, "\(response.status) to \(request)")

@@ -61,7 +61,7 @@ import Testing
         let told = try OpenAPIDocument().operations()
         #expect(built.keys.sorted() == told.keys.sorted())
         for (operation, parameters) in built {
-            #expect(parameters == told[operation], "\(operation)")
+            #expect(parameters == told[operation]?.subtracting(["timeout"]), "\(operation)")
         }
     }
 
@@ -88,7 +88,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "/v1/outcomes/key", "/v1/cluster/members", "/v1/cluster/members/1",
+        "/v1/cluster/members", "/v1/cluster/members/1",
         "/v1/cluster/leadership",
     ])
     func `what is not built says so`(target: String) {
@@ -97,11 +97,11 @@ import Testing
         }
     }
 
-    @Test func `what is not built is not ignored`() {
+    @Test func `conditions of writes are not ignored elsewhere`() {
         #expect(problem { try match(.get, "/v1/znodes/a", ("Prefer", "return=minimal")) } == nil)
         let key = ("Idempotency-Key", "k")
-        #expect(problem { try match(.put, "/v1/znodes/a", key) } == .unimplemented)
-        #expect(problem { try match(.post, "/v1/transactions", key) } == .unimplemented)
+        #expect(problem { try match(.put, "/v1/znodes/a", key) } == nil)
+        #expect(problem { try match(.post, "/v1/transactions", key) } == nil)
         for name in ["Idempotency-Key", "aviary-fence"] {
             #expect(problem { try match(.put, "/v1/acl/a", (name, "k")) } == .badRequest)
             #expect(problem { try match(.get, "/v1/znodes/a", (name, "k")) } == .badRequest)

@@ -80,7 +80,8 @@ import ZnodeTree
         leader.sync()
         let ending: Ending? =
             switch leader.outcome(of: number) {
-            case .committed(let committed): committed.isCreation ? .created : .changed
+            case .committed(let committed):
+                committed.changes.last?.kind == .created ? .created : .changed
             case .refused(let refusal): .refused(refusal.reason)
             default: nil
             }

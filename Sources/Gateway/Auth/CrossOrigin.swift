@@ -21,7 +21,7 @@ extension OriginCheck {
                 """
                 Authorization, Content-Type, If-Match, If-None-Match, Prefer, Aviary-Session, \
                 Aviary-Auth, Aviary-Min-Zxid, Aviary-Fence, Idempotency-Key, Request-Id, \
-                Last-Event-ID
+                Request-Timeout, Last-Event-ID
                 """)
             response.headers.add("Access-Control-Max-Age", "600")
         }

@@ -82,19 +82,28 @@ extension Gateway {
                 let set = Operation.setData(
                     path: SystemPath.secret, data: isRevoked ? new : new + earlier,
                     version: version ?? 0)
-                self.submitAsAdministrator(.transaction([TransactionStep(set)]), call)
+                self.submitAsAdministrator([TransactionStep(set)], call) {
+                    self.done(call, zxid: $0)
+                }
                 return nil
             }
         }
         return nil
     }
 
-    private func submitAsAdministrator(_ write: Write, _ call: Call) {
-        node.submit(write, call.administrator, timeout: options.requestTimeout) { outcome in
+    /// Sends a transaction that was made from the served tree, and ignores ACLs. If the znodes have
+    /// changed since then, the answer is `contended`.
+    func submitAsAdministrator(
+        _ steps: [TransactionStep], _ call: Call,
+        answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
+    ) {
+        let changed: [ErrorCode] = [.noNode, .nodeExists, .notEmpty]
+        let reasons = changed.map(WriteOutcome.Reason.code) + [.conditionFailed, .missingParent]
+        node.submit(.transaction(steps), call.administrator, timeout: call.timeLeft) { outcome in
             self.complete(call) { () throws(Problem) in
                 switch outcome {
-                case .committed(let committed): return self.done(call, zxid: committed.zxid)
-                case .refused(let refusal) where refusal.reason == .code(.badVersion):
+                case .committed(let committed): return try answer(committed.zxid)
+                case .refused(let refusal) where reasons.contains(refusal.reason):
                     throw Problem(.contended)
                 default: throw self.problem(outcome, nil, call)
                 }

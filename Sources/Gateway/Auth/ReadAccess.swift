@@ -12,6 +12,13 @@ extension SystemPath {
         throw Problem(.forbidden, "This znode belongs to the system.", path: path)
     }
 
+    /// Like `checkWritable`, and refuses changes of quotas unless the client is an administrator.
+    /// Otherwise a client could lift its own quota, or stop the writes of other clients.
+    static func checkWritable(_ path: ZnodePath, by call: Call) throws(Problem) {
+        try checkWritable(path)
+        if path.isAtOrBelow(quota) { try call.credentials.require(.admin) }
+    }
+
     /// Refuses subtrees that cannot be exported, imported or rolled back.
     ///
     /// - Throws: `forbidden` for the system's znodes. `/zookeeper/quota` and the znodes below it

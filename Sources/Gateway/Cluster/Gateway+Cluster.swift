@@ -31,7 +31,7 @@ extension Gateway {
         let state = call.wait == nil ? clusterState() : recentClusterState()
         let zxid = state.view.zxid
         if let known = try known(state.tag, condition, call, zxid: zxid) { return known }
-        return response(call, zxid: zxid, tag: state.tag, state.json)
+        return response(call, zxid: zxid, tag: state.tag, state.json + "\n".utf8)
     }
 
     /// The state of the cluster now.
@@ -122,6 +122,7 @@ extension Gateway {
         tasks.start(pause: .seconds(1), of: self) {
             $0.metrics.endInterval(waiting: $0.node.waits.count)
         }
+        tasks.start(pause: Self.confirmationInterval, of: self) { $0.keepAgeLow() }
         members.start()
     }
 

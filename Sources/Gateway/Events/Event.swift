@@ -45,6 +45,15 @@ struct Event: Sendable {
     var znode: ZnodeAttributes
     /// The new value, for `created` and `changed`.
     var data: [UInt8]?
+    /// The znode before the event, for `changed` and `deleted`. Its data are nil if they are empty,
+    /// or left out because the transaction has replaced too many bytes.
+    var previous: PastZnode?
+
+    /// The size of the values that a client with this filter gets.
+    func valueBytes(_ filter: EventFilter) -> Int {
+        (filter.includesValue ? data?.count ?? 0 : 0)
+            + (filter.includesPrevious ? previous?.data?.count ?? 0 : 0)
+    }
 
     /// The cursor directly after this event.
     func cursor(_ history: UInt32) -> EventCursor {
@@ -52,15 +61,22 @@ struct Event: Sendable {
     }
 
     /// Writes the JSON members of the event. The caller begins and ends the JSON object.
-    func write(to json: inout JSONWriter, includingValue: Bool) {
+    func write(to json: inout JSONWriter, _ filter: EventFilter) {
         json.member("zxid", zxid)
         json.member("type", kind.rawValue)
         json.member("path", path)
         if kind != .deleted {
             json.member("stat", ZnodeState(znode))
         }
-        if includingValue, kind == .created || kind == .changed {
+        if filter.includesValue, kind == .created || kind == .changed {
             json.data(data ?? [])
+        }
+        guard filter.includesPrevious, let previous else { return }
+        json.object("previous") { json in
+            if previous.data != nil || previous.attributes.stat.dataLength == 0 {
+                json.data(previous.data ?? [])
+            }
+            json.member("stat", ZnodeState(previous.attributes))
         }
     }
 }
@@ -103,7 +119,8 @@ extension HistoricTransaction {
                 if position >= start {
                     let event = Event(
                         zxid: zxid, position: position, kind: Event.Kind(change.kind),
-                        path: change.path, znode: change.znode, data: change.data)
+                        path: change.path, znode: change.znode, data: change.data,
+                        previous: change.previous)
                     guard body(event) else { return }
                 }
                 if let moment = change.parent {
@@ -128,6 +145,7 @@ struct EventFilter: Sendable {
     let scope: Interest.Scope
     let kinds: Interest.Kinds
     let includesValue: Bool
+    let includesPrevious: Bool
 
     private static let mostPaths = 1_000
 
@@ -151,11 +169,13 @@ struct EventFilter: Sendable {
         }
         self.subtrees = subtrees
         kinds = try EventFilter.kinds(query.text("types"), scope)
-        switch try query.text("include") {
-        case nil: includesValue = false
-        case "value": includesValue = true
-        default: throw Problem(.badParameter, "The parameter include can only be value.")
+        let parts =
+            try query.text("include")?.split(separator: ",", omittingEmptySubsequences: false) ?? []
+        guard parts.allSatisfy({ $0 == "value" || $0 == "previous" }) else {
+            throw Problem(.badParameter, "The parameter include can only list value and previous.")
         }
+        includesValue = parts.contains("value")
+        includesPrevious = parts.contains("previous")
     }
 
     private static func kinds(

@@ -18,7 +18,7 @@ struct EventBatch: Sendable {
 
     /// Whether it takes long to write the events as JSON.
     func isLong(_ filter: EventFilter) -> Bool {
-        let bytes = filter.includesValue ? events.reduce(0) { $0 + ($1.data?.count ?? 0) } : 0
+        let bytes = events.reduce(0) { $0 + $1.valueBytes(filter) }
         return events.count > Gateway.shortWorkZnodes || bytes > Gateway.shortWorkBytes
     }
 }
@@ -121,6 +121,7 @@ struct EventReader: Sendable {
         var isTooSlow: Bool { isQuick && examinedBytes > EventReader.mostQuickBytes }
         for transaction in transactions {
             let start = transaction.zxid == cursor.zxid ? cursor.position ?? .max : 0
+            var previousBytes = 0
             transaction.forEachEvent(from: start, &progress, where: filter.mayMatch) { event in
                 examinedBytes += event.path.bytes.count
                 guard !isTooSlow, filter.matches(event) else { return !isTooSlow }
@@ -132,9 +133,13 @@ struct EventReader: Sendable {
                 if event.path != SystemPath.secret,
                     acls.allSatisfy({ $0.map { access.allows(.read, by: $0) } ?? true })
                 {
+                    var event = event
+                    previousBytes += event.previous?.data?.count ?? 0
+                    if previousBytes > HistoricTransaction.mostPreviousBytes {
+                        event.previous?.data = nil
+                    }
                     batch.events.append(event)
-                    bytes += event.path.bytes.count
-                    if filter.includesValue { bytes += event.data?.count ?? 0 }
+                    bytes += event.path.bytes.count + event.valueBytes(filter)
                 }
                 return !partsTransactions || !isFull
             }

@@ -305,7 +305,7 @@ final class EventStream: Sendable {
             let cursor = event.cursor(history)
             state.told = cursor
             let json = JSONWriter.object(reserving: 448) { json in
-                event.write(to: &json, includingValue: reader.filter.includesValue)
+                event.write(to: &json, reader.filter)
                 if form == .lines { json.member("cursor", cursor.text) }
             }
             switch form {

@@ -142,7 +142,7 @@ extension Gateway {
             return nil
         }
         guard cursor.zxid > node.history.last else { return try proceed() }
-        node.wait(for: cursor.zxid, timeout: options.requestTimeout) { outcome in
+        node.wait(for: cursor.zxid, timeout: call.timeLeft) { outcome in
             self.complete(call) { () throws(Problem) in
                 guard outcome == .ready else { throw Problem(.nodeBehind) }
                 return try proceed()
@@ -197,7 +197,7 @@ private final class EventPolling: Sendable {
         self.isFromOldest = isFromOldest
         self.isFromNow = isFromNow
         cursor = Mutex(start)
-        latest = .now + reader.gateway.options.requestTimeout
+        latest = .now + call.timeLeft
     }
 
     /// Reads events from disk until the cursor reaches the part of the history that is in memory.
@@ -223,7 +223,7 @@ private final class EventPolling: Sendable {
         case .batch(let batch)
         where batch.events.isEmpty && (batch.hasMore || call.wait != nil)
             && ContinuousClock.now < latest:
-            if call.caller.hasLeft() { throw Problem(.abandoned) }
+            if call.client.hasLeft { throw Problem(.abandoned) }
             cursor.withLock { $0 = batch.next }
             return try start()
         case .batch(let batch):
@@ -242,7 +242,7 @@ private final class EventPolling: Sendable {
         let size = 128 + 448 * batch.events.count
         return gateway.json(call, zxid: gateway.servedZxid, reserving: size) { json in
             json.objects("events", batch.events) { json, event in
-                event.write(to: &json, includingValue: reader.filter.includesValue)
+                event.write(to: &json, reader.filter)
             }
             json.member("next", batch.next.text)
             json.member("more", batch.hasMore)

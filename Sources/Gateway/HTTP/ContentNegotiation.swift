@@ -29,12 +29,12 @@ package enum Representation: Equatable, Sendable {
     }
 }
 
-/// The media types that a client accepts.
+/// The media types or the encodings that a client accepts.
 package struct Accept: Sendable {
     private var ranges: [(type: ArraySlice<UInt8>, quality: Int)] = []
 
-    package init(_ headers: HTTPHeaders) {
-        for value in headers.values("Accept") {
+    package init(_ headers: HTTPHeaders, _ name: StaticString = "Accept") {
+        for value in headers.values(name) {
             for range in value.split(separator: UInt8(ascii: ",")) {
                 let parts = range.split(separator: UInt8(ascii: ";")).map(trimmed)
                 guard let type = parts.first, !type.isEmpty else { continue }

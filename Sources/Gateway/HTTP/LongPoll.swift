@@ -290,7 +290,7 @@ extension Gateway {
             if !mayBeBehind { throw error }
         }
         if hasAnswer {
-            node.linearize(timeout: min(call.wait ?? .zero, options.requestTimeout)) { _ in
+            node.linearize(timeout: min(call.wait ?? .zero, call.timeLeft)) { _ in
                 // Without a quorum, the client gets this node's state as it is.
                 self.complete(call, aside: manner.isShort?() == false) { () throws(Problem) in
                     try self.hold(call, kind, interests, manner, isCurrent: true, attempt)

@@ -53,6 +53,12 @@ package struct Query: Sendable {
         }
     }
 
+    /// The parameters as `name=value`, in an order that does not depend on the client.
+    func canonical(without ignored: String) -> [[UInt8]] {
+        parameters.filter { $0.name != ignored }.map { Array("\($0.name)=\($0.value ?? "")".utf8) }
+            .sorted { $0.precede($1) }
+    }
+
     package func contains(_ name: String) -> Bool {
         parameters.contains { $0.name == name }
     }

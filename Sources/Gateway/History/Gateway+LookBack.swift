@@ -38,7 +38,7 @@ extension Gateway {
         answer: @escaping @Sendable (Answer) throws(Problem) -> HTTPResponse?
     ) {
         let minimum = if case .zxid(let zxid) = point { zxid } else { Zxid.zero }
-        node.wait(for: minimum, timeout: options.requestTimeout) { outcome in
+        node.wait(for: minimum, timeout: call.timeLeft) { outcome in
             guard outcome == .ready else { return self.fail(call, Problem(.nodeBehind)) }
             guard self.node.standing.hasServed else { return self.fail(call, Problem(.electing)) }
             // Check the zxid after the wait, because a recovery may have discarded its transaction
@@ -46,7 +46,7 @@ extension Gateway {
             guard self.node.served.lineage?.has(minimum) != false else {
                 return self.fail(call, Problem(.zxidDiverged))
             }
-            let deadline = ContinuousClock.now + self.options.requestTimeout
+            let deadline = ContinuousClock.now + call.timeLeft
             self.node.history.lookBack(
                 isUrgent: call.match.traits.contains(.administrative),
                 hasLeft: { call.client.hasLeft }

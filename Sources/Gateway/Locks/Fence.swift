@@ -58,7 +58,7 @@ extension Gateway {
             self.complete(call, aside: true) { () throws(Problem) in
                 // If the client has disconnected, do not write: perhaps it has already written a
                 // newer value through another node.
-                if call.caller.hasLeft() { throw Problem(.abandoned) }
+                if call.client.hasLeft { throw Problem(.abandoned) }
                 guard self.holds(fence) else { throw Problem(.fenceLost, path: fence.lock) }
                 return try proceed()
             }

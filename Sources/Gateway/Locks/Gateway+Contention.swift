@@ -18,7 +18,7 @@ extension Gateway {
         guard !path.isRoot else {
             throw Problem(.badPath, "The root cannot be a lock or an election.")
         }
-        try SystemPath.checkWritable(path)
+        try SystemPath.checkWritable(path, by: call)
         // The answer shows whether the lock is held and how many clients wait. So the client needs
         // read permission.
         if let acl = node.served.read({ $0.acl(of: path) }) {
@@ -35,7 +35,7 @@ extension Gateway {
     /// queue, or gives up the lock.
     func leaveContention(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
-        try SystemPath.checkWritable(path.parent ?? path)
+        try SystemPath.checkWritable(path.parent ?? path, by: call)
         // If this node has the entry, delete it immediately. Do not wait for a linearizable read:
         // during this read, the client could stop waiting and request the lock again. The new
         // request would use the same entry, and this deletion would then remove it.
@@ -57,7 +57,7 @@ extension Gateway {
         if stat.ephemeralOwner != call.session { try call.requireAdministrator() }
         let write = Write.delete(path, .version(stat.version), recursive: false)
         call.asksEnsemble()
-        node.submit(write, call.administrator, timeout: options.requestTimeout) { outcome in
+        node.submit(write, call.administrator, timeout: call.timeLeft) { outcome in
             self.complete(call) { () throws(Problem) in
                 switch outcome {
                 case .committed(let committed):

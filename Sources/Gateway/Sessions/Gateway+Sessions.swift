@@ -21,7 +21,7 @@ extension Gateway {
     private func openSession(_ timeoutMs: Int32, _ call: Call) throws(Problem) -> HTTPResponse? {
         let key = try sessionKey()
         call.asksEnsemble()
-        node.openSession(timeoutMs: timeoutMs, timeout: options.requestTimeout) { id, outcome in
+        node.openSession(timeoutMs: timeoutMs, timeout: call.timeLeft) { id, outcome in
             self.complete(call) { () throws(Problem) in
                 guard case .committed(let committed) = outcome else {
                     throw self.problem(outcome, nil, call)
@@ -38,16 +38,22 @@ extension Gateway {
         return nil
     }
 
-    /// The timeout that the client wants, limited to the configured bounds. The default is the
-    /// upper bound.
+    /// The timeout that the client wants, limited to the configured bounds. The default is
+    /// `maxSessionTimeout`.
     private func sessionTimeout(_ body: [UInt8]) throws(Problem) -> Duration {
         let bounds = options.sessionTimeout
         if body.isEmpty { return bounds.upperBound }
         let object = try JSONObject(
             body, ["timeout"], else: #"The body must be {"timeout":"30s"}."#)
         let wanted = try object.duration("timeout") ?? bounds.upperBound
-        return min(max(wanted, bounds.lowerBound), bounds.upperBound)
+        let isCrowded = node.served.read { $0.sessionCount } >= Self.mostLongSessions
+        let longest = isCrowded ? bounds.upperBound : max(bounds.upperBound, options.longestSession)
+        return min(max(wanted, bounds.lowerBound), longest)
     }
+
+    /// While the ensemble has this many sessions, new ones get at most `maxSessionTimeout`.
+    /// Otherwise a client could fill the memory with sessions that last for an hour.
+    private static let mostLongSessions = 100_000
 
     // MARK: Existing sessions
 
@@ -58,7 +64,7 @@ extension Gateway {
         try checkOwner(id, call)
         whenKnown(id, call) { timeoutMs in
             call.asksEnsemble()
-            self.node.keepAlive(id, timeout: self.options.requestTimeout) { lives in
+            self.node.keepAlive(id, timeout: call.timeLeft) { lives in
                 self.complete(call) { () throws(Problem) in
                     switch lives {
                     case nil: throw self.unconfirmed(.unavailable)
@@ -115,7 +121,7 @@ extension Gateway {
             let write = Write.closeSession(id)
             let caller = Caller(identities: call.identities)
             call.asksEnsemble()
-            self.node.submit(write, caller, timeout: self.options.requestTimeout) { outcome in
+            self.node.submit(write, caller, timeout: call.timeLeft) { outcome in
                 self.complete(call) { () throws(Problem) in
                     guard case .committed(let committed) = outcome else {
                         throw self.problem(outcome, nil, call)

@@ -33,21 +33,18 @@ extension Gateway {
         var json = JSONWriter()
         let shown = isAdmin ? acl : acl.map(\.withoutDigest)
         shown.write(to: &json)
-        return response(call, zxid: zxid, tag: tag, json.bytes)
+        return response(call, zxid: zxid, tag: tag, json.bytes + "\n".utf8)
     }
 
     /// `PUT /v1/acl/{path}`.
     func putACL(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
-        try SystemPath.checkWritable(path)
+        try SystemPath.checkWritable(path, by: call)
         let condition = try condition(call, for: node.served.read { $0.stat(of: path) })
         let stated = try ACL.list(try JSONValue(body: call.request.body))
         try ZnodeBody.checkSize(path, [], stated)
         let acl = try resolve(stated, call)
-        submit(.setACL(path, acl, condition), call) { committed throws(Problem) in
-            self.written(path, committed, call, isACL: true)
-        }
-        return nil
+        return send(.setACL(path, acl, condition), call)
     }
 
     /// The condition for replacing an ACL.

@@ -11,42 +11,19 @@ extension Gateway {
         let request = try TransactionRequest(call, self)
         let (kinds, steps) = (request.kinds, request.steps)
         let submitted = call.asksEnsemble()
-        node.submit(.transaction(steps), call.caller, timeout: options.requestTimeout) { outcome in
+        node.submit(.transaction(steps), call.caller, timeout: call.timeLeft) { outcome in
             self.metrics.countWrite(received: call.request.head.receivedAt, submitted: submitted)
             // This closure runs on the replica's thread, which all writes need. So make a long
             // answer on another queue.
             let isLong = call.request.body.count > Self.shortWorkBytes
             self.complete(call, aside: isLong, isBegun: true) { () throws(Problem) in
                 if case .committed(let committed) = outcome {
-                    return self.committed(committed, kinds, steps, call)
+                    return self.response(call, Receipt(.transaction(steps), committed))
                 }
                 throw self.problem(outcome, kinds, steps, call)
             }
         }
         return nil
-    }
-
-    private func committed(
-        _ committed: WriteOutcome.Committed, _ kinds: [TransactionRequest.Kind],
-        _ steps: [TransactionStep], _ call: Call
-    ) -> HTTPResponse {
-        let tree = node.served.view()
-        var response = json(call, zxid: committed.zxid, reserving: 512 * kinds.count) { json in
-            json.member("zxid", committed.zxid)
-            json.objects("results", kinds.enumerated()) { json, operation in
-                let (index, kind) = operation
-                let result = index < committed.results.count ? committed.results[index] : nil
-                let path = result?.path ?? steps[index].operation.path ?? .root
-                json.member("op", kind.rawValue)
-                json.member("path", path)
-                json.member("status", kind.successStatus)
-                // There is no stat if a later operation of the same transaction has deleted the
-                // znode.
-                json.member("stat", ifPresent: state(of: path, result?.stat, in: tree))
-            }
-        }
-        if committed.usedVersionCheck { response.headers.add("Aviary-Condition", "version") }
-        return response
     }
 
     /// The problem of a transaction that was not applied. If one operation caused the failure, the
@@ -144,7 +121,7 @@ struct TransactionRequest: Sendable {
                 #"An operation must be {"op":"check"|"create"|"set"|"delete","path",…}."#)
         }
         let path = try ZnodePath.checked(pathBytes)
-        try SystemPath.checkWritable(path)
+        try SystemPath.checkWritable(path, by: call)
         try call.credentials.requireWithinSubtree(path)
         switch kind {
         case .create:

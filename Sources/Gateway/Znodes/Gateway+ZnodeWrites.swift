@@ -10,12 +10,12 @@ extension Gateway {
     /// `PUT /v1/znodes/{path}`.
     func putZnode(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
-        try SystemPath.checkWritable(path)
+        try SystemPath.checkWritable(path, by: call)
         let condition = try Condition(headers: call.headers, query: call.query)
         let body = try ZnodeBody(call.request)
         let creation = try creation(call, body)
         try ZnodeBody.checkSize(path, body.data, body.acl)
-        return sendValue(.put(path, data: body.data, condition, creation), call)
+        return send(.put(path, data: body.data, condition, creation), call)
     }
 
     /// `POST /v1/znodes/{parent}?name=`.
@@ -28,19 +28,19 @@ extension Gateway {
         }
         try ZnodePath.checkName(Array(name.utf8))
         let path = parent.appending(name.utf8)
-        try SystemPath.checkWritable(path)
+        try SystemPath.checkWritable(path, by: call)
         let body = try ZnodeBody(call.request)
         let creation =
             try creation(call, body, sequential: call.query.flag("sequential")) ?? Creation()
         try ZnodeBody.checkSize(path, body.data, body.acl)
-        return sendValue(.create(path, data: body.data, creation), call)
+        return send(.create(path, data: body.data, creation), call)
     }
 
     /// `DELETE /v1/znodes/{path}`.
     func deleteZnode(_ call: Call) throws(Problem) -> HTTPResponse? {
         let path = call.path
         guard !path.isRoot else { throw Problem(.badRequest, "The root cannot be deleted.") }
-        try SystemPath.checkWritable(path)
+        try SystemPath.checkWritable(path, by: call)
         let condition = try Condition(headers: call.headers, query: call.query)
         guard !condition.mustBeMissing else {
             throw Problem(.badRequest, "A deletion does not support If-None-Match.")
@@ -51,9 +51,10 @@ extension Gateway {
             throw Problem(.badParameter, "atomic=false needs recursive=true.")
         }
         if recursive && !isAtomic {
-            guard condition == .none else {
+            guard condition == .none, call.key == nil else {
                 throw Problem(
-                    .badRequest, "A deletion with atomic=false does not support conditions.")
+                    .badRequest,
+                    "A deletion with atomic=false supports neither conditions nor Idempotency-Key.")
             }
             let removal = SubtreeRemoval(path: path, call: call, gateway: self)
             guard removals.add(1, ordering: .relaxed).oldValue < SubtreeRemoval.mostAtOnce else {
@@ -67,12 +68,8 @@ extension Gateway {
             return nil
         }
         let write = Write.delete(path, condition, recursive: recursive)
-        let send: @Sendable () -> Void = {
-            self.submit(write, call) { committed throws(Problem) in
-                self.done(call, zxid: committed.zxid)
-            }
-        }
-        if recursive, hasMuch(below: path) { ifItFits(write, call, send) } else { send() }
+        guard recursive, hasMuch(below: path) else { return send(write, call) }
+        ifItFits(write, call) { self.send(write, call) }
         return nil
     }
 
@@ -179,47 +176,11 @@ extension Gateway {
         }
     }
 
-    /// Sends a write of a value. The answer has status 201 if the write has created a znode,
-    /// otherwise 200.
-    private func sendValue(_ write: Write, _ call: Call) -> HTTPResponse? {
-        submit(write, call) { committed throws(Problem) in
-            let path = committed.results.first?.path ?? write.path ?? call.path
-            var response = self.written(path, committed, call)
-            if committed.isCreation {
-                response.status = 201
-                let address = path.address(below: "/v1/znodes")
-                // Leave out a very long URL, because some clients do not accept such a long header
-                // field. The body has the path too.
-                if address.count <= 8_000 { response.headers.add("Location", bytes: address) }
-            }
-            if committed.usedVersionCheck { response.headers.add("Aviary-Condition", "version") }
-            return response
-        }
+    /// Sends a write of one znode, and answers with its receipt.
+    @discardableResult
+    func send(_ write: Write, _ call: Call) -> HTTPResponse? {
+        submit(write, call) { self.response(call, Receipt(write, $0)) }
         return nil
-    }
-
-    /// The answer to a write of one znode, with the znode's new state.
-    func written(
-        _ path: ZnodePath, _ committed: WriteOutcome.Committed, _ call: Call, isACL: Bool = false
-    ) -> HTTPResponse {
-        let state = state(of: path, committed.results.first?.stat, in: node.served.view())
-        let tag = isACL ? state?.aclTag : .raw(mzxid: committed.zxid)
-        let size = 448 + path.bytes.count
-        return json(call, zxid: committed.zxid, tag: tag, reserving: size) { json in
-            json.member("path", path)
-            json.member("zxid", committed.zxid)
-            json.member("stat", ifPresent: state)
-        }
-    }
-
-    /// The state of a znode after an operation: `stat` is the operation's result, and the znode's
-    /// mode comes from the tree. Nil if the znode is already deleted.
-    func state(of path: ZnodePath, _ stat: Stat?, in tree: DataTree) -> ZnodeState? {
-        guard let stat, var state = tree.find(path).map({ ZnodeState($0, in: tree) }),
-            state.stat.czxid == stat.czxid
-        else { return nil }
-        state.stat = stat
-        return state
     }
 }
 

@@ -2,6 +2,7 @@ package import HTTPServer
 package import Jute
 import Node
 import Replica
+import Synchronization
 import Zab
 import ZnodeTree
 
@@ -17,16 +18,36 @@ package struct ReadOptions: Equatable, Sendable {
     package var consistency = Consistency.local
     /// The read waits until this node has applied this transaction (header `Aviary-Min-Zxid`).
     package var minimum: Zxid?
+    /// The greatest age that the state may have (`maxStale`); see `StateAge`.
+    package var maximumAge: Duration?
 
     /// - Throws: `bad-parameter` or `bad-zxid`.
     package init(headers: HTTPHeaders, query: Query) throws(Problem) {
         consistency = try query.choice("consistency", Consistency.self) ?? .local
+        maximumAge = try query.duration("maxStale")
         let values = headers.values("Aviary-Min-Zxid")
         guard let value = values.first else { return }
         guard values.count == 1,
             let zxid = String(ascii: value).flatMap({ Zxid(parsing: $0) })
         else { throw Problem(.badZxid) }
         minimum = zxid
+    }
+}
+
+/// An upper limit for the age of the served state: the state has every write that any node
+/// acknowledged longer ago than that.
+///
+/// It is the time since the beginning of the last linearizable read that has succeeded. A packet of
+/// the leader would prove less: it may have waited in a buffer, or the leader may be replaced.
+final class StateAge: Sendable {
+    private let confirmed = Mutex<ContinuousClock.Instant?>(nil)
+
+    /// Nil if the state was never confirmed.
+    var value: Duration? { confirmed.withLock { $0 }.map { .now - $0 } }
+
+    /// Called when a linearizable read that began at `start` has succeeded.
+    func confirm(_ start: ContinuousClock.Instant) {
+        confirmed.withLock { $0 = max($0 ?? start, start) }
     }
 }
 
@@ -56,25 +77,50 @@ extension Gateway {
         let read: AnswerMaker = { () throws(Problem) in
             // Check again: a recovery may have discarded the zxid while the request waited.
             try self.checkCurrent(minimum)
+            call.age.withLock { $0 = self.stateAge.value }
             return try read()
         }
-        switch wanted.consistency {
-        case .linearizable:
-            whenCurrent(call) {
-                if let minimum, self.servedZxid < minimum {
-                    self.wait(for: minimum, call, isShort, read)
-                } else {
-                    self.complete(call, aside: !isShort(), read)
-                }
+        let proceed: @Sendable () -> Void = {
+            if let minimum, self.servedZxid < minimum {
+                self.wait(for: minimum, call, isShort, read)
+            } else {
+                self.complete(call, aside: !isShort(), read)
             }
-            return nil
-        case .local:
-            if let minimum, servedZxid < minimum {
-                wait(for: minimum, call, isShort, read)
-                return nil
+        }
+        if wanted.consistency == .linearizable {
+            whenCurrent(call, proceed)
+        } else if let limit = wanted.maximumAge, stateAge.value.map({ $0 > limit }) ?? true {
+            call.asksEnsemble()
+            // Give up early, because the client can ask another node.
+            confirmState(within: min(call.timeLeft, Self.confirmationInterval)) { outcome in
+                if outcome == .ready { proceed() } else { self.fail(call, Problem(.tooStale)) }
             }
+        } else if let minimum, servedZxid < minimum {
+            wait(for: minimum, call, isShort, read)
+        } else {
             try checkServing()
             return try answer(call, aside: !isShort(), read)
+        }
+        return nil
+    }
+
+    /// How often `keepAgeLow` is called.
+    static let confirmationInterval = Duration.seconds(1)
+
+    /// Confirms the state, unless a read has just done this. Does nothing under a ZooKeeper leader,
+    /// where each confirmation is a transaction.
+    func keepAgeLow() {
+        guard node.status.protocolStatus.isLedByAviary,
+            stateAge.value.map({ $0 > Self.confirmationInterval / 2 }) ?? true
+        else { return }
+        confirmState(within: Self.confirmationInterval) { _ in }
+    }
+
+    private func confirmState(within timeout: Duration, _ complete: @escaping ReadCompletion) {
+        let start = ContinuousClock.now
+        node.linearize(timeout: timeout) { [stateAge] outcome in
+            if outcome == .ready { stateAge.confirm(start) }
+            complete(outcome)
         }
     }
 
@@ -101,7 +147,7 @@ extension Gateway {
     /// call. If this is not possible, answers the request with the reason.
     func whenCurrent(_ call: Call, _ proceed: @escaping @Sendable () -> Void) {
         call.asksEnsemble()
-        node.linearize(timeout: options.requestTimeout) { outcome in
+        confirmState(within: call.timeLeft) { outcome in
             if outcome == .ready { proceed() } else { self.fail(call, self.unconfirmed(outcome)) }
         }
     }
@@ -117,7 +163,7 @@ extension Gateway {
     func when(
         _ call: Call, _ condition: @escaping @Sendable () -> Bool, proceed: @escaping AnswerMaker
     ) {
-        let deadline = ContinuousClock.now + options.requestTimeout
+        let deadline = ContinuousClock.now + call.timeLeft
         Task {
             while !condition(), ContinuousClock.now < deadline,
                 (try? await Task.sleep(for: .milliseconds(50))) != nil
@@ -131,7 +177,7 @@ extension Gateway {
         _ read: @escaping AnswerMaker
     ) {
         call.asksEnsemble()
-        node.wait(for: minimum, timeout: options.requestTimeout) { outcome in
+        node.wait(for: minimum, timeout: call.timeLeft) { outcome in
             self.complete(call, aside: !isShort()) { () throws(Problem) in
                 guard outcome == .ready else { throw Problem(.nodeBehind) }
                 try self.checkServing()

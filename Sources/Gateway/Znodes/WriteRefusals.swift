@@ -19,7 +19,7 @@ extension Gateway {
     ) {
         let submitted = call.asksEnsemble()
         let isACL = if case .setACL = write { true } else { false }
-        node.submit(write, caller ?? call.caller, timeout: options.requestTimeout) { outcome in
+        node.submit(write, caller ?? call.caller, timeout: call.timeLeft) { outcome in
             self.metrics.countWrite(received: call.request.head.receivedAt, submitted: submitted)
             self.complete(call) { () throws(Problem) in
                 if case .committed(let committed) = outcome { return try answer(committed) }
@@ -84,6 +84,8 @@ extension Gateway {
         case .owned: return Problem(.owned, path: path)
         case .contended: return Problem(.contended, path: path)
         case .sessionMoved: return Problem(.sessionMoved, path: path)
+        // `checksKey` replaces this problem if the request is a copy.
+        case .keyUsed: return Problem(.keyReused)
         case .lockEntry:
             return Problem(
                 .forbidden, "Only a request for the lock can write an entry.", path: path)

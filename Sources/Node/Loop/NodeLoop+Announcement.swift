@@ -49,9 +49,10 @@ extension NodeLoop {
         if let previous, previous != .none { submitOwn(.closeSession(previous)) }
     }
 
-    /// Submits a write of the node itself.
+    /// Submits a write of the node itself. ACLs do not apply to it.
     private func submitOwn(_ write: Write, complete: @escaping WriteCompletion = { _ in }) {
         replica?.submit(
-            write, Caller(identities: []), deadline: now + 10_000, now: now, complete: complete)
+            write, Caller(identities: [Identity(scheme: "super", id: "")]), deadline: now + 10_000,
+            now: now, complete: complete)
     }
 }

@@ -163,4 +163,9 @@ extension HistoryReader {
 extension Change {
     /// Whether `replaced.data` has the earlier data of the znode.
     var replacesData: Bool { kind == .dataChanged || kind == .deleted }
+
+    /// The znode whose data this change has replaced or deleted.
+    package var previous: PastZnode? {
+        replacesData ? znodeBefore.map { PastZnode(attributes: $0, data: replaced.data) } : nil
+    }
 }

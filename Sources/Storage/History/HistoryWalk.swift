@@ -1,4 +1,5 @@
 import Jute
+import ZnodeTree
 
 /// Reads the transactions and marks of a file of the history, up to its end or to the first damaged
 /// record.
@@ -135,16 +136,22 @@ extension HistorySegment {
         var last: Zxid
     }
 
-    /// The transactions of the file up to the first damaged record, without the data that they have
-    /// replaced or deleted.
+    /// The transactions of the file up to the first damaged record. Of the data that a transaction
+    /// has replaced or deleted, only the first `mostPreviousBytes` are kept.
     func content(on disk: any Disk) throws(StorageError) -> Content {
         guard var walk = try walk(over: try disk.open(path, .read)) else {
             throw .damagedFile(path: path, problem: "no header of the history")
         }
         var content = Content(last: base)
+        var previousBytes = 0
         while var part = try walk.nextPart() {
-            part.changes.forgetReplacedData()
-            if content.transactions.last?.zxid == part.zxid {
+            let isContinued = content.transactions.last?.zxid == part.zxid
+            if !isContinued { previousBytes = 0 }
+            if previousBytes > HistoricTransaction.mostPreviousBytes {
+                part.changes.forgetReplacedData()
+            }
+            previousBytes += part.changes.reduce(0) { $0 + ($1.replaced.data?.count ?? 0) }
+            if isContinued {
                 content.transactions[content.transactions.count - 1].changes += part.changes
             } else {
                 content.transactions.append(part)

@@ -48,6 +48,7 @@ struct OutstandingChanges: Sendable {
     private static let remembered = 8192
     private static let rememberedBytes = 4 << 20
 
+    var usage = OutstandingUsage()
     /// The digest of the tree after all outstanding changes.
     private(set) var digest: UInt64 = 0
 
@@ -80,6 +81,7 @@ struct OutstandingChanges: Sendable {
             }
             znodes[key] = before
         }
+        usage.rollBack(zxid)
         history.removeLast(undo.count)
         undo.removeAll(keepingCapacity: true)
         digest = digestBefore
@@ -195,6 +197,7 @@ struct OutstandingChanges: Sendable {
 
     /// Removes the changes of transactions up to `zxid`, which are now in the tree.
     mutating func forget(through zxid: Zxid) {
+        usage.forget(through: zxid)
         while forgotten < history.count, history[forgotten].zxid <= zxid {
             forget(history[forgotten])
             forgottenBytes += history[forgotten].bytes

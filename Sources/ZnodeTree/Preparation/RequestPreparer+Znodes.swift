@@ -46,6 +46,7 @@ extension RequestPreparer {
         guard outstanding.znode(at: path.bytes[...], over: tree) == nil else { throw .nodeExists }
         guard !parent.isEphemeral else { throw .noChildrenForEphemerals }
         try requireRoom(for: path, in: tree)
+        try use(znodes: 1, bytes: operation.data?.count ?? 0, at: path, request, tree)
         if Quotas.isCount(path) { try countQuota(request, tree) }
         if isEphemeral {
             // Refuse the ephemeral if the session's closeSession would be too long for a record.
@@ -105,6 +106,7 @@ extension RequestPreparer {
         let znode = try znode(at: path.bytes[...], tree)
         _ = try nextVersion(after: znode.stat.version, expected: version)
         guard znode.numChildren == 0 else { throw .notEmpty }
+        try use(znodes: -1, bytes: -Int(max(0, znode.dataLength)), at: path, request, tree)
         remove(path, znode, from: parentPath, request, tree)
         return .delete(path: path, container: false)
     }
@@ -157,6 +159,8 @@ extension RequestPreparer {
         let old = try znode(at: path.bytes[...], tree)
         try require(.write, on: old, request)
         try requireRoom(for: path, in: tree)
+        let growth = (data?.count ?? 0) - Int(max(0, old.dataLength))
+        try use(znodes: 0, bytes: growth, at: path, request, tree)
         var znode = old
         znode.stat.version = try nextVersion(after: old.stat.version, expected: version)
         znode.stat.mzxid = request.zxid.rawValue
@@ -232,6 +236,14 @@ extension RequestPreparer {
     }
 
     // MARK: Room
+
+    /// Counts a change for the hard quota of its subtree, and refuses one that exceeds the quota.
+    private mutating func use(
+        znodes: Int64, bytes: Int, at path: ZnodePath, _ request: Request, _ tree: DataTree
+    ) throws(ErrorCode) {
+        try outstanding.usage.add(
+            znodes: znodes, bytes: Int64(bytes), at: path, by: request.zxid, over: tree)
+    }
 
     /// Refuses a write if the tree is nearly full. Otherwise a quorum could log a transaction that
     /// does not fit into the tree, and every member would then crash at each start. Writes below

@@ -1,3 +1,4 @@
+import Client
 import Jute
 
 extension Configuration {
@@ -74,7 +75,7 @@ extension Draft {
             .map { $0.dropLast("_SERVICE_HOST".count) }
         for (variable, value) in environment.sorted(by: { $0.key < $1.key })
         where variable.hasPrefix(ConfigurationKey.environmentPrefix)
-            && !ConnectionOptions.variables.contains(variable)
+            && !ClientCommands.variables.contains(variable)
             && !services.contains(where: { Self.isOfKubernetes(variable, value, service: $0) })
         {
             let origin = "environment variable \(variable)"

@@ -77,7 +77,7 @@ extension ConfigurationKey {
             default: "2 ticks", "shortest timeout of a session, milliseconds"),
         .init(
             "maxSessionTimeout", .milliseconds(atLeast: 1), \.sessions.maximumTimeout,
-            default: "20 ticks", "longest timeout of a session, milliseconds"),
+            default: "20 ticks", "default timeout of a session, milliseconds"),
     ]
 
     private static let storage: [ConfigurationKey] = [
@@ -130,6 +130,10 @@ extension ConfigurationKey {
             "http.waits.max", .number(1...100_000_000), \.http.maximumWaits, default: "8000",
             "long polls that may wait at the same time"),
         .init(
+            "http.session.max", .duration, \.gateway.longestSession,
+            default: "1h, or maxSessionTimeout if that is set",
+            "longest timeout of a session that a client can ask for"),
+        .init(
             "http.import.max", .bytes, \.gateway.maximumImportBytes, default: "4GiB",
             "largest body of PUT /v1/tree"),
         .init(
@@ -144,6 +148,9 @@ extension ConfigurationKey {
         .init(
             "history.retention.bytes", .bytes, \.retention.historyBytes, default: "4GiB",
             "how much history is kept"),
+        .init(
+            "idempotency.retention", .duration, \.gateway.keyRetention, default: "10m",
+            "how long an idempotency key is kept, at least"),
         .init(
             "recovery.maxLostTransactions", .number(atLeast: 0), \.gateway.mostLostTransactions,
             default: "100", "committed transactions that a repair may discard without approval"),

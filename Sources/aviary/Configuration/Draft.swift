@@ -1,4 +1,5 @@
 import Foundation
+import Gateway
 import Jute
 
 /// A configuration that is being read. Some values can only be computed or checked when all keys
@@ -50,6 +51,9 @@ extension Draft {
         let (shortest, longest) = ("minSessionTimeout", "maxSessionTimeout")
         if origins[shortest] == nil { configuration.sessions.minimumTimeout = tick * 2 }
         if origins[longest] == nil { configuration.sessions.maximumTimeout = tick * 20 }
+        if origins[longest] != nil, origins["http.session.max"] == nil {
+            configuration.gateway.longestSession = configuration.sessions.maximumTimeout
+        }
         guard configuration.sessions.minimumTimeout <= configuration.sessions.maximumTimeout else {
             throw error(
                 origins[longest] == nil ? shortest : longest,

@@ -1,4 +1,5 @@
 private import CDeflate
+import Client
 import Gateway
 import Glibc
 import HTTPServer
@@ -48,6 +49,7 @@ extension NodeSettings {
         replica.maxSessionTimeoutMs = Int32(clamping: sessions.maximumTimeout.milliseconds)
         replica.snapshots.transactions = configuration.log.mostTransactions
         replica.snapshots.bytes = configuration.log.mostBytes
+        replica.keyRetentionMs = configuration.gateway.keyRetention.milliseconds
         replica.extendedTypes = configuration.gateway.extendedTypes
 
         election = me.map { me in
@@ -149,12 +151,6 @@ extension GatewayOptions {
             cluster.members = [Members.Options.Member(id: configuration.myID)]
         }
     }
-}
-
-func machineName() -> String {
-    var name = [UInt8](repeating: 0, count: 256)
-    gethostname(&name, name.count - 1)
-    return String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
 }
 
 extension PeerAddress {

@@ -226,4 +226,4 @@ class TestTheCounter:
         leader.process.pause()
         programs = [start(COUNTER) for _ in range(6)]
         leader.kill()
-        assert len(set(self.numbers(programs))) == 6
+        assert self.numbers(programs) == list(range(1, 7))

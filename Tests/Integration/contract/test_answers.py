@@ -1,5 +1,6 @@
 """What every answer has, whatever the resource."""
 
+import gzip
 import re
 
 import pytest
@@ -127,13 +128,32 @@ class TestNotBuiltYet:
         [
             ("GET", "/v1/cluster/members"),
             ("POST", "/v1/cluster/leadership"),
-            ("GET", "/v1/outcomes/key"),
         ],
     )
     def test_says_so(self, http, method, target):
         body = None if method == "GET" else b"{}"
         http.request(method, target, body).problem(501, "unimplemented", outcome="not-applied")
 
-    def test_also_for_one_parameter_or_header_and_applies_nothing(self, http, base):
-        http.put(znode(base), b"x", Idempotency_Key="k").problem(501, "unimplemented")
-        assert http.get(znode(base)).json["stat"]["version"] == 0
+
+class TestCompression:
+    def test_long_json_is_compressed_on_request(self, http, base):
+        http.put(znode(base), "x" * 2_000).expect(200)
+        plain = http.get(znode(base))
+        packed = http.get(znode(base), Accept_Encoding="br, GZIP;q=0.5")
+        assert "Content-Encoding" not in plain.headers
+        assert packed.headers["Content-Encoding"] == "gzip"
+        assert len(packed.body) < 500 and gzip.decompress(packed.body) == plain.body
+        assert packed.etag == plain.etag
+        head = http.head(znode(base), Accept_Encoding="gzip")
+        assert head.headers["Content-Length"] == str(len(packed.body))
+
+    def test_nothing_else_is(self, http, base):
+        assert "Content-Encoding" not in http.get(znode(base), Accept_Encoding="gzip").headers
+        http.put(znode(base), "x" * 2_000).expect(200)
+        for target, accepted in [(znode(base, raw=True), "gzip"), (znode(base), "gzip;q=0, br")]:
+            assert "Content-Encoding" not in http.get(target, Accept_Encoding=accepted).headers
+
+
+@pytest.mark.parametrize("target", ["/v1/znodes", "/v1/znodes/none", "/v1/acl", "/v1/cluster", "/v1/node"])
+def test_json_ends_with_a_newline(http, target):
+    assert http.get(target).body[-2:] in (b"}\n", b"]\n")

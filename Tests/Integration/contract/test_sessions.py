@@ -36,6 +36,11 @@ class TestSessions:
         http.put(target, Aviary_Session=session["token"]).expect(201)
         eventually(lambda: http.get(znode(base + "/e")).status == 404, "it expires", timeout=30)
 
+    def test_can_last_for_an_hour(self, http):
+        assert http.post("/v1/sessions").json["timeoutMs"] == 40_000
+        assert http.post("/v1/sessions", {"timeout": "10m"}).json["timeoutMs"] == 600_000
+        assert http.post("/v1/sessions", {"timeout": "2h"}).json["timeoutMs"] == 3_600_000
+
     def test_keepalive(self, http):
         session = http.post("/v1/sessions", {"timeout": "8s"}).expect(201).json
         target = f"/v1/sessions/{session['id']}"

@@ -66,7 +66,7 @@ def _wait_for_everyone(ensemble):
 
 
 # ZooKeeper's own corner differs between servers, and nobody may read the ensemble's secret.
-_UNCOMPARED = ("/zookeeper", "/aviary/secret")
+_UNCOMPARED = ("/zookeeper", "/aviary/secret", "/aviary/outcomes")
 
 
 def _tree(kazoo_client, path="/"):

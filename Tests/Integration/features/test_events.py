@@ -1052,3 +1052,40 @@ def test_who_waits_on_a_node_that_stops_is_told(ensemble, base):
         page = batch(other.http, events(base, scope="subtree", since=since))
         assert told(page["events"]) == [("created", base + "/later")]
     node.start().wait_ready()
+
+
+class TestThePreviousValue:
+    def test_comes_with_changes_and_deletions_also_from_disk(self, make_ensemble):
+        member = make_ensemble(["aviary"])[1]
+        since = member.http.get(znode("/")).zxid
+        stats = [member.http.put(znode("/p"), value).json["stat"] for value in (b"", b"\xff", b"c")]
+        member.http.delete(znode("/p")).expect(204)
+        expected = [
+            None,
+            {"text": "", "stat": stats[0]},
+            {"base64": "/w==", "stat": stats[1]},
+            {"text": "c", "stat": stats[2]},
+        ]
+
+        def check():
+            target = events("/p", since=since, include="value,previous")
+            told = member.http.get(target).expect(200).json["events"]
+            assert [event.get("previous") for event in told] == expected
+            assert told[2]["text"] == "c"
+            lines = member.http.get(target, Accept=LINES).text.splitlines()[:-1]
+            assert [json.loads(line).get("previous") for line in lines] == expected
+            assert b"previous" not in member.http.get(events("/p", since=since, include="value")).body
+
+        check()
+        member.http.post("/v1/snapshots").expect(201)
+        member.stop()
+        member.start().wait_ready()
+        check()
+
+    def test_of_a_huge_deletion_is_left_out_after_eight_mebibytes(self, node):
+        for number in range(12):
+            since = node.http.put(znode(f"/huge/{number}", parents=True), b"x" * 1_000_000).zxid
+        node.http.delete(znode("/huge", recursive=True)).expect(204)
+        target = events("/huge", scope="children", since=since, include="previous")
+        told = node.http.get(target).expect(200).json["events"]
+        assert ["text" in event["previous"] for event in told] == [True] * 8 + [False] * 4

@@ -373,6 +373,23 @@ class TestLocks:
         assert run("ls", "/services") == ""
 
 
+def test_quota_limits_a_subtree(run):
+    run("set", "/limited", "abc")
+    assert run("quota", "/limited", "--max-znodes", 1).split() == "USED LIMIT znodes 1 1 bytes 3 -".split()
+    assert "(quota)" in run("set", "/limited/more", "x", status=70)
+    assert json.loads(run("quota", "/limited", "--json"))["maxZnodes"] == 1
+    run("quota", "/limited", "--remove")
+    run("quota", "/limited", status=NOT_FOUND)
+
+
+def test_earlier_and_slightly_old_values(run):
+    since = json.loads(run("set", "/was", "old", "--json"))["zxid"]
+    run("set", "/was", "new")
+    assert run("get", "/was", "--max-stale", "0s") == "new\n"
+    events = run.start("events", "/was", "--since", since, "--previous")
+    eventually(lambda: "/was  new  (was old)" in events.output(), "the event is shown")
+
+
 class TestTrouble:
     def test_status_says_what_is_wrong_and_what_to_do(self, make_ensemble, make_shell):
         ensemble = make_ensemble()
@@ -386,7 +403,7 @@ class TestTrouble:
         assert run("get", "/", "--local") == "\n"
         run("set", "/a", "x", "--timeout", "1s", status=UNAVAILABLE)
 
-    def test_a_write_avoids_a_node_that_hangs_and_is_never_sent_twice(self, make_ensemble, make_shell):
+    def test_a_write_avoids_a_node_that_hangs_and_is_never_applied_twice(self, make_ensemble, make_shell):
         ensemble = make_ensemble()
         hanging, other = ensemble.followers()
         hanging.process.pause()
@@ -398,6 +415,19 @@ class TestTrouble:
         finally:
             hanging.process.resume()
         assert len(other.http.get("/v1/children/q").json["children"]) in (1, 2)
+
+    def test_a_write_whose_answer_is_lost_is_applied_once(self, shared, make_shell):
+        run = make_shell(shared)
+        with socket.create_server(("127.0.0.1", 0)) as proxy:
+            run.env["AVIARY_ENDPOINTS"] = f"127.0.0.1:{proxy.getsockname()[1]}," + run.env["AVIARY_ENDPOINTS"]
+            command = run.start("create", "/lost/n", "--sequential")
+            connection, _ = proxy.accept()
+            with connection, socket.create_connection(("127.0.0.1", shared[1].seat.http)) as node:
+                node.sendall(connection.recv(65_536))
+                assert node.recv(65_536).startswith(b"HTTP/1.1 201")
+        assert command.wait(30) == 0
+        assert command.output().endswith("/lost/n0000000000\n")
+        assert run("ls", "/lost") == "n0000000000\n"
 
     def test_slow_work_avoids_a_node_that_hangs(self, run):
         run("set", "/slow", "x")

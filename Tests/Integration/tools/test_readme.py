@@ -130,6 +130,10 @@ def test_the_page_about_waiting(make_ensemble, tmp_path):
     documents.run(ensemble, documents.blocks(WAITING, language="console"), tmp_path)
 
 
+def test_the_page_about_retries(make_ensemble, tmp_path):
+    documents.run(make_ensemble(), documents.blocks("docs/retries.md", language="console"), tmp_path)
+
+
 def test_the_page_about_backup(make_ensemble, tmp_path, monkeypatch):
     ensemble = make_ensemble().wait_sessions()
     local = tmp_path / "aviary-data" / "local"

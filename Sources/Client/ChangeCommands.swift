@@ -6,12 +6,13 @@ import NIOHTTP1
 extension EnsembleClient {
     /// Waits for the events after a cursor, and moves the cursor behind them.
     func nextEvents(
-        of path: ZnodePath, scope: String, types: String? = nil, after cursor: inout String
+        of path: ZnodePath, scope: String, types: String? = nil, include: String = "value",
+        after cursor: inout String
     ) async throws(ClientFailure) -> [JSONValue] {
         let request = Request(
             .GET, "/v1/events", nil,
             [
-                "path": "\(path)", "scope": scope, "types": types, "include": "value",
+                "path": "\(path)", "scope": scope, "types": types, "include": include,
                 "since": cursor,
             ])
         let batch = try await persist(request.waiting()).json()
@@ -144,6 +145,7 @@ struct EventsCommand: ClientCommand {
     @Option(help: "Some of created, changed, deleted, children and acl.") var types: String?
     @Option(help: "Begin after this zxid, or with the `oldest` change that is kept.")
     var since: String?
+    @Flag(help: "Also show the value that was replaced or deleted.") var previous = false
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
@@ -151,11 +153,13 @@ struct EventsCommand: ClientCommand {
         var cursor = if let since { since } else { try await client.presentCursor(for: path.path) }
         while true {
             let events = try await client.nextEvents(
-                of: path.path, scope: scope.scope.rawValue, types: types, after: &cursor)
+                of: path.path, scope: scope.scope.rawValue, types: types,
+                include: previous ? "value,previous" : "value", after: &cursor)
             for event in events {
                 let value = event.znodeValue.flatMap { $0.isEmpty ? nil : "  " + oneLine($0) } ?? ""
                 let line = "\(event[cell: "zxid"])  \(event[cell: "type"])  \(event[cell: "path"])"
-                if format.json { output(json: event) } else { output(line: line + value) }
+                let old = event["previous"]?.znodeValue.map { "  (was \(oneLine($0)))" } ?? ""
+                if format.json { output(json: event) } else { output(line: line + value + old) }
             }
         }
     }

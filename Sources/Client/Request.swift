@@ -48,6 +48,8 @@ struct Request: Sendable {
     var body = Body.bytes([])
     /// Whether the request may be sent again if its outcome is unknown.
     var isRepeatable: Bool
+    /// The idempotency key of a write.
+    private(set) var key: String?
     /// For how long the node may be silent. Nil for the client's default.
     var patience: Duration?
     /// Gets the body of an answer with status 200, piece by piece, instead of `Answer.body`.
@@ -94,6 +96,14 @@ struct Request: Sendable {
     func repeatable() -> Request {
         var request = self
         request.isRepeatable = true
+        return request
+    }
+
+    /// Gives a write of znodes a new idempotency key, so that it can be sent several times.
+    func once() -> Request {
+        let key = (0..<2).map { _ in hexadecimal(UInt64.random(in: .min ... .max)) }.joined()
+        var request = with(header: "Idempotency-Key", key).repeatable()
+        request.key = key
         return request
     }
 

@@ -6,8 +6,8 @@ import TLS
 
 /// Sends requests to whichever node can serve them.
 ///
-/// A write goes to another node only if it certainly had no effect, or if it is marked as
-/// repeatable.
+/// A write goes to another node only if it certainly had no effect, if it has an idempotency key,
+/// or if it is marked as repeatable.
 final class EnsembleClient: Sendable {
     private let endpoints: [Endpoint]
     /// Added to every request.
@@ -38,6 +38,40 @@ final class EnsembleClient: Sendable {
     func send(_ request: Request, within limit: Duration? = nil) async throws(ClientFailure)
         -> Answer
     {
+        var mayBeApplied = false
+        do {
+            return try await firstAnswer(to: request, within: limit, &mayBeApplied)
+        } catch {
+            guard mayBeApplied, let key = request.key else { throw error }
+            if try await cancel(key) { throw error }
+        }
+        do {
+            return try await firstAnswer(to: request, within: limit, &mayBeApplied)
+        } catch {
+            throw ClientFailure(.outcomeUnknown, "the write has happened, but \(error)")
+        }
+    }
+
+    /// Makes sure that no copy of a write is applied later.
+    ///
+    /// - Returns: False if a copy is applied already.
+    private func cancel(_ key: String) async throws(ClientFailure) -> Bool {
+        do {
+            _ = try await send(Request(.DELETE, "/v1/outcomes/" + key).repeatable(), within: .zero)
+            return true
+        } catch  where error.code == "already-committed" {
+            return false
+        } catch {
+            throw ClientFailure(
+                .outcomeUnknown,
+                "the write may or may not have happened (see /v1/outcomes/\(key)): \(error)")
+        }
+    }
+
+    /// Asks the nodes in turn. Sets `mayBeApplied` if the outcome of an attempt is unknown.
+    private func firstAnswer(
+        to request: Request, within limit: Duration?, _ mayBeApplied: inout Bool
+    ) async throws(ClientFailure) -> Answer {
         let start = ContinuousClock.now
         var reasons = [String?](repeating: nil, count: endpoints.count)
         var hasReachedNode = false
@@ -50,7 +84,9 @@ final class EnsembleClient: Sendable {
                     let isCutOff = answer.headers.first(name: "Aviary-Role") == "looking"
                     preferred.store(isCutOff ? index + 1 : index, ordering: .relaxed)
                     return answer
-                } catch  where error.isTemporary && !Task.isCancelled {
+                } catch {
+                    if error.mayBeApplied { mayBeApplied = true }
+                    guard error.isTemporary, !Task.isCancelled else { throw error }
                     reasons[index] = "\(endpoints[index]): \(error)"
                     hasReachedNode = hasReachedNode || error.hasReachedNode
                     if let limit, .now - start > limit { break }
@@ -97,6 +133,11 @@ final class EnsembleClient: Sendable {
         // A node answers a write within its own deadline, which is 10 s by default.
         let usual = request.isRepeatable ? .seconds(2 + 4 * round) : timeout + .seconds(5)
         var (request, endpoint) = (request, endpoint)
+        if request.key != nil {
+            // The node answers before the client gives up. It can then say that nothing has changed.
+            let limit = min(timeout, usual - .seconds(1))
+            request = request.with(header: "Request-Timeout", "\(limit.milliseconds)ms")
+        }
         for _ in 0..<4 {
             let answer = try await ask(request, endpoint, patience: request.patience ?? usual)
             guard answer.status == 307 else { return answer }
@@ -122,6 +163,8 @@ final class EnsembleClient: Sendable {
             if answer.status < 400 { return answer }
             failure = ClientFailure(answer, from: endpoint)
             if failure.status == .outcomeUnknown { failure.isTemporary = request.isRepeatable }
+            // The write is applied, and another node has its answer.
+            if request.key != nil, failure.code == "node-behind" { failure.isTemporary = true }
             if case .file = request.body { failure.isTemporary = false }
         case .failure(let error) where error.stage == .refusedCertificate:
             failure = ClientFailure(
@@ -133,8 +176,10 @@ final class EnsembleClient: Sendable {
             failure = ClientFailure(.unavailable, error.reason)
             failure.isTemporary = true
             failure.hasReachedNode = error.stage == .sent
+            failure.mayBeApplied = error.stage == .sent
         case .failure(let error) where request.isRepeatable:
             failure = ClientFailure(.unavailable, "\(endpoint): \(error.reason)")
+            failure.mayBeApplied = true
         case .failure(let error):
             failure = ClientFailure(
                 .outcomeUnknown,

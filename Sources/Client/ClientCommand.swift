@@ -24,12 +24,6 @@ extension ClientCommand {
 
 /// Where the nodes are, and who the user is.
 struct ConnectionOptions: ParsableArguments {
-    /// The variables that client commands read or set. A node ignores them.
-    static let variables = [
-        "AVIARY_ENDPOINTS", "AVIARY_TOKEN", "AVIARY_USER", "AVIARY_CACERT", "AVIARY_CERT",
-        "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH",
-    ]
-
     @Option(
         name: .shortAndLong,
         help: .init("The nodes (AVIARY_ENDPOINTS; default: 127.0.0.1:7181).", valueName: "a,b,c"))
@@ -238,9 +232,15 @@ struct FreshnessOptions: ParsableArguments {
     @Option(help: .init("Read an earlier state: \(MomentArgument.forms).", valueName: "moment"))
     var at: MomentArgument?
 
-    var consistency: String? { local || at != nil ? nil : "linearizable" }
+    @Option(help: .init("Accept a value that is at most this old.", valueName: "duration"))
+    var maxStale: DurationArgument?
+
+    var consistency: String? { local || at != nil || maxStale != nil ? nil : "linearizable" }
+    var maximumAge: String? { maxStale.map { "\($0.value.milliseconds)ms" } }
 
     func read(_ resource: String, _ path: ZnodePath) -> Request {
-        Request(.GET, resource, path, ["consistency": consistency, "at": at?.text])
+        Request(
+            .GET, resource, path,
+            ["consistency": consistency, "at": at?.text, "maxStale": maximumAge])
     }
 }

@@ -77,7 +77,7 @@ struct SetCommand: ClientCommand {
             .PUT, "/v1/znodes", path.path,
             ["parents": ifVersion == nil ? "true" : nil, "version": ifVersion.map(String.init)]
         ).with(header: "If-None-Match", ifAbsent ? "*" : nil)
-        let answer = try await client.send(request.with(body: bytes).fenced())
+        let answer = try await client.send(request.with(body: bytes).fenced().once())
         if format.json { output(json: try answer.json()) }
     }
 }
@@ -111,8 +111,8 @@ struct CreateCommand: ClientCommand {
                 "name": String(decoding: path.path.name, as: UTF8.self), "parents": "true",
                 "sequential": "\(sequential)", "ttl": ttl, "mode": container ? "container" : nil,
             ])
-        let created = try await client.send(request.with(body: readInput(value ?? "")).fenced())
-            .json()
+        let body = try readInput(value ?? "")
+        let created = try await client.send(request.with(body: body).fenced().once()).json()
         if format.json { output(json: created) } else { output(line: created[cell: "path"]) }
     }
 }
@@ -146,7 +146,7 @@ struct RemoveCommand: ClientCommand {
         var zxid: String?
         do {
             defer { progress.end() }
-            zxid = try await client.send(size.inSteps ? request.slow() : request).zxid
+            zxid = try await client.send(size.inSteps ? request.slow() : request.once()).zxid
         } catch  where force && error.status == .notFound {}
         guard format.json else { return }
         output(
@@ -168,7 +168,8 @@ extension EnsembleClient {
     /// - Returns: The zxid of the first page's state.
     @discardableResult
     func forEachChild(
-        of path: ZnodePath, include: String, consistency: String?, at moment: String? = nil,
+        of path: ZnodePath, include: String, consistency: String?, maxStale: String? = nil,
+        at moment: String? = nil,
         _ body: (JSONValue) throws(ClientFailure) -> Void
     ) async throws(ClientFailure) -> String? {
         var (cursor, zxid): (String?, String?)
@@ -178,7 +179,7 @@ extension EnsembleClient {
                     .GET, "/v1/children", path,
                     [
                         "include": include, "limit": "5000", "cursor": cursor, "at": moment,
-                        "consistency": cursor == nil ? consistency : nil,
+                        "consistency": cursor == nil ? consistency : nil, "maxStale": maxStale,
                     ]))
             let page = try answer.json()
             for child in page[all: "children"] { try body(child) }
@@ -216,7 +217,8 @@ struct ListCommand: ClientCommand {
         ]
         try await client.forEachChild(
             of: path.path, include: values ? "stat,data" : "stat",
-            consistency: freshness.consistency, at: freshness.at?.text
+            consistency: freshness.consistency, maxStale: freshness.maximumAge,
+            at: freshness.at?.text
         ) { child in
             if format.json { return output(json: child) }
             guard long, let stat = child["stat"] else {

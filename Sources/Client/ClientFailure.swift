@@ -43,6 +43,8 @@ struct ClientFailure: Error, CustomStringConvertible {
     var isTemporary = false
     /// Whether a node has accepted the connection.
     var hasReachedNode = false
+    /// Whether a node may have applied the request, or may still apply it.
+    var mayBeApplied = false
 
     init(_ status: Status, _ description: String) {
         self.status = status
@@ -57,6 +59,7 @@ struct ClientFailure: Error, CustomStringConvertible {
             self.init(
                 answer.status >= 500 ? .outcomeUnknown : .other,
                 "\(endpoint) has answered with the status \(answer.status); is it an Aviary node?")
+            mayBeApplied = status == .outcomeUnknown
             return
         }
         let outcome = problem["outcome"]?.text
@@ -76,6 +79,7 @@ struct ClientFailure: Error, CustomStringConvertible {
         self.init(status, "\(path)\(Self.explanation(of: problem, code)) (\(code))")
         self.code = code
         hasReachedNode = true
+        mayBeApplied = outcome != "not-applied"
         isTemporary =
             outcome == "not-applied" && problem["retryable"] == .bool(true) && status != .lockBusy
     }

@@ -3,11 +3,11 @@ import Glibc
 
 // `@unchecked Sendable` is correct, because only `init` and `deinit` use the sources.
 /// Lets a task wait for signals.
-final class Signals: @unchecked Sendable {
+package final class Signals: @unchecked Sendable {
     private let sources: [any DispatchSourceSignal]
     private let arrivals: AsyncStream<Int32>
 
-    convenience init(_ numbers: Int32...) { self.init(numbers) }
+    package convenience init(_ numbers: Int32...) { self.init(numbers) }
 
     /// From now on, these signals do not end the process.
     init(_ numbers: [Int32]) {
@@ -38,7 +38,7 @@ final class Signals: @unchecked Sendable {
     ///
     /// - Returns: False if the task is cancelled first.
     @discardableResult
-    func wait() async -> Bool {
+    package func wait() async -> Bool {
         await next() != nil
     }
 

@@ -1,0 +1,47 @@
+package import ArgumentParser
+import Foundation
+
+/// What the program needs to know about the commands that talk to an ensemble over HTTP.
+package enum ClientCommands {
+    package static let groups = [
+        CommandGroup(
+            name: "Data",
+            subcommands: [
+                GetCommand.self, SetCommand.self, CreateCommand.self, RemoveCommand.self,
+                ListCommand.self, TreeCommand.self, WatchCommand.self, EventsCommand.self,
+            ]),
+        CommandGroup(
+            name: "Coordination",
+            subcommands: [LockCommand.self, ElectCommand.self, RegisterCommand.self]),
+        CommandGroup(
+            name: "Administration",
+            subcommands: [
+                StatusCommand.self, HistoryCommand.self, RollbackCommand.self, ExportCommand.self,
+                ImportCommand.self, QuotaCommand.self,
+            ]),
+    ]
+
+    /// The part of `--help` that lists the exit statuses.
+    package static let exitStatusHelp = ClientFailure.help
+
+    /// The variables that client commands read or set. A node ignores them.
+    package static let variables = [
+        "AVIARY_ENDPOINTS", "AVIARY_TOKEN", "AVIARY_USER", "AVIARY_CACERT", "AVIARY_CERT",
+        "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH",
+    ]
+
+    /// Does not return if this process was started as the `Keeper` of another command.
+    package static func keepIfRequested() { Keeper.runIfRequested() }
+
+    /// Ends the program because its arguments are wrong.
+    package static func refuseArguments(_ reason: String) -> Never {
+        note(reason)
+        exit(ClientFailure.Status.usage.rawValue)
+    }
+}
+
+package func machineName() -> String {
+    var name = [UInt8](repeating: 0, count: 256)
+    gethostname(&name, name.count - 1)
+    return String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
+}

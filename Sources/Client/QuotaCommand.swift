@@ -1,0 +1,46 @@
+import ArgumentParser
+import JSON
+import Jute
+import NIOHTTP1
+
+struct QuotaCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "quota", abstract: "Show, set or remove the limits of a subtree.",
+        discussion: """
+            A write that would exceed a limit is refused. Setting replaces both limits.
+
+              aviary quota /teams/web --max-znodes 10000 --max-bytes 50000000
+              aviary quota /teams/web             # the limits, and how much is used
+              aviary quota /teams/web --remove
+            """)
+
+    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Option(help: .init("The most znodes, including the top.", valueName: "n"))
+    var maxZnodes: Int64?
+    @Option(help: .init("The most bytes in all values together.", valueName: "n"))
+    var maxBytes: Int64?
+    @Flag(help: "Remove the limits.") var remove = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let isSetting = maxZnodes != nil || maxBytes != nil
+        if remove {
+            if isSetting { throw ClientFailure(.usage, "--remove cannot be combined with a limit") }
+            _ = try await client.send(Request(.DELETE, "/v1/quotas", path.path))
+            return
+        }
+        let read = Request(.GET, "/v1/quotas", path.path, ["consistency": "linearizable"])
+        let write = Request(.PUT, "/v1/quotas", path.path).repeatable().with { json in
+            json.member("maxZnodes", maxZnodes)
+            json.member("maxBytes", maxBytes)
+        }
+        let quota = try await client.send(isSetting ? write : read).json()
+        if format.json { return output(json: quota) }
+        output(table: [
+            ["", "USED", "LIMIT"],
+            ["znodes", quota[cell: "znodes"], quota[cell: "maxZnodes"]],
+            ["bytes", quota[cell: "bytes"], quota[cell: "maxBytes"]],
+        ])
+    }
+}

@@ -1,0 +1,28 @@
+import Foundation
+
+/// Times for people and for logs, from milliseconds since 1970.
+package enum TimeText {
+    /// As in RFC 3339: `2026-01-31T12:00:00.000Z`.
+    package static func universal(_ time: Int64) -> String {
+        text(time, "%Y-%m-%dT%H:%M:%S", withMilliseconds: true, gmtime_r) + "Z"
+    }
+
+    /// In this machine's time zone. `format` is that of `strftime`.
+    package static func local(
+        _ time: Int64, _ format: String = "%Y-%m-%d %H:%M:%S", withMilliseconds: Bool = false
+    ) -> String {
+        text(time, format, withMilliseconds: withMilliseconds, localtime_r)
+    }
+
+    private static func text(
+        _ time: Int64, _ format: String, withMilliseconds: Bool,
+        _ split: (UnsafePointer<Int>, UnsafeMutablePointer<tm>) -> UnsafeMutablePointer<tm>?
+    ) -> String {
+        var (seconds, parts) = (Int(time / 1_000), tm())
+        var bytes = [UInt8](repeating: 0, count: 64)
+        guard split(&seconds, &parts) != nil else { return "\(time)" }
+        let count = strftime(&bytes, bytes.count, format, &parts)
+        let fraction = withMilliseconds ? String(format: ".%03ld", Int(time % 1_000)) : ""
+        return String(decoding: bytes[..<count], as: UTF8.self) + fraction
+    }
+}

@@ -1,0 +1,30 @@
+private import CDeflate
+import HTTPServer
+
+extension HTTPResponse {
+    /// Shorter bodies fit into one packet anyway.
+    private static let longestPlainBody = 1 << 10
+
+    /// Compresses a long JSON body with gzip, if the client accepts this.
+    mutating func compress(for request: HTTPHeaders) {
+        guard body.count > Self.longestPlainBody,
+            Accept(request, "Accept-Encoding").names("gzip"),
+            headers.value(of: "Content-Type")?.hasSuffix("json") == true,
+            let compressed = gzip(body)
+        else { return }
+        body = compressed
+        headers.add("Content-Encoding", "gzip")
+    }
+}
+
+/// Compresses at the fastest level. Nil if the result is not shorter.
+private func gzip(_ plain: [UInt8]) -> [UInt8]? {
+    guard let compressor = libdeflate_alloc_compressor(1) else { return nil }
+    defer { libdeflate_free_compressor(compressor) }
+    let compressed = [UInt8](unsafeUninitializedCapacity: plain.count) { buffer, count in
+        count = libdeflate_gzip_compress(
+            compressor, plain, plain.count, buffer.baseAddress, plain.count - 1)
+    }
+    // The copy needs less memory, and a slow client may keep it for long.
+    return compressed.isEmpty ? nil : compressed.withUnsafeBufferPointer { Array($0) }
+}

@@ -1,0 +1,210 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import Replica
+import Storage
+import Synchronization
+import ZnodeTree
+
+extension IdempotencyKey {
+    /// Reads a client's key. It may be in quotes, as in the IETF's draft of the header.
+    ///
+    /// - Throws: `bad-request`.
+    init(text: ArraySlice<UInt8>, of credentials: Credentials) throws(Problem) {
+        let quote = UInt8(ascii: "\"")
+        let isQuoted = text.count >= 2 && text.first == quote && text.last == quote
+        let key = isQuoted ? text.dropFirst().dropLast() : text
+        guard (1...255).contains(key.count), key.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
+            throw Problem(
+                .badRequest, "An idempotency key has 1 to 255 ASCII characters, and no spaces.")
+        }
+        // The address is not a part of the owner, because a copy may come from another one.
+        let passwords = credentials.identities.filter { $0.scheme == "digest" }
+            .map { Array($0.id.utf8) }.sorted { $0.precede($1) }
+        let name = Array((credentials.principal?.name ?? "").utf8)
+        self.init(Array(key), owner: hash(of: [name] + passwords))
+    }
+
+    /// Reads the header `Idempotency-Key`; nil if it is missing.
+    static func parse(_ headers: HTTPHeaders, _ credentials: Credentials) throws(Problem) -> Self? {
+        let values = headers.values("Idempotency-Key")
+        guard let value = values.first else { return nil }
+        guard values.count == 1 else {
+            throw Problem(.badRequest, "A request can have only one Idempotency-Key.")
+        }
+        return try Self(text: value, of: credentials)
+    }
+}
+
+extension Call {
+    /// A hash of all parts of a write that determine its effect.
+    var fingerprint: [UInt8] {
+        let path = if case .path(let path) = match.target { path.bytes } else { [UInt8]() }
+        let isEnvelope = ZnodeBody.isEnvelope(headers["Content-Type"])
+        var parts = [
+            Array("\(method.rawValue) \(match.resource.address) \(isEnvelope)".utf8), path,
+            Array((session.map { "\($0)" } ?? "").utf8), fence?.path.bytes ?? [], request.body,
+        ]
+        for name: StaticString in ["If-Match", "If-None-Match"] {
+            parts.append(Array(headers.values(name).joined(separator: [UInt8(ascii: ",")])))
+        }
+        return hash(of: parts + query.canonical(without: "timeout"))
+    }
+}
+
+/// 16 bytes of SHA-256. It is different for each way to divide the same bytes into parts.
+private func hash(of parts: [[UInt8]]) -> [UInt8] {
+    var hash = SHA256()
+    for part in parts {
+        hash.update(Array("\(part.count):".utf8))
+        hash.update(part)
+    }
+    return Array(hash.finish().bytes.prefix(16))
+}
+
+extension Gateway {
+    private typealias Record = (content: KeyRecord, zxid: Zxid)
+
+    // MARK: Copies of a write
+
+    /// Answers a request if this node knows that its key is used.
+    ///
+    /// - Returns: False if the request has no key, or if this node has no record of the key.
+    func answersAsCopy(_ call: Call) -> Bool {
+        guard let key = call.key, let record = node.served.read({ key.record(in: $0) }) else {
+            return false
+        }
+        call.isKeyChecked.store(true, ordering: .relaxed)
+        // The fingerprint of a long body takes long.
+        continueOnQueue(call, Self.parsing) {
+            self.complete(call) { () throws(Problem) in try self.replay(record, call) }
+        }
+        return true
+    }
+
+    /// Delays the refusal of a request with a key until it is certain that the key is unused. An
+    /// earlier copy may have been applied before the lock or the session ended, or may itself be
+    /// the reason why a condition is false now.
+    ///
+    /// - Returns: Whether the request is answered later.
+    func checksKey(before problem: Problem, _ call: Call) -> Bool {
+        guard call.key != nil, !problem.code.isRetryable, problem.outcome == .notApplied,
+            !call.isKeyChecked.exchange(true, ordering: .relaxed)
+        else { return false }
+        whenCurrent(call) {
+            if !self.answersAsCopy(call) { self.fail(call, problem) }
+        }
+        return true
+    }
+
+    /// Repeats the answer that the first copy of a request has got.
+    private func replay(_ record: Record, _ call: Call) throws(Problem) -> HTTPResponse? {
+        guard record.content.kind != .cancelled else { throw Problem(.keyCancelled) }
+        guard record.content.fingerprint == call.fingerprint else { throw Problem(.keyReused) }
+        let isTransaction = record.content.kind == .transaction
+        let steps = isTransaction ? try TransactionRequest(call, self).steps : nil
+        withReceipt(of: record, call) { receipt in
+            var receipt = receipt
+            receipt?.steps = steps
+            var response =
+                receipt.map { self.response(call, $0) } ?? self.done(call, zxid: record.zxid)
+            response.headers.add("Idempotency-Replayed", "true")
+            return response
+        }
+        return nil
+    }
+
+    /// Looks up in the history what a write has changed, and answers a request.
+    ///
+    /// - Parameters:
+    ///   - record: The record of the write's key.
+    ///   - call: The request.
+    ///   - answer: Makes the answer. It gets nil if the history no longer has the write.
+    private func withReceipt(
+        of record: Record, _ call: Call, _ answer: @escaping @Sendable (Receipt?) -> HTTPResponse
+    ) {
+        let (content, zxid) = record
+        let respond: @Sendable ([Change]?) -> Void = { changes in
+            let receipt = changes.map {
+                Receipt(
+                    content.kind, zxid: zxid, usedVersionCheck: content.usedVersionCheck,
+                    changes: $0)
+            }
+            self.complete(call, aside: true, isBegun: true) { answer(receipt) }
+        }
+        if content.kind == .deletion { return respond([]) }
+        let history = node.history
+        // The history gets a transaction a moment after the tree. And after a leader's whole
+        // state, this node first has to fetch the history from another member.
+        when(call) {
+            history.last >= zxid
+                && (history.floor < zxid
+                    || !self.members.mayBeElsewhere(historyAfter: zxid.previous))
+        } proceed: { () throws(Problem) in
+            if history.floor >= zxid, self.members.mayBeElsewhere(historyAfter: zxid.previous) {
+                var problem = Problem(
+                    .nodeBehind, "The write is applied, but only another member has its answer.",
+                    zxid: zxid)
+                problem.outcome = .applied
+                throw problem
+            }
+            history.transaction(at: zxid) { respond($0?.changes) }
+            return nil
+        }
+    }
+
+    // MARK: /v1/outcomes
+
+    private func key(in call: Call) throws(Problem) -> IdempotencyKey {
+        guard case .key(let text) = call.match.target else { preconditionFailure("no key") }
+        return try IdempotencyKey(text: text[...], of: call.credentials)
+    }
+
+    /// `GET /v1/outcomes/{key}`.
+    func readOutcome(_ call: Call) throws(Problem) -> HTTPResponse? {
+        let key = try key(in: call)
+        whenCurrent(call) {
+            guard let record = self.node.served.read({ key.record(in: $0) }) else {
+                return self.fail(call, Problem(.noOutcome))
+            }
+            if record.content.kind == .cancelled {
+                return self.complete(call) { self.outcome("cancelled", record.zxid, nil, call) }
+            }
+            self.withReceipt(of: record, call) { self.outcome("committed", record.zxid, $0, call) }
+        }
+        return nil
+    }
+
+    private func outcome(_ state: String, _ zxid: Zxid, _ receipt: Receipt?, _ call: Call)
+        -> HTTPResponse
+    {
+        json(call, zxid: servedZxid) { json in
+            json.member("state", state)
+            json.member("zxid", zxid)
+            guard let receipt else { return }
+            json.object("response") { json in
+                json.member("status", receipt.status)
+                if receipt.kind != .deletion { json.object("body", receipt.write) }
+            }
+        }
+    }
+
+    /// `DELETE /v1/outcomes/{key}`: makes sure that no write with this key is applied later.
+    func cancelKey(_ call: Call) throws(Problem) -> HTTPResponse? {
+        let key = try key(in: call)
+        call.asksEnsemble()
+        let caller = Caller(identities: [IdempotencyKey.keeper])
+        node.submit(key.cancellation, caller, timeout: call.timeLeft) { outcome in
+            self.complete(call) { () throws(Problem) in
+                // It does not matter which request has created the record.
+                guard let record = self.node.served.read({ key.record(in: $0) }) else {
+                    throw self.problem(outcome, nil, call)
+                }
+                if record.content.kind == .cancelled { return self.done(call, zxid: record.zxid) }
+                throw Problem(.alreadyCommitted, zxid: record.zxid)
+            }
+        }
+        return nil
+    }
+}

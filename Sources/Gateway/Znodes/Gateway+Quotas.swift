@@ -1,0 +1,82 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import Replica
+import ZnodeTree
+
+// Hard quotas. They are ordinary znodes below `/zookeeper/quota`, in ZooKeeper's layout.
+extension Gateway {
+    /// `GET /v1/quotas/{path}`.
+    func readQuota(_ call: Call) throws(Problem) -> HTTPResponse? {
+        try whenFresh(call, isShort: { true }) { () throws(Problem) in try self.quota(call) }
+    }
+
+    private func quota(_ call: Call) throws(Problem) -> HTTPResponse {
+        let (quota, zxid) = node.served.read { ($0.quota(of: call.path), $0.lastApplied) }
+        guard let quota else { throw Problem(.noQuota, path: call.path) }
+        return json(call, zxid: zxid) { json in
+            json.member("path", call.path)
+            json.member("maxZnodes", quota.limits.znodes)
+            json.member("maxBytes", quota.limits.bytes)
+            json.member("znodes", quota.usage.count)
+            json.member("bytes", quota.usage.bytes)
+        }
+    }
+
+    /// `PUT /v1/quotas/{path}`.
+    func putQuota(_ call: Call) throws(Problem) -> HTTPResponse? {
+        let path = call.path
+        guard !path.isRoot, !SystemPath.isHidden(path, from: .root),
+            !Quotas.hasReservedName(path)
+        else { throw Problem(.badRequest, "This path cannot have a quota.", path: path) }
+        let form = #"The body must be {"maxZnodes":1000,"maxBytes":1000000}, or one of the two."#
+        let body = try JSONObject(call.request.body, ["maxZnodes", "maxBytes"], else: form)
+        func limit(_ name: StaticString) throws(Problem) -> Int64? {
+            guard let value = body[name], value != .null else { return nil }
+            guard let number = value.integer, number >= 0 else { throw Problem(.badRequest, form) }
+            return number
+        }
+        let limits = HardLimits(znodes: try limit("maxZnodes"), bytes: try limit("maxBytes"))
+        guard limits != HardLimits() else { throw Problem(.badRequest, form) }
+        changeQuota(call) { tree throws(Problem) in
+            if let other = tree.quotaOverlapping(path) {
+                throw Problem(.quotaOverlap, "\(other) has a quota already.", path: path)
+            }
+            return tree.operations(toSet: limits, for: path)
+        } answer: { _ throws(Problem) in
+            try self.quota(call)
+        }
+        return nil
+    }
+
+    /// `DELETE /v1/quotas/{path}`.
+    func deleteQuota(_ call: Call) throws(Problem) -> HTTPResponse? {
+        changeQuota(call) { tree throws(Problem) in
+            guard tree.quota(of: call.path) != nil else { throw Problem(.noQuota, path: call.path) }
+            return tree.operations(toRemoveQuotaOf: call.path)
+        } answer: {
+            self.done(call, zxid: $0)
+        }
+        return nil
+    }
+
+    /// Writes the znodes of a quota in one transaction.
+    ///
+    /// - Parameters:
+    ///   - call: The request.
+    ///   - plan: Makes the operations from the current state.
+    ///   - answer: Makes the answer. It gets the zxid of the transaction.
+    private func changeQuota(
+        _ call: Call, plan: @escaping @Sendable (DataTree) throws(Problem) -> [Operation],
+        answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
+    ) {
+        whenCurrent(call) {
+            self.complete(call, aside: true) { () throws(Problem) in
+                let steps = try plan(self.node.served.view()).map { TransactionStep($0) }
+                self.submitAsAdministrator(steps, call, answer: answer)
+                return nil
+            }
+        }
+    }
+}

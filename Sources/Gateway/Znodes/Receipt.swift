@@ -1,0 +1,103 @@
+import HTTPServer
+import JSON
+import Jute
+import Replica
+import ZnodeTree
+
+/// What a committed write of znodes has done. The first answer and the answers to copies of the
+/// request are all made from a receipt, so they are equal.
+struct Receipt: Sendable {
+    let kind: KeyRecord.Kind
+    let zxid: Zxid
+    let usedVersionCheck: Bool
+    /// The changes of the client's znodes, in their order.
+    private let changes: ArraySlice<Change>
+    /// The operations of a transaction. Without them, the answer has no results for checks.
+    var steps: [TransactionStep]?
+
+    init(_ kind: KeyRecord.Kind, zxid: Zxid, usedVersionCheck: Bool, changes: [Change]) {
+        self.kind = kind
+        self.zxid = zxid
+        self.usedVersionCheck = usedVersionCheck
+        self.changes = changes.drop { $0.path.isAtOrBelow(SystemPath.outcomes) }
+    }
+
+    init(_ write: Write, _ committed: WriteOutcome.Committed) {
+        self.init(
+            write.recordKind, zxid: committed.zxid, usedVersionCheck: committed.usedVersionCheck,
+            changes: committed.changes)
+        if case .transaction(let steps) = write { self.steps = steps }
+    }
+
+    /// The change of the znode whose value or ACL was written. Changes before it create its
+    /// parents, or delete the ephemeral that it replaces.
+    var written: Change? { kind == .value ? changes.last : nil }
+
+    var status: Int { kind == .deletion ? 204 : written?.kind == .created ? 201 : 200 }
+
+    /// The size of the body, roughly.
+    var bodyBytes: Int {
+        written.map { 448 + $0.path.bytes.count } ?? 512 * (steps?.count ?? changes.count)
+    }
+
+    /// Writes the members of the body.
+    func write(to json: inout JSONWriter) {
+        json.member("path", ifPresent: written?.path)
+        json.member("zxid", zxid)
+        json.member("stat", ifPresent: written.map { ZnodeState($0.znode) })
+        guard kind == .transaction else { return }
+        // Each operation has made one change, unless it is a check.
+        var remaining = changes
+        json.array("results") { json in
+            for step in steps ?? [] {
+                if case .check(let path, _) = step.operation {
+                    Self.write(.check, path, nil, to: &json)
+                } else if let change = remaining.popFirst() {
+                    Self.write(change, to: &json)
+                }
+            }
+            for change in remaining { Self.write(change, to: &json) }
+        }
+    }
+
+    private static func write(_ change: Change, to json: inout JSONWriter) {
+        switch change.kind {
+        case .created: write(.create, change.path, change.znode, to: &json)
+        case .dataChanged, .aclChanged: write(.set, change.path, change.znode, to: &json)
+        case .deleted: write(.delete, change.path, nil, to: &json)
+        }
+    }
+
+    private static func write(
+        _ kind: TransactionRequest.Kind, _ path: ZnodePath, _ znode: ZnodeAttributes?,
+        to json: inout JSONWriter
+    ) {
+        json.object { json in
+            json.member("op", kind.rawValue)
+            json.member("path", path)
+            json.member("status", kind.successStatus)
+            json.member("stat", ifPresent: znode.map(ZnodeState.init))
+        }
+    }
+}
+
+extension Gateway {
+    /// The answer to a committed write of znodes.
+    func response(_ call: Call, _ receipt: Receipt) -> HTTPResponse {
+        if receipt.kind == .deletion { return done(call, zxid: receipt.zxid) }
+        let tag = receipt.written.map {
+            $0.kind == .aclChanged ? ZnodeState($0.znode).aclTag : .raw(mzxid: receipt.zxid)
+        }
+        var response = json(
+            call, status: receipt.status, zxid: receipt.zxid, tag: tag,
+            reserving: receipt.bodyBytes, receipt.write)
+        if let created = receipt.written, created.kind == .created {
+            let address = created.path.address(below: "/v1/znodes")
+            // Leave out a very long URL, because some clients do not accept such a long header
+            // field. The body has the path too.
+            if address.count <= 8_000 { response.headers.add("Location", bytes: address) }
+        }
+        if receipt.usedVersionCheck { response.headers.add("Aviary-Condition", "version") }
+        return response
+    }
+}

@@ -1,0 +1,51 @@
+import Jute
+import Replica
+import ZnodeTree
+
+extension NodeSimulation {
+    /// Much shorter than in production, so that old records are deleted during a run.
+    static let keyRetention: Int64 = 5_000
+
+    /// Sends a write with an idempotency key to one, two or three nodes, without waiting for
+    /// answers. This method calls itself again after a random pause.
+    func writeWithKey() {
+        after(1 + delay(4 * faults.pause)) { [self] in writeWithKey() }
+        guard isChaotic, let path = Self.keys.randomElement(using: &random) else { return }
+        let attempt = Attempt(number: number(), floor: chronicle.floor, written: [path])
+        let key = IdempotencyKey(attempt.data, owner: [])
+        chronicle.began(attempt, key: key)
+        for _ in 0...delay(2) {
+            after(delay(random.oneIn(2) ? 20 : 3_000)) { [self] in
+                guard let node = members.randomElement(using: &random), node.isRunning else {
+                    return
+                }
+                sendCopy(of: attempt, key, to: node)
+            }
+        }
+    }
+
+    private func sendCopy(of attempt: Attempt, _ key: IdempotencyKey, to node: SimulatedNode) {
+        var caller = Caller(identities: [])
+        caller.key = (key, fingerprint: [])
+        note("a copy of write \(attempt.number) is sent to \(node.id)")
+        ask(node, for: nil, number()) { [self] replica, complete in
+            replica.submit(
+                .put(attempt.written[0], data: attempt.data, .none, nil), caller,
+                deadline: now + 3_000, now: now, complete: complete)
+        } then: { [self] (outcome: WriteOutcome) in
+            guard node.id != stranger else { return }
+            checking("\(node.id) answers a copy") { () throws(BrokenPromise) in
+                switch outcome {
+                case .committed(let committed): try chronicle.acknowledged(attempt, committed.zxid)
+                case .refused(let refusal) where refusal.reason == .keyUsed:
+                    count(.copyRecognized)
+                    guard let record = node.replica?.served.read({ key.record(in: $0) }) else {
+                        throw BrokenPromise("the key of write \(attempt.number) has no record")
+                    }
+                    try chronicle.acknowledged(attempt, record.zxid)
+                case .refused, .unavailable, .unknown: break
+                }
+            }
+        }
+    }
+}
