@@ -107,6 +107,7 @@ final class Call: Sendable {
         var caller = Caller(
             identities: identities, session: session, fence: fence?.path,
             hasLeft: { [client] in client.hasLeft })
+        caller.subtree = credentials.principal?.subtree
         caller.key = key.map { ($0, fingerprint) }
         return caller
     }

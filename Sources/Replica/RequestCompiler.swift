@@ -233,6 +233,9 @@ package struct RequestCompiler: Sendable {
             // This ancestor would be an entry of a lock. An entry is ephemeral, so it cannot have
             // children. This check applies even to requests for locks.
             if EntryName.isShared(ancestor.name) != nil { throw Refusal(.lockEntry) }
+            guard ancestor.isAtOrBelow(caller.subtree ?? .root) else {
+                throw Refusal(.missingParent)
+            }
             missing.append(ancestor)
             bytes += ancestor.bytes.count
             if bytes > juteMaximumLength {

@@ -10,6 +10,8 @@ package struct Caller: Sendable {
     /// A write is applied only if this znode exists. The check is a part of the write's
     /// transaction.
     package var fence: ZnodePath?
+    /// The only subtree that the client may use. No missing parent is created outside of it.
+    package var subtree: ZnodePath?
     /// The write is applied only if its key is unused. The fingerprint is for the key's record.
     package var key: (name: IdempotencyKey, fingerprint: [UInt8])?
     /// Whether the write may create or change entries of locks. Other writes may only delete

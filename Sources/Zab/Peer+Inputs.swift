@@ -110,7 +110,7 @@ extension Peer {
         }
         let belongs = belongs(notification, from: sender)
         if belongs {
-            state.reachability.receive(notification.standing, from: sender, now: state.now)
+            state.reachability.receive(notification, from: sender, now: state.now)
         }
         guard isLooking else {
             if notification.state == .looking { answer(sender) }

@@ -157,8 +157,7 @@ package struct Peer: Sendable {
     mutating func withElection(_ step: (inout Election, inout PeerState) -> Void) {
         guard case .looking(var election) = role else { return }
         role = .draining
-        let hearsQuorum = state.ensemble.quorum.isQuorum(Set(state.reachable))
-        state.undecidedSince = hearsQuorum ? state.undecidedSince ?? state.now : nil
+        state.undecidedSince = state.isQuorumLooking ? state.undecidedSince ?? state.now : nil
         election.standings = state.standings
         election.restored = Set(
             election.standings.filter {

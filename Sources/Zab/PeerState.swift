@@ -86,8 +86,7 @@ package struct PeerState: Sendable {
     var pausesUntil: Milliseconds = .min
     /// When this server last stopped leading; nil if it has followed another leader since then.
     var lastLeadershipEnd: Milliseconds?
-    /// Since this time, this server has heard a quorum in the present election. Nil if there is no
-    /// election, or if this server hears no quorum.
+    /// Since this time, a quorum takes part in the present election; nil if none does.
     var undecidedSince: Milliseconds?
     var reachability = Reachability()
     /// The time between a learner's last report and its disconnection, see `Peer.takeSilence`.
@@ -168,6 +167,13 @@ package struct PeerState: Sendable {
             epoch: end.epoch, zxid: end.zxid,
             canLead: integrity == .trusted && (pausesUntil <= now || isNeeded), reachable: reachable
         )
+    }
+
+    /// Whether this server and the voters that look for a leader now are a quorum. Voters that try
+    /// to follow another candidate do not count: they answer with FOLLOWING, or not at all.
+    var isQuorumLooking: Bool {
+        let looking = reachability.looking(since: now - 2 * timing.maxNotificationInterval)
+        return ensemble.quorum.isQuorum(looking.union([id]))
     }
 
     /// This server, and the voters that it has heard recently.

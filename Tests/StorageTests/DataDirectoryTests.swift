@@ -251,6 +251,20 @@ import Testing
         #expect(found.state.loss == .through(zxid(1, 5)))
     }
 
+    @Test(arguments: [false, true])
+    func `a log that does not say what it continues needs its snapshot`(isDamaged: Bool) throws {
+        var member = Member()
+        member.configuration.isReplicated = true
+        try member.recover().directory.establish(StorageIdentity(history: 1, node: 2, disk: 3))
+        try member.open().snapshots.write(exact: zxid(1, 5))
+        var log = try member.recover().log()
+        try log.write(records(2, 1...3))
+        try member.replace("aviary.log.200000001", with: [])
+        if isDamaged { member.disk.flip(bit: 3, at: 30, of: Member.folder + "/snapshot.100000005") }
+        member.disk.restart()
+        #expect(try member.recover().state.loss == (isDamaged ? .unknown : nil))
+    }
+
     @Test func `each attempt at a snapshot begins with an empty state`() throws {
         let member = Member()
         let first = try member.recover()

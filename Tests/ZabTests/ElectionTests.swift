@@ -375,10 +375,16 @@ import Testing
         server.winElection()
         server.pass(4_000)
         server.drain()
-        _ = hear(
-            2, for: Vote(leader: 1, zxid: zxid(1, 9), peerEpoch: 1), own: 1, reaching: [2], &server)
-        #expect(server.pass(3_500).notifications(to: 2).last?.standing?.canLead == false)
-        #expect(server.pass(3_000).notifications(to: 2).last?.standing?.canLead == true)
+        func canLead(afterHearing state: Notification.State) -> Bool? {
+            server.hear(state, for: 1, at: zxid(1, 9), epoch: 1, from: 2)
+            return server.pass(1_700).notifications(to: 2).last?.standing?.canLead
+        }
+        // While the others try another candidate, the 4 s begin again.
+        for state: Notification.State in [.looking, .looking, .following, .looking, .looking] {
+            #expect(canLead(afterHearing: state) == false)
+        }
+        _ = canLead(afterHearing: .looking)
+        #expect(canLead(afterHearing: .looking) == true)
     }
 
     /// Servers 4 and 5 have begun the first epoch after a restore, but they are no quorum.

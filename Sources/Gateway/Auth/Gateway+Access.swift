@@ -31,14 +31,7 @@ extension Gateway {
         try credentials.require(match.operation?.role ?? .none)
         // Even a read could otherwise push the earlier lines out of the audit log.
         if match.operation?.traits.contains(.audited) == true { try gate.checkOrigin(head) }
-        guard case .path(let path) = match.target else { return match }
-        try credentials.requireWithinSubtree(path)
-        // Some writes create missing parents. The client must not create those above its subtree.
-        if let parent = credentials.principal?.subtree?.parent, match.operation?.role == .write,
-            !exists(parent)
-        {
-            throw Problem(.noParent, "The parent of your subtree does not exist.", path: parent)
-        }
+        if case .path(let path) = match.target { try credentials.requireWithinSubtree(path) }
         return match
     }
 

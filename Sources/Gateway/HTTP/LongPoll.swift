@@ -197,7 +197,9 @@ final class LongPoll: Sendable {
             // Do no work for a client that has disconnected while its request was in the queue.
             // There can be thousands of such clients.
             if self.call.client.hasLeft {
-                if self.claim() { self.gateway.fail(self.call, Problem(.abandoned)) }
+                guard self.claim() else { return }
+                self.manner.onLeave?()
+                self.gateway.fail(self.call, Problem(.abandoned))
             } else {
                 self.answerHere(occasion)
                 self.attemptEnded()
@@ -215,8 +217,12 @@ final class LongPoll: Sendable {
             switch found {
             case .answer(let response): gateway.complete(call) { () throws(Problem) in response }
             case .maker(let isLong, let make):
-                gateway.complete(call, aside: isLong, isBegun: true) { [call] () throws(Problem) in
-                    if isLong, call.client.hasLeft { throw Problem(.abandoned) }
+                gateway.complete(call, aside: isLong, isBegun: true) {
+                    [call, manner] () throws(Problem) in
+                    if isLong, call.client.hasLeft {
+                        manner.onLeave?()
+                        throw Problem(.abandoned)
+                    }
                     return try make()
                 }
             }

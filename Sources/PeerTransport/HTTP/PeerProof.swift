@@ -31,8 +31,7 @@ package struct PeerProof: Sendable {
         request header: some Collection<UInt8>, for target: some Collection<UInt8>,
         at receiver: PeerID, keys: [[UInt8]]
     ) {
-        let text = String(decoding: header, as: UTF8.self)
-        let parts = text.split(separator: ".")
+        let parts = String(ascii: header)?.split(separator: ".") ?? []
         guard parts.count == 3, let time = Int64(parts[0]), let nonce = UInt128(parts[1], radix: 16)
         else { return nil }
         let found = keys.map { PeerProof(time: time, nonce: nonce, key: $0) }.first {
@@ -63,7 +62,8 @@ package struct PeerProof: Sendable {
     ///
     /// - Returns: The time of the member that has answered; nil if the header is wrong.
     package func time(ofAnswer header: String, status: Int, body: [UInt8]) -> Int64? {
-        guard let time = Int64(header.prefix { $0 != "." }) else { return nil }
+        let digits = header.utf8.prefix { $0 != UInt8(ascii: ".") }
+        guard let time = String(ascii: digits).flatMap({ Int64($0) }) else { return nil }
         let expected = answer(time: time, status: status, body: body)
         return isEqualInConstantTime(Array(expected.utf8), Array(header.utf8)) ? time : nil
     }

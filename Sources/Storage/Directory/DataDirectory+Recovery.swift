@@ -70,6 +70,7 @@ extension DataDirectory {
         let bound = max(outcome.bound, failed.map(\.zxid).max() ?? .zero)
         if bound > outcome.last { loss = Loss.through(bound).joined(with: loss) }
         if !outcome.isBoundKnown { loss = .unknown }
+        if outcome.hasUnprovenStart, snapshot == nil || !failed.isEmpty { loss = .unknown }
         // If a directory that looks new has damaged snapshots, these were copied into it. Perhaps
         // the directory was emptied before, so these snapshots do not show how far the log reached.
         if isFresh, !failed.isEmpty { loss = .unknown }

@@ -31,6 +31,9 @@ struct LogRecovery {
         var isBoundKnown = true
         /// Whether transactions are missing before a record.
         var hasGap = false
+        /// Whether a file begins a new epoch, and nothing tells which transaction came before it.
+        /// The file may then continue a snapshot that is gone.
+        var hasUnprovenStart = false
         var damage: LogDamage?
         var repairs: [Repair] = []
         /// Checksums of the transactions in logs that ZooKeeper may have written. After a
@@ -197,6 +200,11 @@ struct LogRecovery {
                 try judgeGap(
                     record, path: path, in: file, last: lastHere ?? outcome.last, outcome: &outcome)
                 return false
+            }
+            if lastHere == nil, record.zxid != outcome.last.next, let sidecar = file.sidecar,
+                sidecar.previous == nil
+            {
+                outcome.hasUnprovenStart = true
             }
             try deliver(record)
             outcome.last = record.zxid

@@ -5,14 +5,11 @@ import Jute
 ///
 /// - Source: docs/internals/zab.md, "Elections".
 struct Reachability: Sendable {
-    private var voters: [PeerID: (standing: Notification.Standing?, heardAt: Milliseconds)] = [:]
+    private var voters: [PeerID: (last: Notification, heardAt: Milliseconds)] = [:]
 
-    /// Stores what a voter says about itself in a notification. ZooKeeper servers do not send this,
-    /// so their `standing` is nil.
-    mutating func receive(
-        _ standing: Notification.Standing?, from voter: PeerID, now: Milliseconds
-    ) {
-        voters[voter] = (standing, now)
+    /// Stores what a voter says about itself.
+    mutating func receive(_ notification: Notification, from voter: PeerID, now: Milliseconds) {
+        voters[voter] = (notification, now)
     }
 
     /// Forgets what a voter has said, because the voter cannot be reached or its messages do not
@@ -21,8 +18,14 @@ struct Reachability: Sendable {
         voters[voter] = nil
     }
 
-    /// The voters that have sent a notification since this time, and what they said.
+    /// The voters that have sent a notification since this time, and what they said. The
+    /// standing of a ZooKeeper server is nil.
     func heard(since time: Milliseconds) -> [PeerID: Notification.Standing?] {
-        voters.filter { $0.value.heardAt >= time }.mapValues(\.standing)
+        voters.filter { $0.value.heardAt >= time }.mapValues(\.last.standing)
+    }
+
+    /// The voters that have sent a notification since this time, and still look for a leader.
+    func looking(since time: Milliseconds) -> Set<PeerID> {
+        Set(voters.filter { $0.value.heardAt >= time && $0.value.last.state == .looking }.keys)
     }
 }

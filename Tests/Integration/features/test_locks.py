@@ -739,3 +739,27 @@ class TestWithKazoo:
         (holder,) = picture(node, path)["holders"]
         header = fence(path, holder["token"])
         node.http.put(znode("/guarded"), b"3", Aviary_Fence=header).expect(200)
+
+
+def test_a_client_that_leaves_while_its_answer_is_in_a_queue_gives_up_its_place(make_ensemble):
+    member = make_ensemble(["aviary"]).wait_sessions()[1]
+    # In a long queue, the position is counted on the thread for long reads.
+    for _ in range(510):
+        Contender(member, "2m").lock("/crowded").expect(201, 202)
+    member.http.put(znode("/large"), b"\1" * 1_000_000).expect(201)
+    leaving = Contender(member, "2m")
+    connections = [HTTPConnection("127.0.0.1", member.seat.http) for _ in range(81)]
+    connections[0].request("POST", "/v1/locks/crowded?wait=1s", headers={"Aviary-Session": leaving.session})
+    wait_held(member, 1)
+    time.sleep(0.7)
+    for connection in connections[1:]:
+        connection.request("POST", "/v1/reads", json.dumps({"operations": [{"op": "get", "path": "/large"}] * 3}))
+    time.sleep(0.4)
+    connections[0].sock.shutdown(socket.SHUT_WR)
+    is_told = connections[0].getresponse().status == 202
+    for connection in connections:
+        connection.close()
+    eventually(
+        lambda: is_told or not member.http.get(f"/v1/sessions/{leaving.id}").json["ephemerals"],
+        "the entry is removed",
+    )

@@ -4,6 +4,7 @@ import base64
 import json
 import os
 import random
+import re
 import socket
 import stat
 import struct
@@ -11,6 +12,7 @@ import threading
 import time
 
 import pytest
+from harness.aviary import ROOT
 from harness.client import acl, children, raw_exchange, znode
 from harness.events import Held, Stream, wait_held
 from harness.waiting import eventually
@@ -476,3 +478,21 @@ def test_a_configuration_shared_with_zookeeper_servers_starts_with_one_warning(m
     warnings = [line for line in node.process.output().splitlines() if "warning" in line]
     assert len(warnings) == 1, warnings
     assert "clientPort" in warnings[0] and "nothing listens" in warnings[0]
+
+
+def test_no_header_is_slow_because_of_combining_marks(make_ensemble):
+    """Swift needs 0.1 s to compare such a text, on the thread that serves all clients."""
+    member = make_ensemble(["aviary"])[1]
+    code = "".join(file.read_text() for file in (ROOT / "Sources").rglob("*.swift"))
+    names = set(re.findall(r'"([A-Z][a-z]+(?:-[A-Z][A-Za-z]*)*)"', code)) - {"Content-Length", "Cookie"}
+    assert {"Aviary-Peer", "Idempotency-Key", "Accept"} <= names
+    marks = ("a" + "\u0344" * 3_500 + "\u0316" * 3_500).encode()
+
+    def cost(name, value):
+        before = member.process.cpu_seconds()
+        for method in ("GET", "PUT") * 4:
+            with member.client() as client:
+                client.request(method, "/v1/znodes/a", headers={name: value})
+        return member.process.cpu_seconds() - before
+
+    assert [name for name in sorted(names) if cost(name, marks) > 0.25 + cost(name, b"a" * len(marks))] == []

@@ -6,6 +6,7 @@ import socket
 import stat
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import CANNOT, documents
@@ -197,6 +198,25 @@ def test_the_example_file_and_the_recipe_of_the_page_make_a_token(make_ensemble,
     # The file contains no secret: a hash does not work as a token.
     hashed = (tmp_path / "tls/tokens").read_text().split()[-1]
     http.get("/v1/whoami", **bearer(hashed)).problem(401, "unauthenticated")
+
+
+def test_a_client_never_creates_the_parents_of_its_subtree(make_ensemble, tmp_path):
+    tokens = write_tokens(tmp_path / "tokens", boss="admin", team="write /apps/team")
+    ensemble = make_ensemble(settings={"http.tokens": tokens, "http.anonymous": "read"})
+    leader, behind = ensemble.leader(), ensemble.followers()[0]
+    target = znode("/apps/team/x", parents=True)
+    behind.http.put(target, **of("team")).problem(404, "no-parent")
+    with ThreadPoolExecutor() as threads:
+        for _ in range(10):
+            behind.http.put(znode("/apps"), **of("boss")).expect(201)
+            # When it continues, this node has not applied the deletion yet.
+            behind.process.pause()
+            try:
+                written = threads.submit(behind.http.put, target, **of("team"))
+                leader.http.delete(znode("/apps"), **of("boss")).expect(204)
+            finally:
+                behind.process.resume()
+            written.result().problem(404, "no-parent")
 
 
 class TestBehindNginx:
