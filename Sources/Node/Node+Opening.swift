@@ -92,15 +92,16 @@ extension OpenedNode {
             let start = max(floor, exactAfter)
             return try keep(start, max(start, state.committed), identity)
         }
+        if state.mayHaveGap, try !digestsMatch(of: proposals, after: exactAfter, appliedTo: tree) {
+            logger.error("the log does not fit the state before it: a log file is missing")
+            try directory.noteLoss(.unknown)
+            state.loss = .unknown
+        }
         var sinceSnapshot = SnapshotSchedule.Amount()
         for proposal in proposals where proposal.zxid <= state.committed {
             sinceSnapshot.add(proposal.payload)
-            do throws(JuteError) {
-                let result = tree.apply(try TxnRecord(payload: proposal.payload))
-                history?.applied(result)
-            } catch {
-                throw .layout("transaction \(proposal.zxid) in the log cannot be read: \(error)")
-            }
+            let result = tree.apply(try record(of: proposal))
+            history?.applied(result)
         }
         let isAlone = settings.ensemble.voters == [settings.id]
         if isAlone, state.lastLogged > .zero, let voters = try directory.voters(),
@@ -178,6 +179,27 @@ extension OpenedNode {
             tree: tree, directory: directory,
             log: directory.openLog(after: state), epochs: epochs,
             exactAfter: exactAfter, sinceSnapshot: sinceSnapshot, hold: hold, history: history)
+    }
+
+    private static func record(of proposal: Proposal) throws(StorageError) -> TxnRecord {
+        do throws(JuteError) {
+            return try TxnRecord(payload: proposal.payload)
+        } catch {
+            throw .layout("transaction \(proposal.zxid) in the log cannot be read: \(error)")
+        }
+    }
+
+    /// Whether each transaction after `exactAfter` leads to the digest that its leader has
+    /// computed. They are applied to a copy of the tree.
+    private static func digestsMatch(
+        of proposals: [Proposal], after exactAfter: Zxid, appliedTo tree: DataTree
+    ) throws(StorageError) -> Bool {
+        var tree = tree
+        for proposal in proposals {
+            let result = tree.apply(try record(of: proposal))
+            if result.digestMatches == false, proposal.zxid > exactAfter { return false }
+        }
+        return true
     }
 
     /// Whether this node is a voter now, but was an observer at its last start.

@@ -240,8 +240,8 @@ import ZnodeTree
         try await LoneGateway.run { lone in
             let short = await lone.send(.post, "/v1/sessions", #"{"timeout":"1ms"}"#)
             #expect(short.json["timeoutMs"] == .integer(4_000))
-            let opened = await lone.send(.post, "/v1/sessions", #"{"timeout":"1h"}"#)
-            #expect(opened.json["timeoutMs"] == .integer(40_000))
+            let opened = await lone.send(.post, "/v1/sessions", #"{"timeout":"2h"}"#)
+            #expect(opened.json["timeoutMs"] == .integer(3_600_000))
             let token = try #require(opened.json["token"]?.text)
             let id = try #require(opened.json["id"]?.text)
             let session = [(name: "Aviary-Session", value: token)]

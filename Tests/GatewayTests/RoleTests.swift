@@ -96,6 +96,7 @@ import Testing
                 answer.text == """
                     {"name":"tenant","role":"write","subtree":"/apps/a","identities":[\
                     {"scheme":"ip","id":"127.0.0.1"},{"scheme":"digest","id":"bob"}]}
+
                     """)
             #expect(await lone.get("/v1/whoami").json["role"] == .text("none"))
         }

@@ -117,7 +117,7 @@ import ZnodeTree
             return
         }
         #expect(found.first?.changes.count == 20)
-        #expect(found.allSatisfy { bytes($0) == 0 })
+        #expect(found.first.map(bytes) == 12 * 700_000, "the first 8 MiB, for `include=previous`")
     }
 
     @Test func `every member that asks gets every transaction, wherever a piece ends`()

@@ -136,8 +136,16 @@ import ZnodeTree
         #expect(Self.stats(leader.tree) == "count=2,bytes=8")
     }
 
-    @Test(arguments: ["count=2,bytes=1", "count=-1,bytes=-1=;countHardLimit=2", "nonsense"])
-    func `limits refuse nothing`(limits: String) {
+    @Test func `a hard limit counts all operations of a multi, and none of a refused one`() {
+        var leader = Self.leader(limits: "count=-1,bytes=-1=;countHardLimit=3")
+        #expect(leader.code(.multi([.create("/a/c"), .create("/a/d")])) == .quotaExceeded)
+        #expect(leader.code(.create("/a/c")) == .ok)
+        #expect(leader.code(.create("/a/d")) == .quotaExceeded)
+        #expect(leader.code(.multi([.delete(path: "/a/c", version: -1), .create("/a/d")])) == .ok)
+    }
+
+    @Test(arguments: ["count=2,bytes=1", "count=-1,bytes=-1=;countHardLimit=-1", "nonsense"])
+    func `soft limits refuse nothing`(limits: String) {
         var leader = Self.leader(limits: limits)
         #expect(leader.code(.create("/a/c", "x")) == .ok)
         #expect(Self.stats(leader.tree) == "count=3,bytes=9")

@@ -17,6 +17,9 @@ package struct RecoveredState: Equatable, Sendable {
     /// Transactions that this node may have acknowledged and then lost. The loss was found at this
     /// start or at an earlier one.
     package var loss: Loss?
+    /// Whether a whole log file could be missing unnoticed, because a sidecar is lost or damaged.
+    /// Only the digests in the transactions can show this.
+    package var mayHaveGap = false
 }
 
 extension DataDirectory {
@@ -49,7 +52,7 @@ extension DataDirectory {
         var failed: [SnapshotName] = []
         var damage: [StorageError] = []
         let snapshot = try loadSnapshot(beginSnapshot, body, failed: &failed, damage: &damage)
-        if isOurs, isReplicated, !isReadOnly { try disk.replaceLostSidecars(in: logPath) }
+        if isOurs, !isReadOnly { try disk.replaceLostSidecars(in: logPath) }
         let recovery = try LogRecovery(on: disk, in: logPath)
         if snapshot == nil, recovery.beginsWithForeignLog {
             let problem =
@@ -85,7 +88,8 @@ extension DataDirectory {
         }
         return RecoveredState(
             snapshot: snapshot, lastLogged: outcome.last, committed: outcome.committed,
-            contiguousFrom: outcome.contiguousFrom, damage: damage, loss: loss)
+            contiguousFrom: outcome.contiguousFrom, damage: damage, loss: loss,
+            mayHaveGap: outcome.hasUnprovenStart)
     }
 
     /// Opens the log for writing.

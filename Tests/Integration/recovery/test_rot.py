@@ -212,3 +212,35 @@ def test_a_lost_sidecar_does_not_hide_later_damage_to_the_log_before(make_ensemb
     eventually(lambda: _lacks(member), "2 knows its loss")
     ensemble.start(3)
     writes.check()
+
+
+def test_lost_sidecars_do_not_hide_a_missing_log(make_ensemble):
+    ensemble = make_ensemble()
+    writes = Writes(ensemble).add(3, ensemble[3])
+    for _ in range(2):
+        ensemble.kill()
+        ensemble.start(2, 3).wait_ready()
+        writes.add(20, ensemble[2])
+    ensemble.kill()
+    for file in [ensemble[2].log_files()[-2], *ensemble[2].data.glob("version-2/aviary.log.*")]:
+        file.unlink()
+    ensemble.start(1, 2)
+    eventually(lambda: _lacks(ensemble[2]), "2 knows its loss")
+    ensemble.start(3)
+    writes.check()
+
+
+def test_a_single_node_that_has_lost_a_sidecar_still_notices_damage(make_ensemble):
+    member = make_ensemble(["aviary"])[1]
+    for run in range(3):
+        for number in range(20):
+            member.http.put(znode(f"/w{run}-{number}")).expect(201)
+        member.kill()
+        if run == 1:
+            sorted(member.data.glob("version-2/aviary.log.*"))[-1].unlink()
+        member.start().wait_ready()
+    member.kill()
+    oldest = member.log_files()[0]
+    oldest.write_bytes(oldest.read_bytes().partition(b"/w0-10")[0])
+    member.start()
+    eventually(lambda: _lacks(member), "it knows its loss")
