@@ -9,7 +9,7 @@ info:
     answers 404.
 
     With `Accept-Encoding: gzip`, JSON answers above 1 KiB are compressed. Their `ETag` stays the
-    same.
+    same. The answers to waits are compressed only above 64 KiB.
 
     Any node of the ensemble answers any request. A zxid has 16 lower-case hex digits; in requests,
     `0x100000007` works too. Times are milliseconds since 1970. Durations in requests are `30s`,
@@ -1304,7 +1304,6 @@ paths:
   /v1/sessions:
     parameters:
       - $ref: '#/components/parameters/requestID'
-      - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/requestTimeout'
     get:
       tags: [sessions]
@@ -2146,7 +2145,7 @@ components:
       description: |
         For how long the request may wait for other members, at most `http.request.timeout`. A wait
         for a change does not count. After this time, the answer is 503, or 504 for a write that
-        was sent to the leader. Every resource accepts this parameter.
+        was sent to the leader. Every operation but `POST /v1/sessions` accepts this parameter.
       schema: {$ref: '#/components/schemas/Duration'}
     requestTimeout:
       name: Request-Timeout

@@ -39,6 +39,7 @@ final class EnsembleClient: Sendable {
         -> Answer
     {
         var mayBeApplied = false
+        let limit = request.key != nil && timeout > Self.keyLifetime ? Self.keyLifetime : limit
         do {
             return try await firstAnswer(to: request, within: limit, &mayBeApplied)
         } catch {
@@ -52,12 +53,17 @@ final class EnsembleClient: Sendable {
         }
     }
 
+    /// For how long a write with a key is repeated at most. Nodes keep a key for ten minutes.
+    private static let keyLifetime = Duration.seconds(300)
+
     /// Makes sure that no copy of a write is applied later.
     ///
     /// - Returns: False if a copy is applied already.
     private func cancel(_ key: String) async throws(ClientFailure) -> Bool {
         do {
-            _ = try await send(Request(.DELETE, "/v1/outcomes/" + key).repeatable(), within: .zero)
+            _ = try await send(
+                Request(.DELETE, "/v1/outcomes/" + key).repeatable(),
+                within: min(timeout, .seconds(5)))
             return true
         } catch  where error.code == "already-committed" {
             return false
@@ -86,7 +92,10 @@ final class EnsembleClient: Sendable {
                     return answer
                 } catch {
                     if error.mayBeApplied { mayBeApplied = true }
-                    guard error.isTemporary, !Task.isCancelled else { throw error }
+                    guard error.isTemporary, !Task.isCancelled else {
+                        if error.code != nil { preferred.store(index, ordering: .relaxed) }
+                        throw error
+                    }
                     reasons[index] = "\(endpoints[index]): \(error)"
                     hasReachedNode = hasReachedNode || error.hasReachedNode
                     if let limit, .now - start > limit { break }

@@ -48,6 +48,20 @@ extension Request {
     func fenced() -> Request { with(header: "Aviary-Fence", environment("AVIARY_FENCE")) }
 }
 
+extension Answer {
+    /// The answer to a write of one znode. If the write was repeated and the history no longer has
+    /// it, the node sends only the zxid.
+    fileprivate func receipt(_ path: ZnodePath?) throws(ClientFailure) -> JSONValue {
+        guard status == 204 else { return try json() }
+        if path == nil { note("the znode was created, but no node remembers its name") }
+        let known = JSONWriter.object { json in
+            json.member("path", path)
+            json.member("zxid", zxid)
+        }
+        return try Answer(body: known).json()
+    }
+}
+
 struct SetCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Write a value. Creates the znode and its parents if needed.",
@@ -78,7 +92,7 @@ struct SetCommand: ClientCommand {
             ["parents": ifVersion == nil ? "true" : nil, "version": ifVersion.map(String.init)]
         ).with(header: "If-None-Match", ifAbsent ? "*" : nil)
         let answer = try await client.send(request.with(body: bytes).fenced().once())
-        if format.json { output(json: try answer.json()) }
+        if format.json { output(json: try answer.receipt(path.path)) }
     }
 }
 
@@ -112,7 +126,8 @@ struct CreateCommand: ClientCommand {
                 "sequential": "\(sequential)", "ttl": ttl, "mode": container ? "container" : nil,
             ])
         let body = try readInput(value ?? "")
-        let created = try await client.send(request.with(body: body).fenced().once()).json()
+        let created = try await client.send(request.with(body: body).fenced().once())
+            .receipt(sequential ? nil : path.path)
         if format.json { output(json: created) } else { output(line: created[cell: "path"]) }
     }
 }

@@ -21,7 +21,7 @@ final class Call: Sendable {
     let fence: Fence?
     /// The header `Idempotency-Key`.
     let key: IdempotencyKey?
-    /// Whether the request has looked for the record of its key; see `checksKey`.
+    /// Whether the request has looked for the record of its key; see `delayRefusal`.
     let isKeyChecked = Atomic(false)
     /// The longest time that the request waits for a change. Nil if it must be answered
     /// immediately.

@@ -225,10 +225,11 @@ package final class Gateway: HTTPHandler {
             }
         }
         if request.body.count > Self.shortWorkBytes,
-            call.match.traits.contains(.json) || ZnodeBody.isEnvelope(call.headers["Content-Type"])
+            call.key != nil || call.match.traits.contains(.json)
+                || ZnodeBody.isEnvelope(call.headers["Content-Type"])
         {
-            // Parsing a long body takes long, and this thread also serves other connections. So
-            // parse the body on another queue.
+            // Parsing or hashing a long body takes long, and this thread also serves other
+            // connections. So continue on another queue.
             continueOnQueue(call, Self.parsing) { self.resume(call) }
             return nil
         }
@@ -297,7 +298,7 @@ package final class Gateway: HTTPHandler {
 
     private func dispatch(_ call: Call) throws(Problem) -> HTTPResponse? {
         guard let operation = call.match.operation else { return options(call) }
-        if answersAsCopy(call) { return nil }
+        if replayIfCopy(call) { return nil }
         guard let fence = call.fence else { return try run(operation, call) }
         return try answer(call, aside: isCrowded(fence.lock)) { () throws(Problem) in
             try self.fenced(by: fence, call) { () throws(Problem) in try self.run(operation, call) }
@@ -331,11 +332,12 @@ package final class Gateway: HTTPHandler {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
         }
         if let age = call.age.withLock({ $0 }) {
-            // After a wait, the state was read again.
-            let present = call.wait == nil ? age : stateAge.value ?? age
-            response.headers.add("Aviary-Age-Ms", String(present.milliseconds))
+            response.headers.add("Aviary-Age-Ms", String(age.milliseconds))
         }
-        response.compress(for: call.headers)
+        // One thread makes the short answers of all waits, perhaps thousands at once.
+        if call.wait == nil || response.body.count > Self.shortWorkBytes {
+            response.compress(for: call.headers)
+        }
         account(
             for: &response, problem, call.request.head, call.credentials, as: auditKind(of: call))
         return gate.allow(call.headers, response)
@@ -360,7 +362,7 @@ package final class Gateway: HTTPHandler {
             guard let response = try make() else { return nil }
             return finish(response, call)
         } catch {
-            if checksKey(before: error, call) { return nil }
+            if delayRefusal(error, call) { return nil }
             call.request.receiver?.abandon()
             let response = response(to: error, call.requestID, isHeld: call.wait != nil)
             return finish(response, call, problem: error.code)

@@ -19,8 +19,7 @@ package struct GatewayOptions: Sendable {
     package var extendedTypes = true
     /// `minSessionTimeout` and `maxSessionTimeout`.
     package var sessionTimeout = Duration.seconds(4)...Duration.seconds(40)
-    /// The longest timeout that a client can ask for (`http.session.max`), if this is more than
-    /// `maxSessionTimeout`.
+    /// The longest timeout that a client can ask for (`http.session.max`).
     package var longestSession = Duration.seconds(3_600)
     /// For how long an idempotency key is kept at least (`idempotency.retention`).
     package var keyRetention = Duration.seconds(600)

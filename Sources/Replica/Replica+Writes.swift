@@ -214,8 +214,10 @@ extension Replica {
         {
             // A ZooKeeper leader checks only the version, and not the owner. This session's
             // ephemeral was replaced by an ephemeral of another session, and both had the same
-            // version. So the write is sent again.
-            return dispatch(write, now)
+            // version. So the write is sent again, without its key, which is used now.
+            var again = write
+            again.caller.key = nil
+            return dispatch(again, now)
         }
         let results = compiled.indices.map { indices in indices.map { result.results[$0] } }
         end(

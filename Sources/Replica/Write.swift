@@ -126,11 +126,12 @@ extension Write {
 
     /// Whether this write makes data grow. When a disk or the memory is full, only such writes
     /// are refused.
-    package var grows: Bool {
+    package func grows(for caller: Caller) -> Bool {
         switch self {
         case .put, .create, .setACL, .createSession: true
         case .delete, .closeSession, .barrier: false
-        case .transaction(let steps): steps.contains { $0.operation.grows }
+        case .transaction(let steps):
+            Operation.grow(steps.map(\.operation), isKeyed: caller.key != nil)
         }
     }
 
@@ -158,13 +159,18 @@ extension Operation {
         // clients are refused by the node that receives the request.
         case .delete, .check, .createSession, .closeSession, .deleteContainer: false
         case .multi(let operations):
-            // A delete frees more than the record of its key needs.
-            operations.contains { $0.grows && !IdempotencyKey.isRecording($0) }
-                || (operations.contains(where: \.grows) && !operations.contains(where: \.isDelete))
+            operations.first.map(IdempotencyKey.isRecording) == true
+                ? Self.grow(operations.dropFirst(), isKeyed: true)
+                : Self.grow(operations, isKeyed: false)
         }
     }
 
-    private var isDelete: Bool { if case .delete = self { true } else { false } }
+    /// Whether a client's operations make data grow. The record of a key does, unless a znode is
+    /// deleted for it.
+    fileprivate static func grow(_ operations: some Collection<Operation>, isKeyed: Bool) -> Bool {
+        let deletes = operations.contains { if case .delete = $0 { true } else { false } }
+        return operations.contains(where: \.grows) || (isKeyed && !deletes)
+    }
 
     fileprivate var dataBytes: Int {
         switch self {

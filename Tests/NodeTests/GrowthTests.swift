@@ -152,11 +152,20 @@ import Zab
 
     @Test(arguments: growing.indices)
     func `what adds something grows`(index: Int) {
-        #expect(Self.growing[index].grows)
+        #expect(Self.growing[index].grows(for: Caller(identities: [])))
+    }
+
+    @Test func `the record of a key grows, unless its write deletes a znode`() {
+        var caller = Caller(identities: [])
+        caller.key = (IdempotencyKey([1], owner: []), fingerprint: [])
+        let check = TransactionStep(.check(path: "/a", version: 1))
+        let delete = TransactionStep(.delete(path: "/a", version: 1))
+        #expect(Write.transaction([check]).grows(for: caller))
+        #expect(!Write.transaction([check, delete]).grows(for: caller))
     }
 
     @Test(arguments: passing.indices)
     func `what takes away or only looks does not`(index: Int) {
-        #expect(!Self.passing[index].grows)
+        #expect(!Self.passing[index].grows(for: Caller(identities: [])))
     }
 }

@@ -257,7 +257,11 @@ extension Gateway {
         isShort: @escaping @Sendable () -> Bool, attempt: @escaping Attempt
     ) throws(Problem) -> HTTPResponse? {
         try whenFresh(call, after: earliest, isShort: isShort) { () throws(Problem) in
-            try self.hold(call, kind, interests, .init(isShort: isShort), attempt)
+            try self.hold(call, kind, interests, .init(isShort: isShort)) {
+                occasion throws(Problem) in
+                if call.wait != nil { self.noteAge(call) }
+                return try attempt(occasion)
+            }
         }
     }
 

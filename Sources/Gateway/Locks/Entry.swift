@@ -59,13 +59,13 @@ struct Entry: Sendable {
         if request.queues, let own { return try join(own) }
         // Wait until this node has applied all acknowledged writes. Perhaps the session has created
         // an entry through another node, or another client has released the lock.
-        gateway.node.linearize(timeout: gateway.options.requestTimeout) { outcome in
+        gateway.node.linearize(timeout: call.timeLeft) { outcome in
             guard outcome == .ready else {
                 giveUpOwnEntry()
                 return gateway.fail(call, gateway.unconfirmed(outcome))
             }
             proceed { () throws(Problem) in
-                guard !call.caller.hasLeft() else {
+                guard !call.client.hasLeft else {
                     giveUpOwnEntry()
                     throw Problem(.abandoned)
                 }
@@ -163,7 +163,7 @@ struct Entry: Sendable {
             .version(own.stat.version), nil)
         var caller = caller
         caller.learnsLate = { if case .committed = $0 { withdraw(own.name) } }
-        gateway.node.submit(write, caller, timeout: gateway.options.requestTimeout) { outcome in
+        gateway.node.submit(write, caller, timeout: call.timeLeft) { outcome in
             proceed { () throws(Problem) in
                 switch outcome {
                 case .committed:
@@ -354,7 +354,7 @@ struct Entry: Sendable {
     /// connection to the leader, the session may have ended, and another client may hold the lock.
     private func confirm(_ response: HTTPResponse, _ own: Contention.Contender) -> HTTPResponse? {
         let entry = path.appending(own.name)
-        gateway.node.linearize(timeout: gateway.options.requestTimeout) { outcome in
+        gateway.node.linearize(timeout: call.timeLeft) { outcome in
             gateway.complete(call) { () throws(Problem) in
                 guard outcome == .ready else {
                     withdraw(own.name)

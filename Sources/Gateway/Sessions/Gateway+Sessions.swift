@@ -8,6 +8,10 @@ import ZnodeTree
 extension Gateway {
     /// `POST /v1/sessions`.
     func openSession(_ call: Call) throws(Problem) -> HTTPResponse? {
+        // The parameter would be a deadline, but a client that sends it probably means the session.
+        guard !call.query.contains("timeout") else {
+            throw Problem(.badParameter, "The timeout of a session belongs in the body.")
+        }
         let timeoutMs = Int32(clamping: try sessionTimeout(call.request.body).milliseconds)
         if !node.served.secrets.isEmpty { return try openSession(timeoutMs, call) }
         // Wait for the key that signs session tokens. The first Aviary node of the ensemble creates
@@ -41,14 +45,13 @@ extension Gateway {
     /// The timeout that the client wants, limited to the configured bounds. The default is
     /// `maxSessionTimeout`.
     private func sessionTimeout(_ body: [UInt8]) throws(Problem) -> Duration {
-        let bounds = options.sessionTimeout
-        if body.isEmpty { return bounds.upperBound }
-        let object = try JSONObject(
-            body, ["timeout"], else: #"The body must be {"timeout":"30s"}."#)
-        let wanted = try object.duration("timeout") ?? bounds.upperBound
+        let usual = min(options.sessionTimeout.upperBound, options.longestSession)
+        let form = #"The body must be {"timeout":"30s"}."#
+        let wanted =
+            body.isEmpty ? nil : try JSONObject(body, ["timeout"], else: form).duration("timeout")
         let isCrowded = node.served.read { $0.sessionCount } >= Self.mostLongSessions
-        let longest = isCrowded ? bounds.upperBound : max(bounds.upperBound, options.longestSession)
-        return min(max(wanted, bounds.lowerBound), longest)
+        let granted = min(wanted ?? usual, isCrowded ? usual : options.longestSession)
+        return max(granted, options.sessionTimeout.lowerBound)
     }
 
     /// While the ensemble has this many sessions, new ones get at most `maxSessionTimeout`.

@@ -158,18 +158,18 @@ extension Gateway {
         }
     }
 
-    func submitted(_ write: Write, _ caller: Caller) async -> WriteOutcome {
+    func submitted(_ write: Write, _ caller: Caller, _ call: Call) async -> WriteOutcome {
         await awaiting(orIfDropped: .unavailable(.stopping)) {
-            node.submit(write, caller, timeout: options.requestTimeout, complete: $0)
+            node.submit(write, caller, timeout: call.timeLeft, complete: $0)
         }
     }
 
     /// Waits until this node has applied all writes that any node acknowledged before this call.
     ///
     /// - Throws: `electing`, `no-quorum` or `node-behind`.
-    func linearized() async throws(Problem) {
+    func linearized(_ call: Call) async throws(Problem) {
         let outcome = await awaiting(orIfDropped: .unavailable) {
-            node.linearize(timeout: options.requestTimeout, complete: $0)
+            node.linearize(timeout: call.timeLeft, complete: $0)
         }
         guard outcome == .ready else { throw unconfirmed(outcome) }
     }

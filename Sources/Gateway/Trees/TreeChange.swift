@@ -96,7 +96,7 @@ struct TreeChange: Sendable {
         while attempts < Self.mostAttempts {
             // First wait until this node has applied all acknowledged writes. A change that is
             // based on an older state would be refused.
-            try await gateway.linearized()
+            try await gateway.linearized(call)
             let plan = try await compare()
             try check(plan, progress)
             let before = progress.zxid
@@ -166,7 +166,7 @@ struct TreeChange: Sendable {
     /// - Returns: The zxid. Nil if the transaction was refused because something has changed after
     ///   the comparison.
     private func submit(_ write: Write) async throws(Problem) -> Zxid? {
-        switch await gateway.submitted(write, call.administrator) {
+        switch await gateway.submitted(write, call.administrator, call) {
         case .committed(let committed): return committed.zxid
         case .refused(let refusal) where refusal.reason == .code(.throttledOp):
             // The leader refuses a new quota if it has spent too much time on counting the znodes

@@ -71,13 +71,13 @@ extension Gateway {
     /// Answers a request if this node knows that its key is used.
     ///
     /// - Returns: False if the request has no key, or if this node has no record of the key.
-    func answersAsCopy(_ call: Call) -> Bool {
+    func replayIfCopy(_ call: Call) -> Bool {
         guard let key = call.key, let record = node.served.read({ key.record(in: $0) }) else {
             return false
         }
         call.isKeyChecked.store(true, ordering: .relaxed)
         // The fingerprint of a long body takes long.
-        continueOnQueue(call, Self.parsing) {
+        continueOnQueue(call, Self.parsing, isBegun: true) {
             self.complete(call) { () throws(Problem) in try self.replay(record, call) }
         }
         return true
@@ -88,12 +88,13 @@ extension Gateway {
     /// the reason why a condition is false now.
     ///
     /// - Returns: Whether the request is answered later.
-    func checksKey(before problem: Problem, _ call: Call) -> Bool {
-        guard call.key != nil, !problem.code.isRetryable, problem.outcome == .notApplied,
+    func delayRefusal(_ problem: Problem, _ call: Call) -> Bool {
+        let dependsOnState = !problem.code.isRetryable || problem.code == .contended
+        guard call.key != nil, dependsOnState, problem.outcome == .notApplied,
             !call.isKeyChecked.exchange(true, ordering: .relaxed)
         else { return false }
         whenCurrent(call) {
-            if !self.answersAsCopy(call) { self.fail(call, problem) }
+            if !self.replayIfCopy(call) { self.fail(call, problem) }
         }
         return true
     }
@@ -137,14 +138,16 @@ extension Gateway {
         let history = node.history
         // The history gets a transaction a moment after the tree. And after a leader's whole
         // state, this node first has to fetch the history from another member.
-        when(call) {
-            history.last >= zxid
-                && (history.floor < zxid
-                    || !self.members.mayBeElsewhere(historyAfter: zxid.previous))
-        } proceed: { () throws(Problem) in
-            if history.floor >= zxid, self.members.mayBeElsewhere(historyAfter: zxid.previous) {
+        let mayComeLater: @Sendable () -> Bool = {
+            history.last < zxid
+                || (history.floor >= zxid
+                    && self.members.mayBeElsewhere(historyAfter: zxid.previous))
+        }
+        when(call, { !mayComeLater() }) { () throws(Problem) in
+            if mayComeLater() {
                 var problem = Problem(
-                    .nodeBehind, "The write is applied, but only another member has its answer.",
+                    .nodeBehind,
+                    "The write is applied, but this node does not have its answer yet.",
                     zxid: zxid)
                 problem.outcome = .applied
                 throw problem

@@ -209,7 +209,7 @@ struct SubtreeRemoval: Sendable {
         var hasRemoved = false
         while true {
             let steps = nextSteps()
-            let outcome = await gateway.submitted(.transaction(steps), call.caller)
+            let outcome = await gateway.submitted(.transaction(steps), call.caller, call)
             switch outcome {
             case .committed(let committed) where steps.last?.operation.path == path:
                 return gateway.done(call, zxid: committed.zxid)

@@ -77,7 +77,7 @@ extension Gateway {
         let read: AnswerMaker = { () throws(Problem) in
             // Check again: a recovery may have discarded the zxid while the request waited.
             try self.checkCurrent(minimum)
-            call.age.withLock { $0 = self.stateAge.value }
+            self.noteAge(call)
             return try read()
         }
         let proceed: @Sendable () -> Void = {
@@ -103,6 +103,9 @@ extension Gateway {
         }
         return nil
     }
+
+    /// Called just before a request reads the served state.
+    func noteAge(_ call: Call) { call.age.withLock { $0 = stateAge.value } }
 
     /// How often `keepAgeLow` is called.
     static let confirmationInterval = Duration.seconds(1)

@@ -84,8 +84,8 @@ extension Gateway {
         case .owned: return Problem(.owned, path: path)
         case .contended: return Problem(.contended, path: path)
         case .sessionMoved: return Problem(.sessionMoved, path: path)
-        // `checksKey` replaces this problem if the request is a copy.
-        case .keyUsed: return Problem(.keyReused)
+        // The client gets this only if the key's record is deleted before `delayRefusal` reads it.
+        case .keyUsed: return Problem(.contended, path: path)
         case .lockEntry:
             return Problem(
                 .forbidden, "Only a request for the lock can write an entry.", path: path)

@@ -234,7 +234,7 @@ final class NodeLoop {
         guard let replica, !isStopping else { return complete(.unavailable(.stopping)) }
         // Perhaps the deadline has passed while the write was in a queue.
         if now >= deadline { return complete(.unavailable(.busy)) }
-        if spaceGuard.hasLeft || (write.grows && refusesGrowth) {
+        if spaceGuard.hasLeft || (refusesGrowth && write.grows(for: caller)) {
             return complete(.refused(.init(.noSpace)))
         }
         if hasLeft { return complete(.unavailable(.stopping)) }

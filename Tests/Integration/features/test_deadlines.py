@@ -29,7 +29,10 @@ def _alone(ensemble):
 
 
 def test_a_request_ends_at_its_deadline(ensemble):
+    session = ensemble.wait_sessions().followers()[0].http.post("/v1/sessions").json["token"]
     with _alone(ensemble) as http:
+        http.post("/v1/locks/l", Aviary_Session=session, Request_Timeout="300ms").problem(503, "no-quorum")
+        http.delete(znode("/a", recursive=True, atomic="false", timeout="300ms")).expect(503, 504)
         began = time.monotonic()
         http.put(znode("/late"), Request_Timeout="300ms").problem(504, "outcome-unknown")
         assert time.monotonic() - began >= 0.3
@@ -48,6 +51,7 @@ def test_a_deadline_does_not_shorten_a_wait(ensemble):
 def test_a_deadline_must_be_a_duration(ensemble):
     ensemble[1].http.put(znode("/a"), Request_Timeout="soon").problem(400, "bad-request")
     ensemble[1].http.put(znode("/a", timeout="-1s")).problem(400, "bad-parameter")
+    ensemble[1].http.post("/v1/sessions?timeout=10m").problem(400, "bad-parameter")
     ensemble[1].http.get(znode("/", maxStale="old")).problem(400, "bad-parameter")
 
 

@@ -80,3 +80,13 @@ def test_a_write_of_a_closed_connection_is_refused(make_ensemble):
         answer = connection.makefile("rb").read()
     assert b"400" in answer.splitlines()[0] and b'"abandoned"' in answer, answer
     member.http.get(znode("/x")).expect(404)
+
+
+@pytest.mark.parametrize(
+    ("settings", "usual", "longest"),
+    [({"http.session.max": "10s"}, 10_000, 10_000), ({"maxSessionTimeout": 20_000}, 20_000, 20_000)],
+)
+def test_the_longest_timeout_can_be_lowered(make_ensemble, settings, usual, longest):
+    http = make_ensemble(["aviary"], settings)[1].http
+    assert http.post("/v1/sessions").json["timeoutMs"] == usual
+    assert http.post("/v1/sessions", {"timeout": "1h"}).json["timeoutMs"] == longest

@@ -409,6 +409,8 @@ class TestTrouble:
         hanging.process.pause()
         try:
             make_shell([hanging, other])("create", "/q/n", "--sequential")
+            # The key is cancelled at a node that works, so the refusal is final.
+            make_shell([hanging, other])("set", "/q", "x", "--if-absent", status=CONFLICT)
             began = time.monotonic()
             make_shell([hanging])("create", "/q/n", "--sequential", "--timeout", "1s", status=UNKNOWN)
             assert time.monotonic() - began < 30
