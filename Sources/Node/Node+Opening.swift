@@ -93,7 +93,7 @@ extension OpenedNode {
             return try keep(start, max(start, state.committed), identity)
         }
         if state.mayHaveGap, try !digestsMatch(of: proposals, after: exactAfter, appliedTo: tree) {
-            logger.error("the log does not fit the state before it: a log file is missing")
+            logger.error("the log does not fit the state before it: transactions are missing")
             try directory.noteLoss(.unknown)
             state.loss = .unknown
         }
@@ -189,15 +189,21 @@ extension OpenedNode {
         }
     }
 
-    /// Whether each transaction after `exactAfter` leads to the digest that its leader has
-    /// computed. They are applied to a copy of the tree.
+    /// Whether the first digest of each epoch is right. A new leader computes it from its whole
+    /// tree, so it is wrong if anything before it is missing here. The transactions are applied to
+    /// a copy of the tree.
     private static func digestsMatch(
         of proposals: [Proposal], after exactAfter: Zxid, appliedTo tree: DataTree
     ) throws(StorageError) -> Bool {
         var tree = tree
+        var checkedEpoch = tree.lastApplied.epoch
         for proposal in proposals {
             let result = tree.apply(try record(of: proposal))
-            if result.digestMatches == false, proposal.zxid > exactAfter { return false }
+            guard proposal.zxid > exactAfter, proposal.zxid.epoch > checkedEpoch,
+                let matches = result.digestMatches
+            else { continue }
+            if !matches { return false }
+            checkedEpoch = proposal.zxid.epoch
         }
         return true
     }

@@ -59,6 +59,18 @@ import Testing
         }
     }
 
+    /// After a SNAP, ZooKeeper keeps its older logs. Only the snapshot has what came after them.
+    @Test func `a damaged snapshot between two epochs is a loss`() throws {
+        let member = try ForeignLogTests.member([
+            (zxid(1, 1), ForeignLogTests.file(records(1, 1...3))),
+            (zxid(3, 1), ForeignLogTests.file(records(3, 1...2))),
+        ])
+        try member.open().snapshots.write(exact: zxid(3, 0))
+        #expect(try member.recover().state.loss == nil)
+        member.disk.flip(bit: 3, at: 30, of: Member.folder + "/snapshot.300000000")
+        #expect(try member.recover().state.loss == .unknown)
+    }
+
     @Test func `a log of the original does not become ours at the second start`() throws {
         let torn = ForeignLogTests.file(records(1, 1...3), padding: 0).dropLast(5)
         let member = try ForeignLogTests.member([(zxid(1, 1), Array(torn))])

@@ -17,7 +17,7 @@ package struct RecoveredState: Equatable, Sendable {
     /// Transactions that this node may have acknowledged and then lost. The loss was found at this
     /// start or at an earlier one.
     package var loss: Loss?
-    /// Whether a whole log file could be missing unnoticed, because a sidecar is lost or damaged.
+    /// Whether transactions could be missing before a new epoch, in logs without an intact sidecar.
     /// Only the digests in the transactions can show this.
     package var mayHaveGap = false
 }
@@ -73,7 +73,11 @@ extension DataDirectory {
         let bound = max(outcome.bound, failed.map(\.zxid).max() ?? .zero)
         if bound > outcome.last { loss = Loss.through(bound).joined(with: loss) }
         if !outcome.isBoundKnown { loss = .unknown }
-        if outcome.hasUnprovenStart, snapshot == nil || !failed.isEmpty { loss = .unknown }
+        // The log after a jump may continue a snapshot that is damaged or gone.
+        for jump in outcome.unprovenJumps
+        where snapshot == nil || failed.contains(where: { jump.contains($0.zxid) }) {
+            loss = .unknown
+        }
         // If a directory that looks new has damaged snapshots, these were copied into it. Perhaps
         // the directory was emptied before, so these snapshots do not show how far the log reached.
         if isFresh, !failed.isEmpty { loss = .unknown }
@@ -89,7 +93,7 @@ extension DataDirectory {
         return RecoveredState(
             snapshot: snapshot, lastLogged: outcome.last, committed: outcome.committed,
             contiguousFrom: outcome.contiguousFrom, damage: damage, loss: loss,
-            mayHaveGap: outcome.hasUnprovenStart)
+            mayHaveGap: !outcome.unprovenJumps.isEmpty)
     }
 
     /// Opens the log for writing.

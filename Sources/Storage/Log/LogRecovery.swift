@@ -31,9 +31,9 @@ struct LogRecovery {
         var isBoundKnown = true
         /// Whether transactions are missing before a record.
         var hasGap = false
-        /// Whether a file begins a new epoch, and nothing tells which transaction came before it.
-        /// The file may then continue a snapshot that is gone.
-        var hasUnprovenStart = false
+        /// The zxids that lie between the end of one epoch and the beginning of the next one, where
+        /// no sidecar tells which transaction came before. Transactions may be missing there.
+        var unprovenJumps: [Range<Zxid>] = []
         var damage: LogDamage?
         var repairs: [Repair] = []
         /// Checksums of the transactions in logs that ZooKeeper may have written. After a
@@ -201,10 +201,9 @@ struct LogRecovery {
                     record, path: path, in: file, last: lastHere ?? outcome.last, outcome: &outcome)
                 return false
             }
-            if lastHere == nil, record.zxid != outcome.last.next, let sidecar = file.sidecar,
-                sidecar.previous == nil
-            {
-                outcome.hasUnprovenStart = true
+            let isProven = file.sidecar.map { lastHere != nil || $0.previous != nil } ?? false
+            if record.zxid != outcome.last.next, !isProven {
+                outcome.unprovenJumps.append(outcome.last.next..<record.zxid)
             }
             try deliver(record)
             outcome.last = record.zxid

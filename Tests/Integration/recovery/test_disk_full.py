@@ -94,7 +94,7 @@ def reads_and_deletes_go_on(member, numbers, others=()):
     for number in numbers:
         member.http.get(znode(f"/doomed/{number}", consistency="linearizable")).expect(200)
     first, *rest = numbers
-    zxid = member.http.delete(znode(f"/doomed/{first}")).expect(204).zxid
+    zxid = member.http.delete(znode(f"/doomed/{first}"), Idempotency_Key=f"delete-{first}").expect(204).zxid
     operations = [{"op": "check", "path": "/doomed"}]
     operations += [{"op": "delete", "path": f"/doomed/{number}"} for number in rest]
     zxid = member.http.post("/v1/transactions", {"operations": operations}).expect(200).zxid

@@ -214,7 +214,8 @@ def test_a_lost_sidecar_does_not_hide_later_damage_to_the_log_before(make_ensemb
     writes.check()
 
 
-def test_lost_sidecars_do_not_hide_a_missing_log(make_ensemble):
+@pytest.mark.parametrize("is_foreign", [False, True])
+def test_logs_without_sidecars_do_not_hide_the_missing_end_of_an_epoch(make_ensemble, is_foreign):
     ensemble = make_ensemble()
     writes = Writes(ensemble).add(3, ensemble[3])
     for _ in range(2):
@@ -222,8 +223,15 @@ def test_lost_sidecars_do_not_hide_a_missing_log(make_ensemble):
         ensemble.start(2, 3).wait_ready()
         writes.add(20, ensemble[2])
     ensemble.kill()
-    for file in [ensemble[2].log_files()[-2], *ensemble[2].data.glob("version-2/aviary.log.*")]:
+    for file in ensemble[2].data.glob("version-2/aviary.log.*"):
         file.unlink()
+    log = ensemble[2].log_files()[-2]
+    if is_foreign:
+        # The logs now look like ZooKeeper's, in which a wrong length is a normal end.
+        (log.parent / "aviary.begun").unlink()
+        flip(log, records(log)[10].start - 1, 2)
+    else:
+        log.unlink()
     ensemble.start(1, 2)
     eventually(lambda: _lacks(ensemble[2]), "2 knows its loss")
     ensemble.start(3)
