@@ -99,6 +99,12 @@ static inline void CMicroHTTPDEndByClosing(struct MHD_Response *response) {
     MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
 }
 
+// Gives a connection a timeout of its own, of one day. The library looks at such connections in
+// each of its runs.
+static inline void CMicroHTTPDSetOwnTimeout(struct MHD_Connection *connection) {
+    MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, 86400u);
+}
+
 // Creates a descriptor to wake a thread; -1 on failure. Swift's Glibc module lacks `eventfd`.
 static inline int CMicroHTTPDWakeDescriptor(void) {
     return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);

@@ -125,6 +125,12 @@ struct ConnectionHandle: Equatable {
         MHD_suspend_connection(connection)
     }
 
+    /// Makes libmicrohttpd free the connection in its next run, after `readBody` has failed.
+    /// Otherwise version 0.9.75 frees it only when all older connections are gone.
+    fileprivate func freeSoon() {
+        CMicroHTTPDSetOwnTimeout(connection)
+    }
+
     /// - Precondition: The connection is suspended, and has not been resumed yet.
     func resume() {
         MHD_resume_connection(connection)
@@ -250,7 +256,9 @@ private func readBody(
     // -1 is MHD_CONTENT_READER_END_OF_STREAM, and -2 is MHD_CONTENT_READER_END_WITH_ERROR. Swift
     // cannot import these constants.
     case .end: return -1
-    case .closed: return -2
+    case .closed:
+        handle.freeSoon()
+        return -2
     }
 }
 

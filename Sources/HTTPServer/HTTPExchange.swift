@@ -20,6 +20,7 @@ package struct HTTPExchange: Sendable {
     ///   receives the answer.
     @discardableResult
     package func respond(_ response: HTTPResponse, flush: Bool = true) -> Bool {
+        let response = connection.queueable(response, to: number)
         let outcome = connection.exchange.withLock { $0.answer(number, with: response) }
         if outcome.resume { connection.resumeLater(flush: flush) }
         if !outcome.taken { response.discard() }

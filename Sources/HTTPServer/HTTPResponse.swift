@@ -19,6 +19,8 @@ package struct HTTPResponse: Sendable {
     /// A closure that takes back what the answer grants, such as a lock. If the client has closed
     /// the connection or only its sending side, the closure is called, and the answer is not sent.
     package var onUndelivered: (@Sendable () -> Void)?
+    /// Counts a large answer while it waits for the loop's thread.
+    var queued: QueuedAnswer?
 
     package init(
         status: Int, headers: HTTPResponseHeaders = HTTPResponseHeaders(), body: [UInt8] = [],

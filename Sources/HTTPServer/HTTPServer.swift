@@ -100,6 +100,8 @@ final class Counters: Sendable {
     let bodies = Atomic(0)
     /// The size of all large answers together, while they are being sent.
     let answers = Atomic(0)
+    /// The size of the large answers that other threads have made, and the loop has not taken yet.
+    let queuedAnswers = Atomic(0)
 
     init(connectionLimit: Int) {
         self.connectionLimit = connectionLimit

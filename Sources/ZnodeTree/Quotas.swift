@@ -72,7 +72,7 @@ extension QuotaValues {
             guard parts.count >= 2,
                 let value = parts[1].isEmpty ? -1 : Int64(String(decoding: parts[1], as: UTF8.self))
             else { return nil }
-            switch String(decoding: parts[0], as: UTF8.self) {
+            switch String(ascii: parts[0]) {
             case "count": count = value
             case "bytes": bytes = value
             case "countHardLimit": hard.znodes = value < 0 ? nil : value

@@ -1,4 +1,5 @@
 import Glibc
+import Synchronization
 import Testing
 
 @testable import HTTPServer
@@ -174,6 +175,21 @@ import Testing
             // A write has been applied, and its answer says so.
             try client.send("PUT /long HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n")
             #expect(try client.response()?.status == 200)
+        }
+    }
+
+    @Test func `answers count for the limit while they wait for a busy loop`() throws {
+        try withServer({ $0.answerMemoryBytes = 1_500_000 }) { server, handler in
+            handler.isBlocked.store(true, ordering: .releasing)
+            defer { handler.isBlocked.store(false, ordering: .releasing) }
+            var clients: [Client] = []
+            for path in ["/quiet", "/quiet", "/quiet", "/quiet", "/blocking"] {
+                clients.append(try Client(port: server.port))
+                try clients[clients.count - 1].send("GET \(path) HTTP/1.1\r\nHost: x\r\n\r\n")
+                while handler.parkedCount < clients.count { usleep(1_000) }
+            }
+            handler.release(String(repeating: "x", count: 600_000))
+            #expect(server.statistics.refused == 3)
         }
     }
 

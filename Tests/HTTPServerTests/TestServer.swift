@@ -41,6 +41,8 @@ final class TestHandler: HTTPHandler {
     private let handled = Mutex(0)
     private let opened = Mutex<[TestStream]>([])
     private let uploads = Mutex<[TestReceiver]>([])
+    /// `/blocking` keeps the loop's thread until it is released, and this is false.
+    let isBlocked = Atomic(false)
 
     var parkedCount: Int { parked.withLock { $0.count } }
     var handledCount: Int { handled.withLock { $0 } }
@@ -94,6 +96,10 @@ final class TestHandler: HTTPHandler {
             let endless = stream()
             endless.produce(pieceBytes: 1_000)
             return endless.response
+        case "/blocking":
+            parked.withLock { $0.append((exchange, request)) }
+            while parkedCount > 0 || isBlocked.load(ordering: .acquiring) { usleep(1_000) }
+            return nil
         case "/quiet":
             parked.withLock { $0.append((exchange, request)) }
             return nil

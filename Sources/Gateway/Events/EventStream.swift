@@ -140,6 +140,7 @@ final class EventStream: Sendable {
     private func pumpAside(_ state: inout State) {
         state.isReading = true
         EventStream.catchingUp.async { [cursor = state.cursor, progress = state.progress] in
+            if self.state.withLock({ $0.isOver }) { return self.continueAside(.slow) }
             // The batch is sent in the same job. Many batches in a queue could fill the memory.
             self.reader.read(from: cursor, progress, complete: self.continueAside)
         }
@@ -149,8 +150,12 @@ final class EventStream: Sendable {
     private func continueAside(_ outcome: EventReader.Outcome) {
         state.withLock { state in
             state.isReading = false
+            if state.isOver { return endWait(&state) }
             let before = state.cursor
-            if !state.isOver, state.revocations == gateway.node.history.revocations {
+            // The token or the history may have been revoked while the job was in the queue.
+            if gateway.authenticator.isCurrent(reader.credentials),
+                state.revocations == gateway.node.history.revocations
+            {
                 proceed(outcome, &state, isAside: true)
             }
             // If the cursor has not moved, the same read would be repeated forever.
@@ -350,7 +355,12 @@ final class EventStream: Sendable {
         stream.finish(flush: false)
         state.isOver = true
         release(&state)
-        if let wait = state.wait { gateway.node.waits.end(wait) }
+        // A job in a queue keeps the stream in memory. So it counts as a wait until the job ends.
+        if !state.isReading { endWait(&state) }
+    }
+
+    private func endWait(_ state: inout State) {
+        if let wait = state.wait.take() { gateway.node.waits.end(wait) }
     }
 
     /// Ends the stream early. The last message contains the cursor, so that the client can

@@ -6,7 +6,7 @@ import Synchronization
 /// Writes the body of a request to a file while it arrives.
 final class UploadFile: HTTPBodyReceiver {
     private struct State {
-        /// The number of bytes that have been received, but not yet written to the file.
+        /// The memory of the pieces that have been received, but not yet written to the file.
         var waitingBytes = 0
         var resume: (@Sendable () -> Void)?
         var file: (any DiskFile)?
@@ -29,6 +29,8 @@ final class UploadFile: HTTPBodyReceiver {
 
     /// If `waitingBytes` is above this limit, receiving pauses.
     private static let mostWaitingBytes = 8 << 20
+    /// The memory that each piece needs in the queue, besides its bytes.
+    private static let jobBytes = 256
 
     /// Makes a receiver. It creates the file when the first bytes arrive.
     ///
@@ -45,7 +47,7 @@ final class UploadFile: HTTPBodyReceiver {
 
     func receive(_ piece: [UInt8], resume: @escaping @Sendable () -> Void) -> Bool {
         let hasRoom = state.withLock { state in
-            state.waitingBytes += piece.count
+            state.waitingBytes += piece.count + Self.jobBytes
             if state.waitingBytes <= Self.mostWaitingBytes { return true }
             state.resume = resume
             return false
@@ -70,7 +72,7 @@ final class UploadFile: HTTPBodyReceiver {
             remove()
         }
         let resume = state.withLock { state in
-            state.waitingBytes -= piece.count
+            state.waitingBytes -= piece.count + Self.jobBytes
             return state.waitingBytes <= Self.mostWaitingBytes / 2 ? state.resume.take() : nil
         }
         resume?()

@@ -26,13 +26,34 @@ extension Connection {
         let bytes = response.body.count
         guard bytes > Connection.reservedBodyBytes else { return true }
         let total = loop.counters.answers.add(bytes, ordering: .relaxed).newValue
-        let mayBeRefused = (isRead || response.isRepeatable) && !response.isEssential
-        if total > loop.configuration.answerMemoryBytes, mayBeRefused {
+        if total > loop.configuration.answerMemoryBytes, mayRefuse(response) {
             loop.counters.answers.subtract(bytes, ordering: .relaxed)
             return false
         }
         largeAnswer = (bytes, loop.now)
         return true
+    }
+
+    private func mayRefuse(_ response: HTTPResponse) -> Bool {
+        (isRead || response.isRepeatable) && !response.isEssential
+    }
+
+    /// Returns the answer to request `number`, or a refusal if there is no memory for it. Called on
+    /// any thread. While the loop is busy, other threads could otherwise make answers without limit.
+    func queueable(_ response: HTTPResponse, to number: UInt64) -> HTTPResponse {
+        guard response.body.count > Connection.reservedBodyBytes else { return response }
+        let counters = loop.counters
+        var response = response
+        response.queued = QueuedAnswer(bytes: response.body.count, counters: counters)
+        let total =
+            counters.queuedAnswers.load(ordering: .relaxed)
+            + counters.answers.load(ordering: .relaxed)
+        // `isRead` does not change while the request is in progress.
+        guard total > loop.configuration.answerMemoryBytes,
+            exchange.withLock({ $0.holds(number) && mayRefuse(response) })
+        else { return response }
+        response.discard()
+        return refuse(.tooManyAnswers, head: nil)
     }
 
     /// Called when the answer has ended. Frees the bytes that were not sent, because other threads
@@ -89,4 +110,18 @@ final class BodyMemory: Sendable {
     deinit {
         counters.bodies.subtract(bytes.load(ordering: .relaxed), ordering: .relaxed)
     }
+}
+
+/// Counts the bytes of one answer in `Counters.queuedAnswers`, as long as this object exists.
+final class QueuedAnswer: Sendable {
+    private let bytes: Int
+    private let counters: Counters
+
+    init(bytes: Int, counters: Counters) {
+        self.bytes = bytes
+        self.counters = counters
+        counters.queuedAnswers.add(bytes, ordering: .relaxed)
+    }
+
+    deinit { counters.queuedAnswers.subtract(bytes, ordering: .relaxed) }
 }

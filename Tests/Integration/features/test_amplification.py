@@ -192,3 +192,36 @@ def test_requests_count_after_their_clients_have_left(make_ensemble):
     keepalive = f"/v1/sessions/{session['id']}/keepalive"
     node.http.post(keepalive, Aviary_Session=session["token"]).expect(200)
     eventually(lambda: node.http.get(target).status == 404, "there is room again")
+
+
+def test_closed_streams_free_their_connections_beside_an_idle_one(node):
+    node.http.get(znode("/")).expect(200)
+    descriptors = Path(f"/proc/{node.process.pid}/fd")
+    before = len(list(descriptors.iterdir()))
+    for _ in range(40):
+        assert status(send(node, message("GET", "/v1/events?path=/q", "Accept: text/event-stream\r\n"))) == 200
+    eventually(lambda: len(list(descriptors.iterdir())) < before + 10, "they are closed", timeout=8)
+
+
+def test_closed_streams_leave_no_work_in_the_queue(node):
+    since = node.http.put(znode("/h")).zxid
+    node.http.post("/v1/transactions", {"operations": [{"op": "set", "path": "/h"}] * 40_000}).expect(200)
+    lines = "Accept: application/x-ndjson\r\n"
+    target = f"/v1/events?since={since}&scope=subtree&path=/h&types=acl"
+
+    def catch_up():
+        before = node.process.cpu_seconds()
+        node.http.get(target, Accept="application/x-ndjson").expect(200)
+        return node.process.cpu_seconds() - before
+
+    one = sum(catch_up() for _ in range(10)) / 10
+    waiting = [send(node, message("GET", target, lines)) for _ in range(600)]
+    assert {status(connection) for connection in waiting} == {200}
+    assert catch_up() < 0.3 + 100 * one
+
+
+def test_an_import_in_tiny_chunks_needs_little_memory(node):
+    before = node.process.peak_memory_bytes()
+    head = "PUT /v1/tree/x HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
+    assert status(send(node, head + "1\r\n \r\n" * 600_000 + "0\r\n\r\n")) in (200, 400)
+    assert node.process.peak_memory_bytes() - before < 30 * MIB

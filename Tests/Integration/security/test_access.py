@@ -165,6 +165,23 @@ class TestTheTokensFile:
             assert [message.name for message in rest if message.name != "bookmark"] == ["bye"]
             assert len(list(itertools.islice(cluster.messages(), 20))) < 20
 
+    def test_a_stream_that_waits_in_a_queue_gets_nothing_after_its_revocation(self, node, file):
+        node.http.put(znode("/s"), **of("alice")).expect(201)
+        since = node.http.put(znode("/h"), **of("alice")).zxid
+        operations = [{"op": "set", "path": "/h"}] * 40_000
+        node.http.post("/v1/transactions", {"operations": operations}, **of("alice")).expect(200)
+        slow = events("/h", since=since, types="acl")
+        with Stream(node, events("/s", include="value"), timeout=120, **of("bob")) as stream:
+            others = [Held(node, slow, Accept="application/x-ndjson", **of("alice")) for _ in range(700)]
+            # A long value is sent by the thread that the others keep busy.
+            node.http.put(znode("/s"), "x" * 70_000, **of("alice")).expect(200)
+            write_tokens(file, alice="write")
+            eventually(lambda: node.http.get(znode("/"), **of("bob")).status == 401, "it is refused")
+            node.http.put(znode("/s"), "secret", **of("alice")).expect(200)
+            assert "secret" not in [message.data.get("text") for message in stream.messages() if message.data]
+        for other in others:
+            other.close()
+
     def test_a_wrong_line_prevents_no_revocation_and_a_missing_file_revokes_nothing(
         self, node, file
     ):
