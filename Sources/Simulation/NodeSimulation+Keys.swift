@@ -39,10 +39,13 @@ extension NodeSimulation {
                 case .committed(let committed): try chronicle.acknowledged(attempt, committed.zxid)
                 case .refused(let refusal) where refusal.reason == .keyUsed:
                     count(.copyRecognized)
-                    guard let record = node.replica?.served.read({ key.record(in: $0) }) else {
+                    // The record may have been deleted since the refusal.
+                    let records = chronicle.tree.znodes(
+                        at: key.path, from: attempt.floor, through: node.served)
+                    guard let record = records.compactMap(\.self).last else {
                         throw BrokenPromise("the key of write \(attempt.number) has no record")
                     }
-                    try chronicle.acknowledged(attempt, record.zxid)
+                    try chronicle.acknowledged(attempt, record.czxid)
                 case .refused, .unavailable, .unknown: break
                 }
             }
