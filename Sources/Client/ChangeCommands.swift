@@ -158,7 +158,10 @@ struct EventsCommand: ClientCommand {
             for event in events {
                 let value = event.znodeValue.flatMap { $0.isEmpty ? nil : "  " + oneLine($0) } ?? ""
                 let line = "\(event[cell: "zxid"])  \(event[cell: "type"])  \(event[cell: "path"])"
-                let old = event["previous"]?.znodeValue.map { "  (was \(oneLine($0)))" } ?? ""
+                let old =
+                    event["previous"]?.znodeValue.map {
+                        "  (was \($0.isEmpty ? "empty" : oneLine($0)))"
+                    } ?? ""
                 if format.json { output(json: event) } else { output(line: line + value + old) }
             }
         }

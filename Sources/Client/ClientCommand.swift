@@ -235,6 +235,10 @@ struct FreshnessOptions: ParsableArguments {
     @Option(help: .init("Accept a value that is at most this old.", valueName: "duration"))
     var maxStale: DurationArgument?
 
+    func validate() throws {
+        if local, maxStale != nil { throw ValidationError("Use --local or --max-stale, not both.") }
+    }
+
     var consistency: String? { local || at != nil || maxStale != nil ? nil : "linearizable" }
     var maximumAge: String? { maxStale.map { "\($0.value.milliseconds)ms" } }
 

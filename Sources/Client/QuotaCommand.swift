@@ -7,7 +7,8 @@ struct QuotaCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "quota", abstract: "Show, set or remove the limits of a subtree.",
         discussion: """
-            A write that would exceed a limit is refused. Setting replaces both limits.
+            A write that would exceed a limit is refused. When you set limits, one that you \
+            leave out is removed.
 
               aviary quota /teams/web --max-znodes 10000 --max-bytes 50000000
               aviary quota /teams/web             # the limits, and how much is used

@@ -8,10 +8,11 @@ struct GetCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "get", abstract: "Print the value of a znode.",
         discussion: """
-            The value is never older than a write that was acknowledged before.
+            By default, the value is never older than a write that was acknowledged before.
 
               aviary get /app/color
               aviary get /app/color --at 10m          # as it was ten minutes ago
+              aviary get /app/color --max-stale 15s   # also during an election
               aviary get /app/logo --raw > logo.png
             """)
 
@@ -288,6 +289,8 @@ struct TreeCommand: ClientCommand {
         _ znode: JSONValue, _ path: ZnodePath, level: Int, _ client: EnsembleClient
     ) async throws(ClientFailure) -> [JSONValue] {
         guard znode["stat"]?["numChildren"] != .integer(0), level < depth ?? .max else { return [] }
+        // The records of idempotency keys say nothing to people.
+        if path == SystemPath.outcomes { return [] }
         var children: [JSONValue] = []
         do {
             try await client.forEachChild(

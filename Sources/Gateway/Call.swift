@@ -87,8 +87,9 @@ final class Call: Sendable {
         return stated
     }
 
-    /// For how long the next step of the request may wait for other members.
-    var timeLeft: Duration { deadline.map { max(.zero, $0 - .now) } ?? timeout }
+    /// For how long the next step of the request may wait for other members. Even after the
+    /// deadline, a step gets enough time to succeed in a healthy ensemble.
+    var timeLeft: Duration { max(.milliseconds(50), deadline.map { $0 - .now } ?? timeout) }
 
     /// Notes that the request now waits for other members, and returns the time.
     @discardableResult

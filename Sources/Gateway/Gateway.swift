@@ -364,7 +364,12 @@ package final class Gateway: HTTPHandler {
         } catch {
             if delayRefusal(error, call) { return nil }
             call.request.receiver?.abandon()
-            let response = response(to: error, call.requestID, isHeld: call.wait != nil)
+            var problem = error
+            // A client that asks about a key wants to know the outcome of the key's write.
+            if case .key = call.match.target, problem.outcome == .notApplied {
+                problem.outcome = .unknown
+            }
+            let response = response(to: problem, call.requestID, isHeld: call.wait != nil)
             return finish(response, call, problem: error.code)
         }
     }

@@ -201,8 +201,8 @@ package struct MatchedRequest: Sendable {
 }
 
 /// A pattern for the path of a URL, with at most one parameter. A parameter named `{path}` matches
-/// the rest of the URL's path, which can be empty. A parameter with another name matches one
-/// segment.
+/// the rest of the URL's path, which can be empty. `{key}` matches a rest that is not empty. A
+/// parameter with another name matches one segment.
 struct AddressPattern: Sendable {
     private enum Parameter: String {
         case path, id, zxid, code, name, key
@@ -233,6 +233,7 @@ struct AddressPattern: Sendable {
         switch parameter {
         case nil: return rest.isEmpty ? rest : nil
         case .path: return rest.first ?? slash == slash ? rest : nil
+        case .key: return rest.isEmpty ? nil : rest
         default:
             let end = rest.firstIndex(of: slash) ?? rest.endIndex
             return end > rest.startIndex && rest[end...].elementsEqual(tail) ? rest[..<end] : nil

@@ -27,12 +27,15 @@ extension DataTree {
         return withData(of: znode) { $0.flatMap { QuotaValues(text: $0) } } ?? QuotaValues()
     }
 
+    /// The smallest subtree with a quota that contains `path`.
+    package func subtreeWithQuota(around path: ZnodePath) -> ZnodePath? {
+        quotas.deepest(around: path.bytes[...]).map { ZnodePath(bytes: Array($0)) }
+    }
+
     /// A subtree above or below `subject` that has a quota. Such quotas do not work together,
     /// because a change counts only for the inner one.
     package func quotaOverlapping(_ subject: ZnodePath) -> ZnodePath? {
-        if let parent = subject.parent, let outer = quotas.deepest(around: parent.bytes[...]) {
-            return ZnodePath(bytes: Array(outer))
-        }
+        if let outer = subject.parent.flatMap(subtreeWithQuota) { return outer }
         guard let folder = find(Quotas.folder(of: subject)) else { return nil }
         var inner: ZnodePath?
         forEachFromLeaves(to: folder) { znode in

@@ -205,7 +205,9 @@ extension Gateway {
                     throw self.problem(outcome, nil, call)
                 }
                 if record.content.kind == .cancelled { return self.done(call, zxid: record.zxid) }
-                throw Problem(.alreadyCommitted, zxid: record.zxid)
+                var problem = Problem(.alreadyCommitted, zxid: record.zxid)
+                problem.outcome = .applied
+                throw problem
             }
         }
         return nil

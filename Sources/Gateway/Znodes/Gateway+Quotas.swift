@@ -14,7 +14,11 @@ extension Gateway {
 
     private func quota(_ call: Call) throws(Problem) -> HTTPResponse {
         let (quota, zxid) = node.served.read { ($0.quota(of: call.path), $0.lastApplied) }
-        guard let quota else { throw Problem(.noQuota, path: call.path) }
+        guard let quota else {
+            let outer = node.served.read { $0.subtreeWithQuota(around: call.path) }
+            throw Problem(
+                .noQuota, outer.map { "The quota of \($0) applies here." }, path: call.path)
+        }
         return json(call, zxid: zxid) { json in
             json.member("path", call.path)
             json.member("maxZnodes", quota.limits.znodes)
@@ -22,6 +26,22 @@ extension Gateway {
             json.member("znodes", quota.usage.count)
             json.member("bytes", quota.usage.bytes)
         }
+    }
+
+    /// The problem of a write that would exceed a quota.
+    func quotaExceeded(at path: ZnodePath?, zxid: Zxid?) -> Problem {
+        let detail = node.served.read { tree -> String? in
+            guard let top = path.flatMap(tree.subtreeWithQuota),
+                let (limits, usage) = tree.quota(of: top)
+            else { return nil }
+            let amounts = [
+                limits.znodes.map { "\(usage.count) of \($0) znodes" },
+                limits.bytes.map { "\(usage.bytes) of \($0) bytes" },
+            ]
+            let used = amounts.compactMap(\.self).joined(separator: " and ")
+            return "The write would exceed the quota of \(top), which uses \(used)."
+        }
+        return Problem(.quota, detail, path: path, zxid: zxid)
     }
 
     /// `PUT /v1/quotas/{path}`.
@@ -34,7 +54,9 @@ extension Gateway {
         let body = try JSONObject(call.request.body, ["maxZnodes", "maxBytes"], else: form)
         func limit(_ name: StaticString) throws(Problem) -> Int64? {
             guard let value = body[name], value != .null else { return nil }
-            guard let number = value.integer, number >= 0 else { throw Problem(.badRequest, form) }
+            guard let number = value.integer, number >= 0 else {
+                throw Problem(.badRequest, "A limit must be a whole number, and not negative.")
+            }
             return number
         }
         let limits = HardLimits(znodes: try limit("maxZnodes"), bytes: try limit("maxBytes"))

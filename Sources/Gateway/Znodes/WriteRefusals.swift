@@ -56,6 +56,7 @@ extension Gateway {
         _ refusal: WriteOutcome.Refusal, _ path: ZnodePath?, _ call: Call, isACL: Bool
     ) -> Problem {
         switch refusal.reason {
+        case .code(.quotaExceeded): return quotaExceeded(at: path, zxid: refusal.zxid)
         case .code(let error):
             guard let code = ProblemCode(error) else {
                 return Problem(.internalError, "ZooKeeper error \(error.rawValue).", path: path)

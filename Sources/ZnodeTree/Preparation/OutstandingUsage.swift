@@ -22,10 +22,9 @@ struct OutstandingUsage: Sendable {
     mutating func add(
         znodes: Int64, bytes: Int64, at path: ZnodePath, by zxid: Zxid, over tree: DataTree
     ) throws(ErrorCode) {
-        guard !tree.quotas.isEmpty, let top = tree.quotas.deepest(around: path.bytes[...]) else {
+        guard !tree.quotas.isEmpty, let subject = tree.subtreeWithQuota(around: path) else {
             return
         }
-        let subject = ZnodePath(bytes: Array(top))
         // A quota must not stop the members' own writes, or the change of quotas.
         guard !SystemPath.isHidden(subject, from: .root),
             let (limits, usage) = tree.quota(of: subject), limits != HardLimits()

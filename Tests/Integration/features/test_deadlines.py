@@ -48,6 +48,10 @@ def test_a_deadline_does_not_shorten_a_wait(ensemble):
     assert time.monotonic() - began >= 1
 
 
+def test_a_healthy_ensemble_answers_after_the_deadline_too(ensemble):
+    eventually(lambda: ensemble[1].http.put(znode("/zero"), Request_Timeout="0s").status < 300, "it writes")
+
+
 def test_a_deadline_must_be_a_duration(ensemble):
     ensemble[1].http.put(znode("/a"), Request_Timeout="soon").problem(400, "bad-request")
     ensemble[1].http.put(znode("/a", timeout="-1s")).problem(400, "bad-parameter")

@@ -149,7 +149,7 @@ class TestACopy:
 class TestAKey:
     def test_of_a_refused_write_stays_unused(self, ensemble, base, key):
         _append(ensemble[1].http, base + "/later", key).problem(404, "no-parent")
-        ensemble[2].http.get(f"/v1/outcomes/{key}").problem(404, "no-outcome")
+        ensemble[2].http.get(f"/v1/outcomes/{key}").problem(404, "no-outcome", outcome="unknown")
         ensemble[1].http.put(znode(base + "/later")).expect(201)
         _append(ensemble[2].http, base + "/later", key).expect(201)
 
@@ -168,13 +168,13 @@ class TestAKey:
 
     def test_tells_the_outcome(self, ensemble, base):
         first = _append(ensemble[1].http, base, f"a/b?{base}").expect(201)
-        target = f"/v1/outcomes/a%2Fb%3F%2F{base[1:]}"
+        target = f"/v1/outcomes/a%2Fb%3F{base}"
         assert ensemble[2].http.get(target).expect(200).json == {
             "state": "committed",
             "zxid": first.zxid,
             "response": {"status": 201, "body": first.json},
         }
-        assert ensemble[2].http.delete(target).problem(409, "already-committed")["zxid"] == first.zxid
+        assert ensemble[2].http.delete(target).problem(409, "already-committed", outcome="applied")["zxid"] == first.zxid
 
     def test_can_be_cancelled(self, ensemble, base, key):
         for member in (ensemble[1], ensemble[2]):

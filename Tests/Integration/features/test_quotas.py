@@ -34,7 +34,9 @@ def test_a_quota_counts_what_is_there_and_can_be_changed_and_removed(http, base)
         "path": base, "maxZnodes": 2, "maxBytes": None, "znodes": 1, "bytes": 5,
     }
     http.put(znode(base + "/a")).expect(201)
-    http.put(znode(base + "/b")).problem(507, "quota", outcome="not-applied")
+    refusal = http.put(znode(base + "/b")).problem(507, "quota", outcome="not-applied")
+    assert f"quota of {base}, which uses 2 of 2 znodes" in refusal["detail"]
+    assert base in http.get(quota + "/a").problem(404, "no-quota")["detail"]
     http.put(znode(base + "-beside")).expect(201)
     http.put(quota, {"maxZnodes": 3}).expect(200)
     http.put(znode(base + "/b")).expect(201)
