@@ -70,7 +70,8 @@ paths:
 
         With a wait and `If-None-Match`, the request is held until the tag changes. If the wait ends
         first, the answer is 304. If the znode does not exist, or is deleted meanwhile, the answer
-        is 404 at once. With a wait and `until`, the request is held until the znode exists or is
+        is 404 at once, with `ETag: "0"`. With this tag and a wait, the request is held until the
+        znode exists. With a wait and `until`, the request is held until the znode exists or is
         deleted. When this happens or the wait ends, the answer is the current state: 200 or 404.
 
         With `at`, the answer is the znode as it was at that moment, with its stat, or 404 if it did
@@ -306,8 +307,9 @@ paths:
       operationId: readChildren
       summary: The names of a znode's children, sorted by their bytes.
       description: |
-        With a wait and `If-None-Match`, the request is held until the tag changes. An answer with
-        `include` has no tag, so a wait is not possible.
+        With a wait and `If-None-Match`, the request is held until the tag changes. With `include`, the
+        tag also covers the data or stats of the listed children. With `include` and `at`, there is
+        no tag.
 
         With `at`, the answer has the children that existed at that moment. With `include`, it also
         has the stat and data that they had then. Data are included only if the child's ACL of that

@@ -21,7 +21,7 @@ package struct Problem: Error, Sendable {
     package var members: [(name: String, value: any JSONWritable & Sendable)]
     /// The value of the header `Allow`, in an answer with status 405.
     package var allow: String?
-    /// The value of the header `ETag`, in an answer with status 412: the current entity tag.
+    /// The value of the header `ETag`, in an answer with status 404 or 412: the current entity tag.
     package var etag: EntityTag?
 
     package init(

@@ -154,8 +154,39 @@ import Testing
                 .put, "/v1/acl/a", #"[{"scheme":"world","id":"anyone","perms":["read","admin"]}]"#)
             #expect(await acl.status == 200)
             #expect(await acl.headers["ETag"] != aclTag)
-            let odd = await lone.get("/v1/children/a?include=stat&wait=1s")
-            #expect(odd.code == "bad-parameter")
+        }
+    }
+
+    @Test func `a list with values waits for the values on its page`() async throws {
+        try await LoneGateway.run { lone in
+            for name in ["b", "c"] { _ = await lone.send(.put, "/v1/znodes/a/\(name)?parents") }
+            let (data, stats) = (
+                "/v1/children/a?limit=1&include=data", "/v1/children/a?include=stat"
+            )
+            let dataTag = [("If-None-Match", try #require(await lone.get(data).headers["ETag"]))]
+            let statTag = [("If-None-Match", try #require(await lone.get(stats).headers["ETag"]))]
+            async let values = lone.get(data + "&wait=60s", dataTag)
+            async let counts = lone.get(stats + "&wait=60s", statTag)
+            try await lone.waitForWaits(2)
+            _ = await lone.send(.put, "/v1/znodes/a/b/below")
+            #expect(await counts.status == 200)
+            _ = await lone.send(.put, "/v1/znodes/a/c", "on the next page")
+            #expect(await lone.get(data, dataTag).status == 304)
+            _ = await lone.send(.put, "/v1/znodes/a/b", "new")
+            #expect(await values.children.first?["text"] == .text("new"))
+        }
+    }
+
+    @Test func `the tag of a missing znode waits for its creation`() async throws {
+        try await LoneGateway.run { lone in
+            let tag = [
+                ("If-None-Match", try #require(await lone.get("/v1/znodes/a").headers["ETag"]))
+            ]
+            #expect(await lone.get("/v1/znodes/a?wait=10ms", tag).status == 404)
+            async let created = lone.get("/v1/znodes/a?wait=60s", tag)
+            try await lone.waitForWaits(1)
+            _ = await lone.send(.put, "/v1/znodes/a", "here")
+            #expect(await created.json["text"] == .text("here"))
         }
     }
 

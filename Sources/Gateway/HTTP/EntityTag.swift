@@ -22,6 +22,16 @@ package struct EntityTag: Hashable, Sendable {
         build(prefix: "c", [pzxid, mzxid], aversion: aversion)
     }
 
+    /// This tag of a list of children, for a page that also shows their stats or data.
+    func including(versions hash: UInt64) -> EntityTag {
+        var longer = opaque + [UInt8(ascii: ".")]
+        longer.append(hexadecimal: hash)
+        return EntityTag(opaque: longer)
+    }
+
+    /// The tag of a znode that does not exist.
+    static let missing = EntityTag(opaque: [UInt8(ascii: "0")])
+
     /// The tag of a lock or an election: `"l<pzxid>.<hash of the values>"`.
     static func contenders(pzxid: Zxid, values: UInt64) -> EntityTag {
         build(prefix: "l", [pzxid, Zxid(rawValue: Int64(bitPattern: values))], aversion: nil)

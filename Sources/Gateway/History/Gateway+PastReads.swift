@@ -84,7 +84,7 @@ extension Gateway {
             let parent = try self.readable(found.parent, path, call)
             let zxid = found.parent.zxid
             let state = ZnodeState(parent.attributes)
-            return try self.children(of: path, state, request, condition, call, zxid: zxid) {
+            return try self.children(of: path, state, nil, request, condition, call, zxid: zxid) {
                 request.write(found.page, found.children, of: path, state, zxid: zxid, to: &$0)
             }
         }

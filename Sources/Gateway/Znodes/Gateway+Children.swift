@@ -14,10 +14,9 @@ extension Gateway {
         if let point = try call.query.point("at") {
             return try readChildren(of: path, at: point, request, condition, call)
         }
-        guard call.wait == nil || !request.includesAnything else {
-            throw Problem(.badParameter, "A request with include cannot wait.")
-        }
-        return try readOrWait(call, "children", [Interest(path)], after: request.cursor?.zxid) {
+        var interests = [Interest(path)]
+        if request.includesAnything { interests.append(Interest(path, .children)) }
+        return try readOrWait(call, "children", interests, after: request.cursor?.zxid) {
             !request.includesData && !self.isCrowded(path)
         } attempt: { occasion throws(Problem) in
             occasion.ifNew(try self.children(of: path, request, condition, call))
@@ -35,20 +34,23 @@ extension Gateway {
         try check(.read, on: path, tree.acl(of: parent), call.credentials)
         let state = ZnodeState(parent, in: tree)
         var access = ReadAccess(call.credentials)
-        return try children(of: path, state, request, condition, call, zxid: zxid) { json in
+        let versions = request.includesAnything ? request.versions(below: parent, in: tree) : nil
+        return try children(of: path, state, versions, request, condition, call, zxid: zxid) {
+            json in
             request.write(
                 childrenOf: parent, path, in: tree, mayRead: { access.allows($0) }, to: &json)
         }
     }
 
     /// The answer with a page of children, which `page` writes. `state` is the state of the parent.
-    /// The conditions are checked only if the page contains only names, because other pages have no
-    /// entity tag.
+    /// A page with more than names has an entity tag only if `versions` is known. Without a tag, the
+    /// conditions are not checked.
     func children(
-        of path: ZnodePath, _ state: ZnodeState, _ request: ChildrenRequest,
+        of path: ZnodePath, _ state: ZnodeState, _ versions: UInt64?, _ request: ChildrenRequest,
         _ condition: ReadCondition, _ call: Call, zxid: Zxid, _ page: (inout JSONWriter) -> Void
     ) throws(Problem) -> HTTPResponse {
-        let tag = request.includesAnything ? nil : state.childrenTag
+        let tag =
+            request.includesAnything ? versions.map(state.childrenTag.including) : state.childrenTag
         if let tag, let known = try known(path, state, tag, condition, call, zxid: zxid) {
             return known
         }
@@ -109,6 +111,23 @@ struct ChildrenRequest: Sendable {
     }
 
     var includesAnything: Bool { includesStat || includesData }
+
+    /// A hash (FNV-1a) that changes with the included data or stats of the children on the page.
+    func versions(below parent: ZnodeID, in tree: DataTree) -> UInt64 {
+        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
+        func add(_ number: Int64) { hash = (hash ^ UInt64(bitPattern: number)) &* 0x100_0000_01B3 }
+        var count = 0
+        tree.forEachChild(of: parent, after: start) { child in
+            guard tree.withName(of: child, { $0.starts(with: prefix) }) else { return false }
+            let stat = tree.stat(of: child)
+            add(stat.mzxid.rawValue)
+            add(Int64(stat.aversion))
+            if includesStat { add(stat.pzxid.rawValue) }
+            count += 1
+            return count < limit
+        }
+        return hash
+    }
 
     /// A page ends early when it has this many bytes of data. Nil for a page without data.
     var dataLimit: Int? { includesData ? ChildrenRequest.largestPageBytes : nil }

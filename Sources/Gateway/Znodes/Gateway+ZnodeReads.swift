@@ -33,7 +33,8 @@ extension Gateway {
             let kinds: Interest.Kinds = form == .raw ? .all.subtracting(.childrenChanged) : .all
             return try readOrWait(call, "znode", [Interest(path, .node, kinds)], isShort: isShort) {
                 occasion throws(Problem) in
-                occasion.ifNew(try self.znode(path, form, condition, call))
+                if condition.knowsAbsence, !occasion.isLast, !self.exists(path) { return nil }
+                return occasion.ifNew(try self.znode(path, form, condition, call))
             }
         }
         let interest = Interest(path, .node, until == .exists ? .created : .deleted)
@@ -60,7 +61,7 @@ extension Gateway {
         let (found, zxid) = node.served.read { tree in
             (PastZnode(path, in: tree), tree.lastApplied)
         }
-        guard let found else { throw Problem(.noNode, path: path, zxid: zxid) }
+        guard let found else { throw Problem(.noNode, path: path, zxid: zxid, etag: .missing) }
         try check(.read, on: path, found.attributes.acl, call.credentials)
         return try represent(found, path, form, condition, call, zxid: zxid)
     }

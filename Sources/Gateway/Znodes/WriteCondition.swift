@@ -39,6 +39,11 @@ package struct ReadCondition: Equatable, Sendable {
         ifNoneMatch = try EntityTagCondition.parse(headers.values("If-None-Match"))
     }
 
+    /// Whether the client has seen that the znode does not exist.
+    var knowsAbsence: Bool {
+        if case .tags(let tags) = ifNoneMatch { tags.contains(.missing) } else { false }
+    }
+
     package enum Verdict: Equatable, Sendable {
         case serve
         /// Status 304: the client already has this state.
