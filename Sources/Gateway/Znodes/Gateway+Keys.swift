@@ -64,8 +64,6 @@ private func hash(of parts: [[UInt8]]) -> [UInt8] {
 }
 
 extension Gateway {
-    private typealias Record = (content: KeyRecord, zxid: Zxid)
-
     // MARK: Copies of a write
 
     /// Answers a request if this node knows that its key is used.
@@ -100,7 +98,8 @@ extension Gateway {
     }
 
     /// Repeats the answer that the first copy of a request has got.
-    private func replay(_ record: Record, _ call: Call) throws(Problem) -> HTTPResponse? {
+    private func replay(_ record: IdempotencyKey.Use, _ call: Call) throws(Problem) -> HTTPResponse?
+    {
         guard record.content.kind != .cancelled else { throw Problem(.keyCancelled) }
         guard record.content.fingerprint == call.fingerprint else { throw Problem(.keyReused) }
         let isTransaction = record.content.kind == .transaction
@@ -123,18 +122,15 @@ extension Gateway {
     ///   - call: The request.
     ///   - answer: Makes the answer. It gets nil if the history no longer has the write.
     private func withReceipt(
-        of record: Record, _ call: Call, _ answer: @escaping @Sendable (Receipt?) -> HTTPResponse
+        of record: IdempotencyKey.Use, _ call: Call,
+        _ answer: @escaping @Sendable (Receipt?) -> HTTPResponse
     ) {
-        let (content, zxid) = record
-        let respond: @Sendable ([Change]?) -> Void = { changes in
-            let receipt = changes.map {
-                Receipt(
-                    content.kind, zxid: zxid, usedVersionCheck: content.usedVersionCheck,
-                    changes: $0)
-            }
-            self.complete(call, aside: true, isBegun: true) { answer(receipt) }
+        let (content, zxid) = (record.content, record.zxid)
+        let receipt: @Sendable ([Change]) -> Receipt = {
+            Receipt(
+                content.kind, zxid: zxid, usedVersionCheck: content.usedVersionCheck, changes: $0)
         }
-        if content.kind == .deletion { return respond([]) }
+        if content.kind == .deletion { return complete(call) { answer(receipt([])) } }
         let history = node.history
         // The history gets a transaction a moment after the tree. And after a leader's whole
         // state, this node first has to fetch the history from another member.
@@ -152,7 +148,20 @@ extension Gateway {
                 problem.outcome = .applied
                 throw problem
             }
-            history.transaction(at: zxid) { respond($0?.changes) }
+            history.lookBack(hasLeft: { call.client.hasLeft }) { reader throws(HistoryGone) in
+                try reader.changes(of: zxid, including: record.path)
+            } complete: { result in
+                // Make the answer on the history's thread too. Transactions are large, and would
+                // fill the memory if many of them waited for another thread.
+                self.complete(call) { () throws(Problem) in
+                    switch result {
+                    case .success(let changes): answer(receipt(changes))
+                    case .failure(.interrupted): throw Problem(.abandoned)
+                    case .failure: answer(nil)
+                    }
+                }
+                self.flush()
+            }
             return nil
         }
     }

@@ -25,9 +25,20 @@ package struct IdempotencyKey: Equatable, Sendable {
     /// The ACL of the records and of their parent.
     package static let acl = [ACL(.all, keeper)]
 
-    /// The record, and the transaction that has created it; nil if the key is unused.
-    package func record(in tree: DataTree) -> (content: KeyRecord, zxid: Zxid)? {
-        tree.find(path).map { (KeyRecord(data: tree.data(of: $0) ?? []), tree.stat(of: $0).czxid) }
+    /// A record in the tree.
+    package struct Use: Sendable {
+        package var path: ZnodePath
+        package var content: KeyRecord
+        /// The transaction that has created the record.
+        package var zxid: Zxid
+    }
+
+    /// The key's record; nil if the key is unused.
+    package func record(in tree: DataTree) -> Use? {
+        tree.find(path).map {
+            let content = KeyRecord(data: tree.data(of: $0) ?? [])
+            return Use(path: path, content: content, zxid: tree.stat(of: $0).czxid)
+        }
     }
 
     /// A write that uses up the key, so that no copy of the client's write is applied later.

@@ -43,28 +43,6 @@ extension ChangeHistory {
         feeder.async { complete(self.readFiles(after: zxid)) }
     }
 
-    /// Finds one transaction, in memory or on the disk.
-    ///
-    /// - Parameters:
-    ///   - zxid: The transaction.
-    ///   - complete: Called on any thread; with nil if the history does not have the transaction.
-    package func transaction(
-        at zxid: Zxid, complete: @escaping @Sendable (HistoricTransaction?) -> Void
-    ) {
-        let pick: @Sendable (Excerpt) -> Void = { excerpt in
-            guard case .transactions(let found, _) = excerpt, found.first?.zxid == zxid else {
-                return complete(nil)
-            }
-            complete(found.first)
-        }
-        let excerpt = recent(after: zxid.previous, limit: 1)
-        if case .onDisk = excerpt {
-            older(after: zxid.previous, complete: pick)
-        } else {
-            pick(excerpt)
-        }
-    }
-
     private func readFiles(after zxid: Zxid) -> Excerpt {
         let (floor, base, visible) = state.withLock { ($0.floor, $0.base, $0.visible) }
         if zxid < floor { return .gone(floor: floor) }

@@ -3,7 +3,7 @@ import Dispatch
 package import Jute
 import Logging
 import Synchronization
-import ZnodeTree
+package import ZnodeTree
 
 /// The history does not reach back far enough.
 package struct HistoryGone: Error, Equatable, Sendable {
@@ -199,6 +199,40 @@ package struct HistoryReader {
                 position = base
             }
         }
+    }
+
+    /// All changes of one transaction, perhaps without the data that they have replaced.
+    ///
+    /// - Parameters:
+    ///   - zxid: The transaction. It must not be after the history's last one.
+    ///   - path: A znode that the transaction has changed. The index finds the transaction by it.
+    /// - Returns: The changes, in their order.
+    /// - Throws: An error if the history does not have the transaction.
+    package func changes(of zxid: Zxid, including path: ZnodePath) throws(HistoryGone) -> [Change] {
+        if let found = history.recent(through: zxid, limit: 1)?.transactions.last,
+            found.zxid == zxid
+        {
+            return found.changes
+        }
+        let file = try file(after: zxid.previous)
+        var changes: [Change] = []
+        do throws(StorageError) {
+            let places = try places(of: HistorySubject(path, .node), in: file)
+            if let place = places.first(where: { $0.place.zxid == zxid })?.place {
+                let open = try history.disk.open(file.segment.path, .read)
+                _ = try file.segment.visit(HistorySubject(.root, .subtree), at: place, in: open) {
+                    var piece = $0.changes
+                    piece.forgetReplacedData()
+                    changes += piece
+                    return !mustStop()
+                }
+            }
+        } catch {
+            throw lost(file, error)
+        }
+        try checkStop()
+        if changes.isEmpty { throw HistoryGone(floor: history.floor) }
+        return changes
     }
 
     // MARK: Time

@@ -225,3 +225,21 @@ def test_an_import_in_tiny_chunks_needs_little_memory(node):
     head = "PUT /v1/tree/x HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
     assert status(send(node, head + "1\r\n \r\n" * 600_000 + "0\r\n\r\n")) in (200, 400)
     assert node.process.peak_memory_bytes() - before < 30 * MIB
+
+
+def test_outcomes_from_the_disk_do_not_wait_in_memory(node):
+    many = [{"op": "set", "path": "/"}] * 40_000
+    first = node.http.post("/v1/transactions", {"operations": many}, Idempotency_Key="many").expect(200)
+    for key in ("one", "two"):
+        for number in range(9):
+            node.http.put(znode(f"/{number}"), b"x" * 1_000_000).expect(201)
+        deletes = [{"op": "delete", "path": f"/{number}"} for number in range(9)]
+        node.http.post("/v1/transactions", {"operations": deletes}, Idempotency_Key=key).expect(200)
+    for _ in range(40):
+        node.http.put(znode("/later"), b"x" * 1_000_000).expect(200, 201)
+    assert node.http.get("/v1/outcomes/many").json["response"]["body"] == first.json
+    before = node.process.peak_memory_bytes()
+    for key in ["many"] * 60 + ["one", "two"] * 60:
+        send(node, message("GET", f"/v1/outcomes/{key}")).close()
+    assert len(node.http.get("/v1/outcomes/two").json["response"]["body"]["results"]) == 9
+    assert node.process.peak_memory_bytes() - before < 150 * MIB
