@@ -51,7 +51,7 @@ final class Call: Sendable {
     ) throws(Problem) {
         share = try gateway.budget.share(
             for: request, of: credentials, parameters: match.query.count,
-            isEssential: !match.traits.isDisjoint(with: [.essential, .renews]))
+            traits: match.traits)
         self.request = request
         self.requestID = requestID
         self.client = client

@@ -176,7 +176,7 @@ package final class Gateway: HTTPHandler {
     ) -> HTTPResponse? {
         do {
             let share = try budget.share(
-                for: request, of: credentials, parameters: 0, isEssential: false)
+                for: request, of: credentials, parameters: 0, traits: [])
             enqueue(RequestBudget.Reservation(share))
             return nil
         } catch {

@@ -78,11 +78,12 @@ package final class RequestBudget: Sendable {
     ///   - request: The request.
     ///   - credentials: Its client.
     ///   - parameters: The number of parameters in its query.
-    ///   - isEssential: Whether it is served above the limits.
+    ///   - traits: The traits of its operation. Some operations are served above the limits.
     /// - Returns: The request's share, which the caller keeps for as long as the request exists.
     /// - Throws: `busy` above a limit.
     func share(
-        for request: HTTPRequest, of credentials: Credentials, parameters: Int, isEssential: Bool
+        for request: HTTPRequest, of credentials: Credentials, parameters: Int,
+        traits: Resource.Traits
     ) throws(Problem) -> Share {
         var share = Share(budget: self)
         let count = requests.add(1, ordering: .relaxed).newValue
@@ -99,18 +100,24 @@ package final class RequestBudget: Sendable {
             }
             if !fits { isAllowed = false }
         }
+        var own = 0
         if count > uncounted {
             let (network, client) = (request.head.peerNetwork, credentials.client(of: request.head))
             share.sender = (network, client)
             let fits = counts.withLock { counts in
                 counts.networks.add(1, for: network)
                 counts.clients.add(1, for: client)
+                own = counts.clients[client]
                 return counts.networks[network] <= limits.perAddress
                     && count + counts.clients[client] <= limits.requests
             }
             if !fits { isAllowed = false }
         }
-        guard isAllowed || isEssential && isSmall else {
+        // Other requests leave a client at most half of the limit, so there is room for renewals.
+        let isExempt =
+            traits.contains(.essential)
+            || traits.contains(.renews) && own <= limits.requests * 3 / 4
+        guard isAllowed || isExempt && isSmall else {
             throw Problem(.busy, "This node, or your address, has too many unfinished requests.")
         }
         return share

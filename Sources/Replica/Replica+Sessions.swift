@@ -102,6 +102,7 @@ extension Replica {
         let touch = SessionTouch(session: session, timeoutMs: timeout(of: session))
         guard peer.revalidate(touch, takesOver: takesOver) else { return false }
         revalidations[session, default: 0] += 1
+        keepalives.asked(about: session)
         return true
     }
 
@@ -116,7 +117,7 @@ extension Replica {
         revalidations[session] = unanswered > 0 ? unanswered : nil
         if valid, unanswered > 0 { return }
         answered[session] = valid
-        for keepalive in keepalives.removeValue(forKey: session) ?? [] { keepalive(valid) }
+        for keepalive in keepalives.takeAnswered(session) { keepalive.complete(valid) }
     }
 
     /// Continues the writes that have waited for the leader's answers about their sessions. This
@@ -146,6 +147,10 @@ extension Replica {
         }
         parked = others + parked
         resume(released, now)
+        for session in answers.keys.sorted()
+        where keepalives.areWaiting(for: session) && revalidations[session] == nil {
+            _ = revalidate(session, takesOver: false, now)
+        }
     }
 
     /// Sends writes that had to wait. A write is refused if its client has disconnected, or if its
@@ -322,18 +327,21 @@ extension Replica {
         }
         if status.role == .leading, status.isSynchronized {
             answer(tracker.touch(session, timeoutMs: timeout(of: session), now: now))
+        } else if revalidations[session] != nil || answered[session] != nil {
+            // `useAnswers` asks again. If questions overlapped, no answer would ever count.
+            keepalives.add(
+                .init(deadline: deadline, isAsked: false, complete: answer), for: session)
         } else if revalidate(session, takesOver: false, now) {
-            keepalives[session, default: []].append(answer)
+            keepalives.add(.init(deadline: deadline, isAsked: true, complete: answer), for: session)
         } else {
             complete(nil)
         }
         settle(now)
     }
 
-    /// Ends all renewals that wait for the leader's answer, because this answer will not come.
-    func endKeepalives() {
-        for waiting in keepalives.values.joined() { waiting(nil) }
-        keepalives = [:]
+    /// Ends the renewals whose deadline is `time` or earlier; by default all.
+    func endKeepalives(dueAt time: Milliseconds = .max) {
+        for keepalive in keepalives.takeLate(at: time) { keepalive.complete(nil) }
     }
 
     /// Called when a learner asks whether a session exists. The learner may also take over the

@@ -87,8 +87,7 @@ package final class Replica {
     var mostMoves = 1_024
     var keySweep: KeySweep
     var reads = PendingReads()
-    /// Callers that wait for the leader to say whether a session exists.
-    var keepalives: [SessionID: [(Bool?) -> Void]] = [:]
+    var keepalives = Keepalives()
 
     var used = UsedSessions()
     /// How many requests about a session the leader has not answered yet.
@@ -185,6 +184,7 @@ package final class Replica {
             keepSessions(now)
             openGateway(now)
             expireRequests(now)
+            endKeepalives(dueAt: now)
             sweepKeys(now)
             beginReads(now)
         }

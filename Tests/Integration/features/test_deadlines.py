@@ -32,6 +32,8 @@ def test_a_request_ends_at_its_deadline(ensemble):
     session = ensemble.wait_sessions().followers()[0].http.post("/v1/sessions").json["token"]
     with _alone(ensemble) as http:
         http.post("/v1/locks/l", Aviary_Session=session, Request_Timeout="300ms").problem(503, "no-quorum")
+        renewal = f"/v1/sessions/{session[:16]}/keepalive?timeout=300ms"
+        http.post(renewal, Aviary_Session=session).problem(503, "no-quorum")
         http.delete(znode("/a", recursive=True, atomic="false", timeout="300ms")).expect(503, 504)
         began = time.monotonic()
         http.put(znode("/late"), Request_Timeout="300ms").problem(504, "outcome-unknown")

@@ -6,6 +6,8 @@ import time
 
 import pytest
 from harness.client import znode
+from harness.faults.link import SlowLink
+from harness.ports import free_port
 from harness.waiting import eventually
 
 
@@ -90,3 +92,32 @@ def test_the_longest_timeout_can_be_lowered(make_ensemble, settings, usual, long
     http = make_ensemble(["aviary"], settings)[1].http
     assert http.post("/v1/sessions").json["timeoutMs"] == usual
     assert http.post("/v1/sessions", {"timeout": "1h"}).json["timeoutMs"] == longest
+
+
+def test_renewals_that_overlap_on_a_slow_link_are_answered(make_ensemble, tmp_path):
+    ensemble = make_ensemble().wait_sessions()
+    leader, far = ensemble.leader(), ensemble.followers()[0]
+    far.stop()
+    port = free_port()
+    lines = [member.seat.server_line(with_client=False) for member in ensemble]
+    far.write_config([line.replace(f":{leader.seat.quorum}:", f":{port}:") for line in lines])
+    with SlowLink(tmp_path, 1e9, {leader.seat.quorum: port}, delay=0.2):
+        session = far.start().wait_ready().http.post("/v1/sessions").expect(201).json
+        target, mine = f"/v1/sessions/{session['id']}/keepalive", {"Aviary-Session": session["token"]}
+        is_over = threading.Event()
+
+        def renew_without_waiting():
+            while not is_over.wait(0.02):
+                with far.client() as client:
+                    client._connection.request("POST", target, headers=mine)
+
+        renewer = threading.Thread(target=renew_without_waiting)
+        renewer.start()
+        try:
+            far.http.post(target, **mine).expect(200)
+            moved = leader.http.put(znode("/moved"), **mine).expect(201)
+            far.http.get(znode("/moved"), Aviary_Min_Zxid=moved.zxid).expect(200)
+            far.http.put(znode("/moved"), **mine).expect(200)
+        finally:
+            is_over.set()
+            renewer.join()

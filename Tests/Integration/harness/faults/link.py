@@ -13,12 +13,15 @@ from ..processes import Process
 
 
 class SlowLink:
-    """Runs while the block does. Whoever connects to `ports[x]` is connected to port x."""
+    """Runs while the block does. Whoever connects to `ports[x]` is connected to port x.
 
-    def __init__(self, folder, rate, ports):
+    `rate` is in bytes a second, and `delay` in seconds.
+    """
+
+    def __init__(self, folder, rate, ports, delay=0):
         self.ports = ports
         pairs = [f"{own}={target}" for target, own in ports.items()]
-        command = [sys.executable, "-m", "harness.faults.link", rate, *pairs]
+        command = [sys.executable, "-m", "harness.faults.link", rate, delay, *pairs]
         root = Path(__file__).parents[2]
         self._process = Process("slow link", command, folder / "link.log", cwd=root)
 
@@ -31,8 +34,8 @@ class SlowLink:
 
 
 class _Direction:
-    def __init__(self, rate):
-        self._rate, self._free_at = rate, 0.0
+    def __init__(self, rate, delay):
+        self._rate, self._delay, self._free_at = rate, delay, 0.0
 
     async def pass_on(self, reader, writer):
         try:
@@ -40,7 +43,7 @@ class _Direction:
                 now = time.monotonic()
                 # What a sleep took too long is made up for, or the link would be slower than it says.
                 self._free_at = max(self._free_at, now - 0.05) + len(data) / self._rate
-                await asyncio.sleep(max(0, self._free_at - now))
+                await asyncio.sleep(max(self._delay, self._free_at - now))
                 writer.write(data)
                 await writer.drain()
         except OSError:
@@ -50,8 +53,8 @@ class _Direction:
             writer.close()
 
 
-async def _serve(rate, pairs):
-    there, back = _Direction(rate), _Direction(rate)
+async def _serve(rate, delay, pairs):
+    there, back = _Direction(rate, delay), _Direction(rate, delay)
 
     def server(target):
         async def connect(reader, writer):
@@ -72,5 +75,5 @@ async def _serve(rate, pairs):
 
 
 if __name__ == "__main__":
-    _rate, *_pairs = sys.argv[1:]
-    asyncio.run(_serve(float(_rate), [tuple(map(int, pair.split("="))) for pair in _pairs]))
+    _rate, _delay, *_pairs = sys.argv[1:]
+    asyncio.run(_serve(float(_rate), float(_delay), [tuple(map(int, pair.split("="))) for pair in _pairs]))
