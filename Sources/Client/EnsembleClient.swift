@@ -135,8 +135,9 @@ final class EnsembleClient: Sendable {
     ) async throws(ClientFailure) -> Answer {
         // If a write goes to a node that hangs, its outcome is unknown. So check the node first.
         // And a slow request would wait for such a node for a long time.
-        if !request.isRepeatable || request.isSlow, endpoints.count > 1 {
-            let probe = Request(.GET, request.isRepeatable ? "/livez" : "/readyz")
+        let isWrite = !request.isRepeatable || request.key != nil
+        if isWrite || request.isSlow, endpoints.count > 1 {
+            let probe = Request(.GET, isWrite ? "/readyz" : "/livez")
             _ = try await ask(probe, endpoint, patience: .seconds(1 + round))
         }
         // A node answers a write within its own deadline, which is 10 s by default.

@@ -18,7 +18,7 @@ _requests = Counter()
 _numbers = itertools.count()
 
 # A random value of one of these parameters ends the request early.
-_UNGUESSABLE_HEADERS = ("If-Match", "If-None-Match", "Aviary-Fence", "Aviary-Min-Zxid")
+_UNGUESSABLE_HEADERS = ("If-Match", "If-None-Match", "Aviary-Fence", "Aviary-Min-Zxid", "Idempotency-Key")
 _UNGUESSABLE_QUERY = ("at", "cursor", "since")
 
 _VALID_BODIES = {
@@ -29,6 +29,7 @@ _VALID_BODIES = {
     "POST /v1/transactions": {"operations": [{"op": "create", "path": "/", "text": "value"}]},
     "POST /v1/reads": {"operations": [{"op": "get", "path": "/"}]},
     "POST /v1/rollbacks": {},
+    "PUT /v1/quotas/{path}": {"maxZnodes": 5},
     "POST /v1/sessions": {},
     "POST /v1/locks/{path}": {},
     "POST /v1/elections/{path}": {},
@@ -89,6 +90,12 @@ def _make_real(case):
     if address == "/v1/events":
         case.headers.pop("Last-Event-ID", None)
         case.query.update(since="oldest")
+    if address == "/v1/quotas/{path}":
+        case.path_parameters["path"] = _create_znode()
+        _http.put(f"/v1/quotas/{case.path_parameters['path']}", {"maxBytes": 100}).expect(200, 429)
+    if case.operation.label == "GET /v1/outcomes/{key}":
+        case.path_parameters["key"] = f"key-{next(_numbers)}"
+        _http.put(znode("/keyed"), Idempotency_Key=case.path_parameters["key"]).expect(200, 201)
     if address == "/v1/snapshots/{zxid}":
         case.path_parameters["zxid"] = _http.get("/v1/snapshots").json["snapshots"][0]["zxid"]
     if address == "/v1/problems/{code}":

@@ -6,10 +6,9 @@ AVIARY_KEYED_WRITES sets their number. AVIARY_RIVALS_SEED repeats the random cho
 import http.client
 import os
 import random
-import threading
 import time
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from harness.client import children, znode
 from harness.waiting import eventually
@@ -59,10 +58,10 @@ class Writer:
         raise AssertionError(f"no node has answered the write {key}")
 
 
-def _disturb(ensemble, chance, is_over):
-    """Kills and freezes leaders in turn. Returns how often."""
+def _disturb(ensemble, chance, writing):
+    """Kills and freezes leaders in turn, until the writers are done. Returns how often."""
     count = 0
-    while not is_over.wait(chance.uniform(0.5, 2) + WRITES / 100_000):
+    while wait(writing, timeout=chance.uniform(0.5, 2) + WRITES / 100_000).not_done:
         leader = ensemble.leader()
         if count % 2:
             leader.process.pause()
@@ -93,21 +92,20 @@ def test_every_write_is_applied_exactly_once(make_ensemble):
     for path in ["/items"] + [f"/versions/{number}" for number in range(WRITERS)]:
         ensemble[1].http.put(znode(path, parents=True)).expect(201)
     writers = [Writer(number, ensemble, seed) for number in range(WRITERS)]
-    is_over = threading.Event()
-    with ThreadPoolExecutor(WRITERS + 1) as threads:
-        faults = threads.submit(_disturb, ensemble, random.Random(seed), is_over)
-        try:
-            list(threads.map(Writer.run, writers))
-        finally:
-            is_over.set()
+    with ThreadPoolExecutor(WRITERS) as threads:
+        writing = [threads.submit(writer.run) for writer in writers]
+        faults = _disturb(ensemble, random.Random(seed), writing)
+    for each in writing:
+        each.result()
     tally = sum((writer.tally for writer in writers), Counter())
-    print(f"{WRITES} writes, {faults.result()} leaders killed or frozen, answers: {dict(tally)}")
-    assert faults.result() >= 2
+    print(f"{WRITES} writes, {faults} leaders killed or frozen, answers: {dict(tally)}")
+    assert faults >= 2
 
     names = {name: key for writer in writers for name, key in writer.names.items()}
     assert len(names) + sum(writer.sets for writer in writers) == WRITES
     for member in ensemble:
-        member._client = None
+        # The node may have closed the idle connection.
+        member.http.close()
         assert _items(member) == names
         for writer in writers:
             stat = member.http.get(znode(f"/versions/{writer.number}")).json["stat"]

@@ -9,6 +9,7 @@ import signal
 import socket
 import subprocess
 import time
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -390,6 +391,13 @@ def test_earlier_and_slightly_old_values(run):
     eventually(lambda: "/was  new  (was old)" in events.output(), "the event is shown")
 
 
+def _status_of(request, member):
+    """Sends the bytes of a request that was meant for another address."""
+    with socket.create_connection(("127.0.0.1", member.seat.http)) as connection:
+        connection.sendall(request)
+        return int(connection.recv(65_536)[9:12])
+
+
 class TestTrouble:
     def test_status_says_what_is_wrong_and_what_to_do(self, make_ensemble, make_shell):
         ensemble = make_ensemble()
@@ -409,8 +417,6 @@ class TestTrouble:
         hanging.process.pause()
         try:
             make_shell([hanging, other])("create", "/q/n", "--sequential")
-            # The key is cancelled at a node that works, so the refusal is final.
-            make_shell([hanging, other])("set", "/q", "x", "--if-absent", status=CONFLICT)
             began = time.monotonic()
             make_shell([hanging])("create", "/q/n", "--sequential", "--timeout", "1s", status=UNKNOWN)
             assert time.monotonic() - began < 30
@@ -418,18 +424,34 @@ class TestTrouble:
             hanging.process.resume()
         assert len(other.http.get("/v1/children/q").json["children"]) in (1, 2)
 
-    def test_a_write_whose_answer_is_lost_is_applied_once(self, shared, make_shell):
-        run = make_shell(shared)
-        with socket.create_server(("127.0.0.1", 0)) as proxy:
-            run.env["AVIARY_ENDPOINTS"] = f"127.0.0.1:{proxy.getsockname()[1]}," + run.env["AVIARY_ENDPOINTS"]
-            command = run.start("create", "/lost/n", "--sequential")
-            connection, _ = proxy.accept()
-            with connection, socket.create_connection(("127.0.0.1", shared[1].seat.http)) as node:
-                node.sendall(connection.recv(65_536))
-                assert node.recv(65_536).startswith(b"HTTP/1.1 201")
-        assert command.wait(30) == 0
+    @staticmethod
+    @contextmanager
+    def intercepted(run, *arguments):
+        """Runs a command whose first node is ready, takes the write, and then hangs.
+
+        Yields the command and the bytes of its write.
+        """
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            run.env["AVIARY_ENDPOINTS"] = f"127.0.0.1:{server.getsockname()[1]},{run.env['AVIARY_ENDPOINTS']}"
+            command = run.start(*arguments)
+            with server.accept()[0] as probe:
+                assert probe.recv(65_536).startswith(b"GET /readyz")
+                probe.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+            with server.accept()[0] as connection:
+                yield command, connection.recv(65_536)
+
+    def test_a_write_whose_answer_is_lost_is_applied_once(self, shared, run):
+        with self.intercepted(run, "create", "/lost/n", "--sequential") as (command, write):
+            assert _status_of(write, shared[1]) == 201
+            assert command.wait(30) == 0
         assert command.output().endswith("/lost/n0000000000\n")
         assert run("ls", "/lost") == "n0000000000\n"
+
+    def test_a_refused_write_is_not_applied_by_a_late_copy(self, shared, run):
+        with self.intercepted(run, "rm", "/late") as (command, write):
+            assert command.wait(30) == NOT_FOUND
+        shared[1].http.put(znode("/late")).expect(201)
+        assert _status_of(write, shared[1]) == 409
 
     def test_slow_work_avoids_a_node_that_hangs(self, run):
         run("set", "/slow", "x")
