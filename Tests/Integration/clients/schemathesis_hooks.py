@@ -93,8 +93,9 @@ def _make_real(case):
     if address == "/v1/quotas/{path}":
         case.path_parameters["path"] = _create_znode()
         _http.put(f"/v1/quotas/{case.path_parameters['path']}", {"maxBytes": 100}).expect(200, 429)
-    if case.operation.label == "GET /v1/outcomes/{key}":
+    if address == "/v1/outcomes/{key}":
         case.path_parameters["key"] = f"key-{next(_numbers)}"
+    if case.operation.label == "GET /v1/outcomes/{key}":
         _http.put(znode("/keyed"), Idempotency_Key=case.path_parameters["key"]).expect(200, 201)
     if address == "/v1/snapshots/{zxid}":
         case.path_parameters["zxid"] = _http.get("/v1/snapshots").json["snapshots"][0]["zxid"]
