@@ -28,7 +28,10 @@ extension Replica {
         if write.attempts > 0 { return write.caller.hasLeft() }
         guard let session = write.caller.session else { return false }
         let mayBeElsewhere =
-            if status.role == .leading {
+            if let move = moves[session], peer.state.now - move.at < 10_000 {
+                // A newer write may have brought the session back, just before this one was read.
+                true
+            } else if status.role == .leading {
                 tracker.owner(of: session).map { $0 != peer.state.id } ?? false
             } else {
                 owned[session] == nil
