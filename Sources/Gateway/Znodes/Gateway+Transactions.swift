@@ -16,12 +16,13 @@ extension Gateway {
             // This closure runs on the replica's thread, which all writes need. So make a long
             // answer on another queue.
             let isLong = call.request.body.count > Self.shortWorkBytes
-            self.complete(call, aside: isLong, isBegun: true) { () throws(Problem) in
-                if case .committed(let committed) = outcome {
-                    return self.response(call, Receipt(.transaction(steps), committed))
+            guard case .committed(let committed) = outcome else {
+                return self.complete(call, aside: isLong, isBegun: true) { () throws(Problem) in
+                    throw self.problem(outcome, kinds, steps, call)
                 }
-                throw self.problem(outcome, kinds, steps, call)
             }
+            let receipt = Receipt(.transaction(steps), committed)
+            self.complete(call, aside: isLong, isBegun: true) { self.response(call, receipt) }
         }
         return nil
     }

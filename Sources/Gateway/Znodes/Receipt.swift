@@ -7,11 +7,19 @@ import ZnodeTree
 /// What a committed write of znodes has done. The first answer and the answers to copies of the
 /// request are all made from a receipt, so they are equal.
 struct Receipt: Sendable {
+    /// A change without its data and ACLs. These can be far larger than the request, and a receipt
+    /// may wait in a queue.
+    struct Effect: Sendable {
+        let kind: Change.Kind
+        let path: ZnodePath
+        let state: ZnodeState
+    }
+
     let kind: KeyRecord.Kind
     let zxid: Zxid
     let usedVersionCheck: Bool
-    /// The changes of the client's znodes, in their order.
-    private let changes: ArraySlice<Change>
+    /// The changes of the client's znodes, in their order, as far as the answer shows them.
+    private let changes: [Effect]
     /// The operations of a transaction. Without them, the answer has no results for checks.
     var steps: [TransactionStep]?
 
@@ -19,7 +27,16 @@ struct Receipt: Sendable {
         self.kind = kind
         self.zxid = zxid
         self.usedVersionCheck = usedVersionCheck
-        self.changes = changes.drop { $0.path.isAtOrBelow(SystemPath.outcomes) }
+        let shown: ArraySlice<Change> =
+            switch kind {
+            // Earlier changes create parents, or delete the ephemeral that the write replaces.
+            case .value: changes.suffix(1)
+            case .transaction: changes.drop { $0.path.isAtOrBelow(SystemPath.outcomes) }
+            case .deletion, .cancelled: []
+            }
+        self.changes = shown.map {
+            Effect(kind: $0.kind, path: $0.path, state: ZnodeState($0.znode))
+        }
     }
 
     init(_ write: Write, _ committed: WriteOutcome.Committed) {
@@ -29,9 +46,8 @@ struct Receipt: Sendable {
         if case .transaction(let steps) = write { self.steps = steps }
     }
 
-    /// The change of the znode whose value or ACL was written. Changes before it create its
-    /// parents, or delete the ephemeral that it replaces.
-    var written: Change? { kind == .value ? changes.last : nil }
+    /// The change of the znode whose value or ACL was written.
+    var written: Effect? { kind == .value ? changes.last : nil }
 
     var status: Int { kind == .deletion ? 204 : written?.kind == .created ? 201 : 200 }
 
@@ -44,10 +60,10 @@ struct Receipt: Sendable {
     func write(to json: inout JSONWriter) {
         json.member("path", ifPresent: written?.path)
         json.member("zxid", zxid)
-        json.member("stat", ifPresent: written.map { ZnodeState($0.znode) })
+        json.member("stat", ifPresent: written?.state)
         guard kind == .transaction else { return }
         // Each operation has made one change, unless it is a check.
-        var remaining = changes
+        var remaining = changes[...]
         json.array("results") { json in
             for step in steps ?? [] {
                 if case .check(let path, _) = step.operation {
@@ -60,23 +76,23 @@ struct Receipt: Sendable {
         }
     }
 
-    private static func write(_ change: Change, to json: inout JSONWriter) {
+    private static func write(_ change: Effect, to json: inout JSONWriter) {
         switch change.kind {
-        case .created: write(.create, change.path, change.znode, to: &json)
-        case .dataChanged, .aclChanged: write(.set, change.path, change.znode, to: &json)
+        case .created: write(.create, change.path, change.state, to: &json)
+        case .dataChanged, .aclChanged: write(.set, change.path, change.state, to: &json)
         case .deleted: write(.delete, change.path, nil, to: &json)
         }
     }
 
     private static func write(
-        _ kind: TransactionRequest.Kind, _ path: ZnodePath, _ znode: ZnodeAttributes?,
+        _ kind: TransactionRequest.Kind, _ path: ZnodePath, _ state: ZnodeState?,
         to json: inout JSONWriter
     ) {
         json.object { json in
             json.member("op", kind.rawValue)
             json.member("path", path)
             json.member("status", kind.successStatus)
-            json.member("stat", ifPresent: znode.map(ZnodeState.init))
+            json.member("stat", ifPresent: state)
         }
     }
 }
@@ -86,7 +102,7 @@ extension Gateway {
     func response(_ call: Call, _ receipt: Receipt) -> HTTPResponse {
         if receipt.kind == .deletion { return done(call, zxid: receipt.zxid) }
         let tag = receipt.written.map {
-            $0.kind == .aclChanged ? ZnodeState($0.znode).aclTag : .raw(mzxid: receipt.zxid)
+            $0.kind == .aclChanged ? $0.state.aclTag : .raw(mzxid: receipt.zxid)
         }
         var response = json(
             call, status: receipt.status, zxid: receipt.zxid, tag: tag,

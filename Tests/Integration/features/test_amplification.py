@@ -1,5 +1,6 @@
 """Small requests must not cost a node much memory, or much time on a thread that others need."""
 
+import json
 import socket
 import struct
 from pathlib import Path
@@ -243,3 +244,23 @@ def test_outcomes_from_the_disk_do_not_wait_in_memory(node):
         send(node, message("GET", f"/v1/outcomes/{key}")).close()
     assert len(node.http.get("/v1/outcomes/two").json["response"]["body"]["results"]) == 9
     assert node.process.peak_memory_bytes() - before < 150 * MIB
+
+
+def test_answers_in_a_queue_do_not_keep_what_their_transactions_deleted(node):
+    node.http.put(znode("/large"), b"\1" * 1_000_000).expect(201)
+    read = message("POST", "/v1/reads", body=json.dumps({"operations": [{"op": "get", "path": "/large"}] * 3}))
+    deletes = json.dumps({"operations": [{"op": "delete", "path": f"/{number}"} for number in range(20)]})
+
+    def churn(rounds):
+        for _ in range(rounds):
+            for number in range(20):
+                node.http.put(znode(f"/{number}"), b"x" * 1_000_000).expect(201)
+            with send(node, message("POST", "/v1/transactions", body=deletes + " " * 70_000)):
+                eventually(lambda: "19" not in node.http.get(children("/")).json["children"], "they are deleted")
+        return node.process.peak_memory_bytes()
+
+    before = churn(8)
+    # These keep the queue busy in which the answers to long transactions wait.
+    for _ in range(400):
+        send(node, read).close()
+    assert churn(15) - before < 150 * MIB
