@@ -46,6 +46,10 @@ def healthy(member):
     return member.http.get("/v1/recovery").expect(200).json["state"] == "healthy"
 
 
+def _durable(member):
+    return member.http.get("/v1/node").expect(200).json["durable"]
+
+
 @pytest.mark.parametrize("seed", range(4))
 def test_a_bit_that_rots_on_one_node_is_mended(make_ensemble, seed):
     ensemble = make_ensemble(settings=SETTINGS)
@@ -55,6 +59,8 @@ def test_a_bit_that_rots_on_one_node_is_mended(make_ensemble, seed):
         victim = ensemble[chance.randint(1, 3)]
         # Some losses are of what was written only just now.
         writes.add(chance.randint(1, 40), victim)
+        # The other two can commit a write first. A bad record that was never synced is not kept.
+        eventually(lambda victim=victim: _durable(victim) >= writes.latest, "its own disk has them")
         if chance.random() < 0.5:
             victim.stop()
         else:

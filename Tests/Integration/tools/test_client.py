@@ -450,6 +450,8 @@ class TestTrouble:
     def test_a_refused_write_is_not_applied_by_a_late_copy(self, shared, run):
         with self.intercepted(run, "rm", "/late") as (command, write):
             assert command.wait(30) == NOT_FOUND
+        # The node may have closed the idle connection.
+        shared[1].http.close()
         shared[1].http.put(znode("/late")).expect(201)
         assert _status_of(write, shared[1]) == 409
 
