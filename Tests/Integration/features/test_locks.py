@@ -751,6 +751,7 @@ def test_a_client_that_leaves_while_its_answer_is_in_a_queue_gives_up_its_place(
     connections = [HTTPConnection("127.0.0.1", member.seat.http) for _ in range(81)]
     connections[0].request("POST", "/v1/locks/crowded?wait=1s", headers={"Aviary-Session": leaving.session})
     wait_held(member, 1)
+    # The queue must be busy when the wait of 1 s ends, and the client must leave just after that.
     time.sleep(0.7)
     for connection in connections[1:]:
         connection.request("POST", "/v1/reads", json.dumps({"operations": [{"op": "get", "path": "/large"}] * 3}))
