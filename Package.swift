@@ -227,10 +227,12 @@ let package = Package(
             name: "HTTPServerTests", dependencies: ["HTTPServer", "TLS", "TLSTesting"],
             swiftSettings: strict),
         .testTarget(
-            name: "ConfigurationTests", dependencies: ["aviary", "Gateway", "Node", "Storage"],
+            name: "ConfigurationTests",
+            dependencies: ["aviary", "Gateway", "Jute", "Node", "Storage", "Zab"],
             swiftSettings: strict),
         .testTarget(
-            name: "LocalEnsembleTests", dependencies: ["aviary", "Client"], swiftSettings: strict),
+            name: "LocalEnsembleTests", dependencies: ["aviary", "Client", "Jute", "Zab"],
+            swiftSettings: strict),
     ],
     swiftLanguageModes: [.v6]
 )

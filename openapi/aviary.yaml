@@ -4,9 +4,7 @@ info:
   version: 0.2.0
   summary: ZooKeeper you can curl.
   description: |
-    This document describes what this version serves. Changes of the members are planned, but not
-    built yet. They answer 501 `unimplemented`, and nothing is applied. Any other unknown resource
-    answers 404.
+    This document describes what this version serves. An unknown resource answers 404.
 
     With `Accept-Encoding: gzip`, JSON answers above 1 KiB are compressed. Their `ETag` stays the
     same. The answers to waits are compressed only above 64 KiB.
@@ -1158,6 +1156,198 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
 
+  /v1/cluster/members:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+    get:
+      tags: [cluster]
+      operationId: listMembers
+      summary: The list of members. `/v1/cluster` shows how they are.
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/minZxid'
+        - $ref: '#/components/parameters/ifNoneMatch'
+        - $ref: '#/components/parameters/ifMatchRead'
+      responses:
+        '200': {$ref: '#/components/responses/Members'}
+        '304': {$ref: '#/components/responses/NotModified'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      tags: [cluster]
+      operationId: addMember
+      summary: Add a member; for administrators.
+      description: |
+        By default, the new member is an observer with the ports 2888 and 3888. Start it, and then
+        make it a participant. `aviary join` does all three steps.
+
+        All changes need `reconfigEnabled=true` on all members (409 `static-members`). There is one
+        change at a time (409 `change-in-progress`). A change is refused if too few of the new voters
+        follow the leader (409 `would-lose-quorum`).
+      security: [{}, {admin: []}]
+      parameters:
+        - $ref: '#/components/parameters/ifMembers'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [id, host]
+              properties:
+                id: {$ref: '#/components/schemas/MemberID'}
+                role: {$ref: '#/components/schemas/MemberRole'}
+                host: {$ref: '#/components/schemas/Host'}
+                quorumPort: {$ref: '#/components/schemas/Port'}
+                electionPort: {$ref: '#/components/schemas/Port'}
+                client: {$ref: '#/components/schemas/ClientAddress'}
+      responses:
+        '201': {$ref: '#/components/responses/Members'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/cluster/members/{member}:
+    parameters:
+      - name: member
+        in: path
+        required: true
+        schema: {$ref: '#/components/schemas/MemberID'}
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+    patch:
+      tags: [cluster]
+      operationId: changeMember
+      summary: Change the role or the address of a member; for administrators.
+      description: |
+        What the body leaves out stays as it is. An observer can become a participant only while it
+        is synchronized. With `replaces`, another member is removed in the same step, and this
+        member gets its role. A member with a new address must be restarted with its new line
+        `server.N`.
+      security: [{}, {admin: []}]
+      parameters:
+        - $ref: '#/components/parameters/ifMembers'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                replaces: {$ref: '#/components/schemas/MemberID'}
+                role: {$ref: '#/components/schemas/MemberRole'}
+                host: {$ref: '#/components/schemas/Host'}
+                quorumPort: {$ref: '#/components/schemas/Port'}
+                electionPort: {$ref: '#/components/schemas/Port'}
+                client: {$ref: '#/components/schemas/ClientAddress'}
+      responses:
+        '200': {$ref: '#/components/responses/Members'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+    delete:
+      tags: [cluster]
+      operationId: removeMember
+      summary: Remove a member; for administrators.
+      description: |
+        A removed leader gives its role to another voter. A removed member continues as an observer
+        until it is stopped.
+      security: [{}, {admin: []}]
+      parameters:
+        - $ref: '#/components/parameters/ifMembers'
+      responses:
+        '200': {$ref: '#/components/responses/Members'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/cluster/leadership:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+    post:
+      tags: [cluster]
+      operationId: handOver
+      summary: Make a voter the leader; for administrators.
+      description: |
+        There is no election, and requests only wait a moment. This also works with static members.
+        The old and the new leader must run Aviary (501 `needs-aviary-leader`, 409 `cannot-lead`).
+      security: [{}, {admin: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [to]
+              properties:
+                to: {$ref: '#/components/schemas/MemberID'}
+      responses:
+        '200':
+          description: The server leads.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [leader, epoch]
+                properties:
+                  leader: {$ref: '#/components/schemas/MemberID'}
+                  epoch: {type: integer, format: int64}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '501': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
   /v1/cluster/secret:
     parameters:
       - $ref: '#/components/parameters/requestID'
@@ -2183,6 +2373,11 @@ components:
         changes of the ACL or the children. To protect an ACL, send the tag of the ACL
         (`GET /v1/acl/{path}`) when you replace it.
       schema: {type: string}
+    ifMembers:
+      name: If-Match
+      in: header
+      description: The `ETag` of the members. If they have changed since then, the answer is 412.
+      schema: {type: string}
     createOnly:
       name: If-None-Match
       in: header
@@ -2348,6 +2543,14 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Quota'}
+    Members:
+      description: The members.
+      headers:
+        Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+        ETag: {$ref: '#/components/headers/etag'}
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Members'}
     NotModified:
       description: 'The tag is current. After a wait: it has not changed.'
       headers:
@@ -2704,6 +2907,37 @@ components:
                 results:
                   type: array
                   items: {$ref: '#/components/schemas/TransactionResult'}
+    MemberID: {type: integer, minimum: 0, maximum: 254}
+    MemberRole:
+      description: A participant votes. An observer has all data, and does not vote.
+      enum: [participant, observer]
+    Host: {type: string, minLength: 1, maxLength: 253, description: A name or an IP address.}
+    Port: {type: integer, minimum: 1, maximum: 65535}
+    ClientAddress:
+      type: [string, 'null']
+      description: '`host:port` for ZooKeeper''s clients. A ZooKeeper server listens there.'
+    Members:
+      type: object
+      required: [version, changeable, members, text]
+      properties:
+        version:
+          $ref: '#/components/schemas/Zxid'
+          description: The transaction of the last change. 0 if the members have never changed.
+        changeable: {type: boolean, description: Whether this node has `reconfigEnabled=true`.}
+        members:
+          type: array
+          description: Empty for a node without lines `server.N`.
+          items:
+            type: object
+            required: [id, role, host, quorumPort, electionPort, client]
+            properties:
+              id: {$ref: '#/components/schemas/MemberID'}
+              role: {$ref: '#/components/schemas/MemberRole'}
+              host: {$ref: '#/components/schemas/Host'}
+              quorumPort: {$ref: '#/components/schemas/Port'}
+              electionPort: {$ref: '#/components/schemas/Port'}
+              client: {$ref: '#/components/schemas/ClientAddress'}
+        text: {type: string, description: 'The same as lines of a configuration, as in `/zookeeper/config`.'}
     Limit:
       type: [integer, 'null']
       format: int64
@@ -3265,6 +3499,14 @@ components:
         - failed-dependency
         - session-expired
         - session-moved
+        - not-enabled
+        - no-member
+        - member-exists
+        - bad-members
+        - static-members
+        - change-in-progress
+        - would-lose-quorum
+        - cannot-lead
         - zxid-diverged
         - history-gone
         - cursor-expired
@@ -3281,7 +3523,6 @@ components:
         - throttled
         - headers-too-large
         - internal
-        - unimplemented
         - needs-aviary-leader
         - no-quorum
         - electing

@@ -16,14 +16,21 @@ extension ClientCommand {
         do throws(ClientFailure) {
             try await run(connection.client())
         } catch {
-            note("\(error)")
-            Foundation.exit(error.status.rawValue)
+            error.exit()
         }
     }
 }
 
+extension ClientFailure {
+    /// Prints this failure, and ends the program.
+    package func exit() -> Never {
+        note(description)
+        Foundation.exit(status.rawValue)
+    }
+}
+
 /// Where the nodes are, and who the user is.
-struct ConnectionOptions: ParsableArguments {
+package struct ConnectionOptions: ParsableArguments {
     @Option(
         name: .shortAndLong,
         help: .init("The nodes (AVIARY_ENDPOINTS; default: 127.0.0.1:7181).", valueName: "a,b,c"))
@@ -54,6 +61,8 @@ struct ConnectionOptions: ParsableArguments {
             "How long to look for a node that works (default: 10s; 2s if none runs).",
             valueName: "duration"))
     var timeout: DurationArgument?
+
+    package init() {}
 
     func client() throws(ClientFailure) -> EnsembleClient {
         let authorities = cacert ?? environment("AVIARY_CACERT")

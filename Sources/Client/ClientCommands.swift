@@ -16,7 +16,8 @@ package enum ClientCommands {
         CommandGroup(
             name: "Administration",
             subcommands: [
-                StatusCommand.self, HistoryCommand.self, RollbackCommand.self, ExportCommand.self,
+                StatusCommand.self, MembersCommand.self, HistoryCommand.self, RollbackCommand.self,
+                ExportCommand.self,
                 ImportCommand.self, QuotaCommand.self,
             ]),
     ]

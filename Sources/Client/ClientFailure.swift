@@ -1,7 +1,7 @@
 import JSON
 
 /// Why a client command has failed: a line for the user, and an exit status for scripts.
-struct ClientFailure: Error, CustomStringConvertible {
+package struct ClientFailure: Error, CustomStringConvertible {
     /// The numbers are high, so that they rarely collide with the status of a command that runs
     /// under a lock.
     enum Status: Int32 {
@@ -36,7 +36,7 @@ struct ClientFailure: Error, CustomStringConvertible {
         """
 
     var status: Status
-    var description: String
+    package var description: String
     /// The code of the node's problem document; nil if no node has answered.
     var code: String?
     /// Whether nothing was changed, and the same request may succeed later.

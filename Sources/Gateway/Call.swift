@@ -147,6 +147,11 @@ extension Call {
         return path
     }
 
+    var member: PeerID {
+        guard case .member(let id) = match.target else { preconditionFailure("no member") }
+        return id
+    }
+
     /// The session in the path of the URL. The client's own session is `session`.
     var sessionID: SessionID {
         guard case .session(let id) = match.target else { preconditionFailure("no session") }

@@ -36,6 +36,8 @@ package struct GatewayOptions: Sendable {
 
     /// What this node has to know about the members to monitor them.
     package var cluster = Members.Options()
+    /// Whether a member on another machine may be added: with `sslQuorum` or `quorum.insecure`.
+    package var allowsRemoteMembers = false
     /// `cluster.id`; nil if it is not configured.
     package var clusterID: String?
     /// Returns when each of this node's certificates expires, in seconds since 1970.

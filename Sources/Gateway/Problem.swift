@@ -111,7 +111,10 @@ extension ProblemCode {
         case .sessionExpired: self = .sessionExpired
         case .quotaExceeded: self = .quota
         case .throttledOp: self = .throttled
-        case .unimplemented: self = .unimplemented
+        case .unimplemented: self = .notEnabled
+        case .reconfigDisabled: self = .staticMembers
+        case .reconfigInProgress: self = .changeInProgress
+        case .newConfigNoQuorum: self = .wouldLoseQuorum
         case .runtimeInconsistency: self = .failedDependency
         default: return nil
         }

@@ -148,6 +148,31 @@ package struct ProblemCode: Equatable, Sendable {
         After this request was sent, the session was used at another node. Applying \
         the request now could overwrite what was written there.
         """, isRetryable: true)
+    package static let notEnabled = ProblemCode(
+        "not-enabled", 409, "Not enabled",
+        "The configuration of this node or of the leader does not allow this.")
+    package static let noMember = ProblemCode(
+        "no-member", 404, "No such member", "The ensemble has no member with this number.")
+    package static let memberExists = ProblemCode(
+        "member-exists", 409, "Member exists", "The ensemble has a member with this number.")
+    package static let badMembers = ProblemCode(
+        "bad-members", 409, "Members are not valid",
+        "The members would have no voter, use an address twice, or not fit their groups.")
+    package static let staticMembers = ProblemCode(
+        "static-members", 409, "Members are static",
+        "The members can change only if all of them have lines server.N and reconfigEnabled=true.")
+    package static let changeInProgress = ProblemCode(
+        "change-in-progress", 409, "Members are changing",
+        "Another change of the members came first. There is only one at a time.", isRetryable: true)
+    package static let wouldLoseQuorum = ProblemCode(
+        "would-lose-quorum", 409, "Would lose the quorum",
+        """
+        Too few of the new voters follow the leader now, or an observer that would become a voter \
+        is not synchronized.
+        """)
+    package static let cannotLead = ProblemCode(
+        "cannot-lead", 409, "Cannot lead",
+        "Only a voter that runs Aviary and follows the leader can take over.")
     package static let zxidDiverged = ProblemCode(
         "zxid-diverged", 410, "Zxid of a discarded history",
         "The zxid belongs to a part of the history that a recovery discarded.")
@@ -207,9 +232,6 @@ package struct ProblemCode: Equatable, Sendable {
         """)
     package static let internalError = ProblemCode(
         "internal", 500, "Internal error", "This is an error of the server. See its log.")
-    package static let unimplemented = ProblemCode(
-        "unimplemented", 501, "Not built yet",
-        "This is planned, but this version does not have it. Nothing was applied.")
     package static let needsAviaryLeader = ProblemCode(
         "needs-aviary-leader", 501, "Needs an Aviary leader",
         "This is not safe while a ZooKeeper server is the leader.")
@@ -256,9 +278,11 @@ extension ProblemCode: CaseIterable {
         notEmpty, ephemeralParent, modeMismatch, owned, contended, noOutcome, alreadyCommitted,
         keyCancelled, keyReused, noQuota, quotaOverlap, tooStale, held, snapshotRunning, noSnapshot,
         badSnapshot, notHeld, noReport, fenceLost, failedDependency, sessionExpired, sessionMoved,
+        notEnabled, noMember, memberExists, badMembers, staticMembers, changeInProgress,
+        wouldLoseQuorum, cannotLead,
         zxidDiverged, historyGone, cursorExpired, cursorDiverged, preconditionFailed, tooLarge,
         transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed, misdirected,
-        preconditionRequired, busy, throttled, headersTooLarge, internalError, unimplemented,
+        preconditionRequired, busy, throttled, headersTooLarge, internalError,
         needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
         httpVersion, quota, noSpace,
     ]

@@ -84,6 +84,10 @@ extension Resource {
             _ run: @escaping Handler, _ parameters: [String] = [], _ traits: Traits = []
         ) -> Self { Self(method: .post, run: run, parameters: parameters, traits: traits) }
 
+        static func patch(
+            _ run: @escaping Handler, _ parameters: [String] = [], _ traits: Traits = []
+        ) -> Self { Self(method: .patch, run: run, parameters: parameters, traits: traits) }
+
         static func delete(
             _ run: @escaping Handler, _ parameters: [String] = [], _ traits: Traits = []
         ) -> Self { Self(method: .delete, run: run, parameters: parameters, traits: traits) }
@@ -132,6 +136,7 @@ package enum Target: Equatable, Sendable {
     case path(ZnodePath)
     case session(SessionID)
     case snapshot(Zxid)
+    case member(PeerID)
     /// An idempotency key.
     case key([UInt8])
     /// The name of a problem, a command or a file.
@@ -154,13 +159,9 @@ package struct MatchedRequest: Sendable {
 
     /// Finds the resource and the method of a request, and checks the parameters.
     ///
-    /// - Throws: `no-route`, `method-not-allowed`, `bad-path`, `bad-parameter`, and
-    ///   `unimplemented` for planned resources that this version does not have.
+    /// - Throws: `no-route`, `method-not-allowed`, `bad-path`, `bad-parameter`.
     package init(_ head: HTTPRequestHead) throws(Problem) {
         guard let (place, parameter) = Resource.find(head.rawPath) else {
-            for (pattern, text) in Resource.unbuilt where pattern.match(head.rawPath) != nil {
-                throw Problem(.unimplemented, text)
-            }
             throw Problem(.noRoute)
         }
         let resource = Resource.all[place]
@@ -205,7 +206,7 @@ package struct MatchedRequest: Sendable {
 /// parameter with another name matches one segment.
 struct AddressPattern: Sendable {
     private enum Parameter: String {
-        case path, id, zxid, code, name, key
+        case path, id, zxid, code, name, key, member
     }
 
     private let head: [UInt8]
@@ -242,7 +243,7 @@ struct AddressPattern: Sendable {
 
     /// Parses a parameter that `match` has returned.
     ///
-    /// - Throws: `bad-path`, `bad-session`, `bad-zxid`.
+    /// - Throws: `bad-path`, `bad-session`, `bad-zxid`, `no-member`.
     func target(_ text: ArraySlice<UInt8>) throws(Problem) -> Target {
         switch parameter {
         case nil: return .nothing
@@ -254,6 +255,11 @@ struct AddressPattern: Sendable {
                 throw Problem(.badSession, "A session id is 16 hex digits.")
             }
             return .session(id)
+        case .member:
+            guard let id = String(ascii: text).flatMap({ Int(decimal: $0) }) else {
+                throw Problem(.noMember)
+            }
+            return .member(PeerID(id))
         case .zxid:
             guard let zxid = String(ascii: text).flatMap({ Zxid(parsing: $0) }) else {
                 throw Problem(.badZxid)

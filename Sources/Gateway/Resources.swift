@@ -98,6 +98,17 @@ extension Resource {
         Resource(
             "/v1/cluster", metric: "cluster", .get(Gateway.readCluster, ["wait"], .waits)),
         Resource(
+            "/v1/cluster/members", metric: "members",
+            .get(Gateway.readMembers, ["consistency"]),
+            .post(Gateway.addMember, [], [.json, .administrative])),
+        Resource(
+            "/v1/cluster/members/{member}", metric: "member",
+            .patch(Gateway.changeMember, [], [.json, .administrative]),
+            .delete(Gateway.removeMember, [], .administrative)),
+        Resource(
+            "/v1/cluster/leadership", metric: "leadership",
+            .post(Gateway.handOver, [], [.json, .administrative, .unconditional])),
+        Resource(
             "/v1/cluster/secret", metric: "secret",
             .post(Gateway.replaceSecret, ["revoke"], [.administrative, .unconditional])),
         Resource(
@@ -147,10 +158,4 @@ extension Resource {
                 ["wait"], [.waits, .json, .unconditional, .onQueue]),
             .delete(Gateway.leaveContention, [], [.unconditional, .onEntry]))
     }
-
-    /// Planned resources that this version does not have.
-    static let unbuilt: [(AddressPattern, String)] = [
-        (AddressPattern("/v1/cluster/leadership"), "Changing the ensemble is not built yet."),
-        (AddressPattern("/v1/cluster/members/{path}"), "Changing the ensemble is not built yet."),
-    ]
 }

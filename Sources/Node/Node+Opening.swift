@@ -45,7 +45,8 @@ extension OpenedNode {
         _ settings: NodeSettings, on disk: any Disk, now: Milliseconds, logger: Logger,
         keepHistory: HistoryKeeping? = nil
     ) throws(StorageError) -> OpenedNode {
-        let directory = try openDirectory(settings, on: disk, logger: logger)
+        let saved = try savedMembers(settings, on: disk, logger: logger)
+        let directory = try openDirectory(settings, saved: saved, on: disk, logger: logger)
         if let stored = directory.myID, stored != settings.id {
             throw .layout(
                 "myid says \(stored), but the node is configured as \(settings.id)")
@@ -103,8 +104,16 @@ extension OpenedNode {
             let result = tree.apply(try record(of: proposal))
             history?.applied(result)
         }
-        let isAlone = settings.ensemble.voters == [settings.id]
-        if isAlone, state.lastLogged > .zero, let voters = try directory.voters(),
+        let memberships = memberships(settings, saved: saved, tree: tree)
+        let ensemble = memberships?.ensemble ?? settings.ensemble
+        // Only then can an operator have changed the voters between two starts.
+        let hasConfiguredVoters = memberships?.hasChanged != true
+        if !hasConfiguredVoters, memberships?.committed.lines != settings.membership.lines {
+            logger.info("the members have changed: of the lines server.N, only the own one is used")
+        }
+        let isAlone = ensemble.voters == [settings.id]
+        if isAlone, hasConfiguredVoters, state.lastLogged > .zero,
+            let voters = try directory.voters(),
             voters.count > 2, voters.contains(settings.id)
         {
             // As the only voter, this node would elect itself, although it may lack acknowledged
@@ -116,7 +125,7 @@ extension OpenedNode {
                 has no other server: add all lines server.N, or use aviary data restore
                 """)
         }
-        let isPromoted = try wasObserver(settings, directory)
+        let isPromoted = try wasObserver(settings, directory) && hasConfiguredVoters
         let mustAskLeader = isPromoted && !directory.hasInitializeMarker
         if !isAlone, state.lastLogged > .zero, mustAskLeader || directory.isFresh {
             // Acknowledged writes may be missing here, for one of two reasons. Either this node was
@@ -159,7 +168,7 @@ extension OpenedNode {
         if case .mayHaveLost = integrity { report(isAlone, logger) }
         if directory.identity == nil { try directory.establish(identity) }
         if !isAlone || directory.isFresh || isPromoted {
-            try directory.setVoters(settings.ensemble.voters)
+            try directory.setVoters(ensemble.voters)
         }
         let hold = try hold(settings, directory)
         try directory.removeInitializeMarker()
@@ -167,7 +176,8 @@ extension OpenedNode {
             "state at \(tree.lastApplied), log to \(state.lastLogged), \(tree.nodeCount) znodes")
         return OpenedNode(
             peer: Peer(
-                id: settings.id, ensemble: settings.ensemble, timing: settings.timing,
+                id: settings.id, ensemble: ensemble, memberships: memberships,
+                timing: settings.timing,
                 history: History(
                     floor: floor, ends: EpochEnds(try directory.epochEnds(through: floor)),
                     proposals: proposals, lastCommitted: tree.lastApplied,

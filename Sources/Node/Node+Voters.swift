@@ -13,14 +13,20 @@ extension OpenedNode {
     ///
     /// - Parameters:
     ///   - settings: The node's settings.
+    ///   - saved: The members, if they were changed at run time.
     ///   - disk: The disk with the data directory.
     ///   - logger: Gets a line if the data are set aside, or if more than one voter was added or
     ///     removed.
     /// - Returns: The directory.
     /// - Throws: The errors of `DataDirectory.init`.
     static func openDirectory(
-        _ settings: NodeSettings, on disk: any Disk, logger: Logger
+        _ settings: NodeSettings, saved: Memberships?, on disk: any Disk, logger: Logger
     ) throws(StorageError) -> DataDirectory {
+        if let saved {
+            var configuration = settings.directory
+            configuration.isReplicated = saved.ensemble.voters != [settings.id]
+            return try DataDirectory(configuration, on: disk)
+        }
         let directory = try DataDirectory(settings.directory, on: disk)
         let voters = settings.ensemble.voters
         guard voters != [settings.id], let before = try directory.voters() else {

@@ -7,7 +7,13 @@ package import Zab
 /// The settings of a node, in the types of the lower layers.
 package struct NodeSettings: Sendable {
     package var id: PeerID
+    /// The quorum of the configured members.
     package var ensemble: Ensemble
+    /// The configured members.
+    package var membership = Membership()
+    /// Whether the members can change (`reconfigEnabled`). After the first change, the data have
+    /// newer members than the configuration.
+    package var allowsChanges = false
     package var directory: DataDirectory.Configuration
     package var timing = Timing()
     package var retention = RetentionPolicy()

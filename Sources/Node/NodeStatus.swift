@@ -7,6 +7,10 @@ import ZnodeTree
 package struct NodeStatus: Sendable {
     package var id: PeerID
     package var protocolStatus: Status
+    /// The committed members, and their quorum.
+    package var membership: Membership
+    package var quorum: QuorumVerifier
+    package var allowsChanges: Bool
     /// The last transaction of the served state.
     package var committed: Zxid
     package var logged: Zxid
@@ -42,6 +46,8 @@ package struct NodeStatus: Sendable {
     package var counters: Replica.Counters
 
     package var role: Status.Role { protocolStatus.role }
+    /// The ids of all members except this node.
+    package var otherMembers: [PeerID] { membership.servers.map(\.id).filter { $0 != id } }
     package var isSynchronized: Bool { protocolStatus.isSynchronized }
 }
 

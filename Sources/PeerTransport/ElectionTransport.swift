@@ -103,6 +103,16 @@ package final class ElectionTransport {
             retryDelay: configuration.bindRetryDelay, whenBound)
     }
 
+    /// The election addresses of the ensemble. A connection to a peer whose address changes stays
+    /// open, until the peer restarts with its new address.
+    package var peers: [PeerID: PeerAddress] {
+        get { configuration.peers }
+        set {
+            configuration.peers = newValue
+            for peer in links.keys { forgetIfUnlisted(peer) }
+        }
+    }
+
     /// The peers with an open connection, configured or not.
     package var connectedPeers: Set<PeerID> {
         Set(links.lazy.filter { $0.value.connection != nil }.map(\.key))

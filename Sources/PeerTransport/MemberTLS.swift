@@ -6,7 +6,7 @@ package import TLS
 package struct MemberTLS: Sendable {
     package var context: TLSContext
     /// The hosts of all members; nil if the names in certificates are not checked.
-    package var hosts: [String]?
+    package var hosts: AcceptedHosts?
     /// Whether this member uses TLS when it connects (`sslQuorum`).
     package var dialsWithTLS = true
     /// Whether this member also accepts connections without TLS (`portUnification`).
@@ -14,8 +14,13 @@ package struct MemberTLS: Sendable {
 
     package init(context: TLSContext, hosts: [String]?) {
         self.context = context
-        self.hosts = hosts
+        self.hosts = hosts.map { AcceptedHosts($0) }
     }
+
+    package var hostNames: [String] { hosts?.names ?? [] }
+
+    /// Replaces the hosts of the members, in all copies of this value.
+    package func accept(hosts names: [String]) { hosts?.names = Set(names).sorted() }
 
     /// For connections that may come from any member.
     package var anyMember: TLSProfile { TLSProfile(context, .server(hosts: hosts)) }

@@ -1,3 +1,4 @@
+package import Jute
 internal import NIOCore
 
 /// The address of a server: a host name or IP address, and a port.
@@ -11,6 +12,8 @@ package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
         self.host = host
         self.port = port
     }
+
+    package init(_ address: HostPort) { self.init(host: address.host, port: address.port) }
 
     /// Parses `host:port`, with IPv6 addresses in brackets. The host may be any printable ASCII.
     package init?(parsing text: some StringProtocol) {

@@ -40,7 +40,8 @@ extension Operation {
                 != nil
         case .setData(let path, _, _), .setACL(let path, _, _):
             return EntryName.isShared(path.name) != nil
-        case .delete, .check, .multi, .createSession, .closeSession, .deleteContainer:
+        case .delete, .check, .multi, .createSession, .closeSession, .deleteContainer, .reconfig,
+            .handOver:
             return false
         }
     }

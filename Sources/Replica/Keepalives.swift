@@ -14,6 +14,15 @@ struct Keepalives {
         var complete: (Bool?) -> Void
     }
 
+    /// What a client has asked for.
+    struct Renewal {
+        let session: SessionID
+        let deadline: Milliseconds
+        let complete: @Sendable (Bool?) -> Void
+    }
+
+    /// Renewals whose leader is gone. A leader has them too.
+    var interrupted: [Renewal] = []
     private var waiters: [SessionID: [Waiter]] = [:]
 
     mutating func add(_ waiter: Waiter, for session: SessionID) {

@@ -25,7 +25,7 @@ struct PendingReads: Sendable {
         case client(ReadCompletion)
         /// The answer to a keepalive. It is valid only while the leader of this epoch still leads,
         /// because a later leader has not received the keepalive.
-        case keepalive(Epoch, @Sendable (Bool) -> Void)
+        case keepalive(Keepalives.Renewal, Epoch, lives: Bool)
         /// A write that this node could not turn into a request. This node's tree may have been out
         /// of date. So the node tries again after a linearizable read. It refuses the write only if
         /// this attempt fails too.

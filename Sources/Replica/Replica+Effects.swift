@@ -9,7 +9,7 @@ extension Replica {
         case .notify, .saveAcceptedEpoch, .saveCurrentEpoch, .saveLoss, .trustHistory, .append,
             .connect, .sendToLeader, .disconnectFromLeader, .restart, .listen, .stopListening,
             .send, .sendSnapshot, .awaitLearner, .readLog, .close, .metStranger,
-            .awaitsEmptyVoters:
+            .awaitsEmptyVoters, .saveMembers, .membersChanged:
             environment.perform(effect)
         case .drainLog:
             // If the log cannot be written, the protocol must not get the input `drained`.
@@ -235,6 +235,7 @@ extension Replica {
                 peer.step(.hold(.otherEnsemble(Lineage(in: state)?.ensemble)), now: now)
             } else {
                 staged = state
+                if let members = Membership(in: state) { peer.know(committed: members) }
                 peer.step(.snapshotReceived, now: now)
             }
         } catch {

@@ -36,6 +36,12 @@ extension Replica {
 
     private func prepare(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {
         guard let zxid = peer.zxidOfNextProposal(now: now) else { return false }
+        var input = input
+        if case .success(let operation) = input.operation {
+            input.operation = Result { () throws(ErrorCode) in
+                try checked(operation, zxid: zxid, now)
+            }
+        }
         let record = served.read { tree in
             preparer.prepare(input, zxid: zxid, time: environment.wallClock, tree: tree)
         }
@@ -45,6 +51,11 @@ extension Replica {
         prepared.append(record)
         counters.proposed += 1
         peer.step(.propose(Proposal(zxid: zxid, payload: record.payload)), now: now)
+        if case .success(.handOver(let successor)) = input.operation, case .multi = record.txn,
+            successor != peer.state.id
+        {
+            peer.step(.handOver(to: successor), now: now)
+        }
         return true
     }
 

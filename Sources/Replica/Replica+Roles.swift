@@ -5,13 +5,19 @@ import ZnodeTree
 
 extension Replica {
     func changed(_ status: Status, _ now: Milliseconds) {
-        self.status = status
+        let wasSynchronized = exchange(&self.status, with: status).isSynchronized
         environment.changed(status)
+        // An observer has become a voter, or a voter an observer. Its connection is the same.
+        if wasSynchronized, status.isSynchronized { return }
+        if wasSynchronized { leaderExpectedBy = now + 1_000 }
         canPropose = false
         prepared.removeAll()
         revalidations = [:]
         answered = [:]
         if status.isSynchronized {
+            if peer.state.memberships?.committed.version ?? .zero > .zero {
+                served.write { setConfig(in: &$0) }
+            }
             settleLostWrites(status, now)
             owned = [:]
             lastChange = peer.state.history.lastLogged
@@ -19,6 +25,7 @@ extension Replica {
             appliedReads()
             openGateway(now)
             dispatchParked(now)
+            repeatKeepalives(now)
             beginReads(now)
         } else if status.phase == .election {
             counters.elections += 1
@@ -110,8 +117,9 @@ extension Replica {
         switch completion {
         case .client(let complete):
             complete(outcome)
-        case .keepalive(let epoch, let complete):
-            complete(outcome == .ready && status.epoch == epoch)
+        case .keepalive(let renewal, let epoch, let lives):
+            guard outcome == .ready, status.epoch == epoch else { return interrupt(renewal) }
+            renewal.complete(lives)
         case .write(var write):
             guard outcome == .ready, !isStopping else {
                 return end(write, .unavailable(isStopping ? .stopping : .noQuorum))

@@ -320,12 +320,15 @@ extension Replica {
         _ session: SessionID, deadline: Milliseconds, now: Milliseconds,
         complete: @escaping @Sendable (Bool?) -> Void
     ) {
+        let renewal = Keepalives.Renewal(
+            session: session, deadline: deadline, complete: complete)
         let answer = { [weak self] (lives: Bool?) in
-            guard let self, let lives else { return complete(nil) }
+            guard let self else { return complete(nil) }
+            guard let lives else { return interrupt(renewal) }
             reads.gather(
                 .init(
-                    deadline: deadline,
-                    completion: .keepalive(status.epoch) { complete($0 ? lives : nil) }))
+                    deadline: deadline, completion: .keepalive(renewal, status.epoch, lives: lives))
+            )
             beginReads(peer.state.now)
         }
         if status.role == .leading, status.isSynchronized {
@@ -337,9 +340,31 @@ extension Replica {
         } else if revalidate(session, takesOver: false, now) {
             keepalives.add(.init(deadline: deadline, isAsked: true, complete: answer), for: session)
         } else {
-            complete(nil)
+            interrupt(renewal)
         }
         settle(now)
+    }
+
+    /// Called when a renewal gets no answer from the present leader. It waits for the next leader,
+    /// but only as long as a handover or a quick election takes. After that, its client should try
+    /// another node.
+    func interrupt(_ renewal: Keepalives.Renewal) {
+        let now = peer.state.now
+        guard !isStopping, now < renewal.deadline, status.isSynchronized || now < leaderExpectedBy
+        else { return renewal.complete(nil) }
+        keepalives.interrupted.append(renewal)
+        if status.isSynchronized { nextHousekeeping = now }
+    }
+
+    func repeatKeepalives(_ now: Milliseconds) {
+        for renewal in exchange(&keepalives.interrupted, with: []) {
+            guard !isStopping else {
+                renewal.complete(nil)
+                continue
+            }
+            keepAlive(
+                renewal.session, deadline: renewal.deadline, now: now, complete: renewal.complete)
+        }
     }
 
     /// Ends the renewals whose deadline is `time` or earlier; by default all.

@@ -88,6 +88,8 @@ package final class Replica {
     var keySweep: KeySweep
     var reads = PendingReads()
     var keepalives = Keepalives()
+    /// After the loss of a leader: until this time, renewals of sessions wait for the next one.
+    var leaderExpectedBy = Milliseconds.min
 
     var used = UsedSessions()
     /// How many requests about a session the leader has not answered yet.
@@ -159,20 +161,13 @@ package final class Replica {
         learnLoggedLineage()
     }
 
-    /// Writes this server's own configuration into the tree. A leader's state contains the leader's
-    /// configuration instead.
-    func setConfig(in tree: inout DataTree) {
-        tree.setConfig(
-            text: peer.state.ensemble.configText, mtime: environment.wallClock)
-    }
-
     // MARK: Time
 
     package var nextDeadline: Milliseconds {
         answered.isEmpty ? min(peer.nextDeadline, reads.nextDeadline, nextHousekeeping) : 0
     }
 
-    private var nextHousekeeping: Milliseconds = 0
+    var nextHousekeeping: Milliseconds = 0
 
     /// Must be called at `nextDeadline` or earlier.
     package func tick(now: Milliseconds) {
@@ -185,6 +180,7 @@ package final class Replica {
             openGateway(now)
             expireRequests(now)
             endKeepalives(dueAt: now)
+            repeatKeepalives(now)
             sweepKeys(now)
             beginReads(now)
         }
@@ -227,6 +223,7 @@ package final class Replica {
             end(write, write.sentIn == nil ? .unavailable(.stopping) : .unknown)
         }
         endKeepalives()
+        repeatKeepalives(peer.state.now)
         reads.abandonAll()
         for (completion, outcome) in reads.takeEnded() {
             end(completion, outcome, peer.state.now)

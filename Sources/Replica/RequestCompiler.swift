@@ -1,4 +1,5 @@
 package import Jute
+import Zab
 package import ZnodeTree
 
 /// Turns a write into one plain ZooKeeper request, with the help of the committed tree.
@@ -101,6 +102,10 @@ package struct RequestCompiler: Sendable {
             Compiled(operation: .createSession(timeoutMs: timeoutMs))
         case .closeSession: Compiled(operation: .closeSession)
         case .barrier: Compiled(operation: .multi([]))
+        case .changeMembers(let members, let expected):
+            Compiled(operation: .reconfig(.init(members: members.lines, expected: expected)))
+        case .handOver where !leaderTakesGuards: throw Refusal(.needsAviaryLeader)
+        case .handOver(let successor): Compiled(operation: .handOver(to: successor))
         }
     }
 
@@ -396,7 +401,7 @@ extension Operation {
         case .delete(let path, _), .setData(let path, _, _), .setACL(let path, _, _),
             .check(let path, _), .deleteContainer(let path):
             path
-        case .multi, .createSession, .closeSession: nil
+        case .multi, .createSession, .closeSession, .reconfig, .handOver: nil
         }
     }
 

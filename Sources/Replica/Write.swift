@@ -1,4 +1,5 @@
 package import Jute
+package import Zab
 package import ZnodeTree
 
 /// The client of a request, and its session.
@@ -111,6 +112,10 @@ package enum Write: Equatable, Sendable {
     case closeSession(SessionID)
     /// Changes nothing. When it is applied, everything that was committed before it is applied too.
     case barrier
+    /// Replaces the members of the ensemble, if they still have the version `expected`.
+    case changeMembers(to: Membership, expected: Zxid)
+    /// Lets the leader give its role to another server.
+    case handOver(to: PeerID)
 }
 
 extension Write {
@@ -120,7 +125,7 @@ extension Write {
         case .put(let path, _, _, _), .create(let path, _, _), .delete(let path, _, _),
             .setACL(let path, _, _):
             path
-        case .transaction, .createSession, .closeSession, .barrier: nil
+        case .transaction, .createSession, .closeSession, .barrier, .changeMembers, .handOver: nil
         }
     }
 
@@ -129,7 +134,7 @@ extension Write {
     package func grows(for caller: Caller) -> Bool {
         switch self {
         case .put, .create, .setACL, .createSession: true
-        case .delete, .closeSession, .barrier: false
+        case .delete, .closeSession, .barrier, .changeMembers, .handOver: false
         case .transaction(let steps):
             Operation.grow(steps.map(\.operation), isKeyed: caller.key != nil)
         }
@@ -146,7 +151,7 @@ extension Write {
             steps.reduce(0) {
                 $0 + $1.operation.dataBytes + ($1.operation.path?.bytes.count ?? 0) + 1_000
             }
-        case .delete, .createSession, .closeSession, .barrier: 0
+        case .delete, .createSession, .closeSession, .barrier, .changeMembers, .handOver: 0
         }
     }
 }
@@ -157,7 +162,8 @@ extension Operation {
         case .create, .setData, .setACL: true
         // A session is small, and nodes need their own sessions to forward deletes. New sessions of
         // clients are refused by the node that receives the request.
-        case .delete, .check, .createSession, .closeSession, .deleteContainer: false
+        case .delete, .check, .createSession, .closeSession, .deleteContainer, .reconfig, .handOver:
+            false
         case .multi(let operations):
             operations.first.map(IdempotencyKey.isRecording) == true
                 ? Self.grow(operations.dropFirst(), isKeyed: true)

@@ -7,6 +7,8 @@ import Synchronization
 @main struct Simulate: ParsableCommand {
     @Option(help: "How many seeds to run.") var seeds = 1_000
     @Option(help: "The first seed. Random by default.") var first: UInt64?
+    @Option(help: "Run only every n-th seed. With --first 7 or 12, every 13th changes the members.")
+    var every: UInt64 = 1
     @Option(help: "Run only this seed, and print what happens.") var seed: UInt64?
     @Option(help: "How many seeds run at the same time.") var threads = ProcessInfo.processInfo
         .activeProcessorCount
@@ -31,7 +33,7 @@ import Synchronization
         }
         let first = first ?? .random(in: 1...1 << 40)
         let start = Date()
-        let total = runAll(first..<first + UInt64(seeds), runner)
+        let total = runAll((0..<UInt64(seeds)).map { first + $0 * every }, runner)
         for happening in Happening.allCases {
             print("\(total.tally[happening])\t\(happening.text)")
         }
@@ -42,7 +44,7 @@ import Synchronization
         for failure in total.failures { print(failure) }
         // If an event never happened, the run has not tested it.
         let missing = Happening.allCases.filter { total.tally[$0] == 0 }.map(\.text)
-        let isIncomplete = total.count >= 1_000 && !missing.isEmpty
+        let isIncomplete = total.count >= 1_000 && every == 1 && !missing.isEmpty
         if isIncomplete { print("never happened: \(missing.joined(separator: ", "))") }
         if !total.failures.isEmpty || isIncomplete { throw ExitCode.failure }
     }
@@ -71,7 +73,7 @@ import Synchronization
     }
 
     /// Runs the seeds on several threads. Each thread takes the next free seed.
-    private func runAll(_ seeds: Range<UInt64>, _ runner: SeedRunner) -> Total {
+    private func runAll(_ seeds: [UInt64], _ runner: SeedRunner) -> Total {
         let progress = Progress()
         let mostFailures = failures
         let group = DispatchGroup()
@@ -81,7 +83,7 @@ import Synchronization
                 while progress.total.withLock({ $0.failures.count < mostFailures }) {
                     let number = progress.next.add(1, ordering: .relaxed).oldValue
                     guard number < seeds.count else { break }
-                    let outcome = runner.run(seeds.lowerBound + UInt64(number))
+                    let outcome = runner.run(seeds[number])
                     progress.total.withLock { $0.add(outcome) }
                 }
                 group.leave()

@@ -90,6 +90,8 @@ struct Chronicle {
         guard let place = places[last], zxid.directlyFollows(last) else {
             throw BrokenPromise("\(zxid) was applied after \(last)")
         }
+        // Each node has written the first content of `/zookeeper/config` itself.
+        let changes = result.changes.filter { $0.path != SystemPath.config }
         if place + 1 < entries.count {
             let known = entries[place + 1]
             guard known.zxid == zxid else {
@@ -98,13 +100,13 @@ struct Chronicle {
             guard known.digest == digest else {
                 throw BrokenPromise("there are two states at \(zxid)")
             }
-            guard known.changes == result.changes else {
+            guard known.changes == changes else {
                 throw BrokenPromise("the nodes disagree about the changes of \(zxid)")
             }
             return 0
         }
         places[zxid] = entries.count
-        entries.append(Entry(zxid: zxid, digest: digest, changes: result.changes))
+        entries.append(Entry(zxid: zxid, digest: digest, changes: changes))
         guard let proposed = logged[zxid] else { throw BrokenPromise("no node has logged \(zxid)") }
         let record = try record(proposed.payload, zxid)
         try expires(record, at: proposed.time)

@@ -22,6 +22,9 @@ package enum Happening: Int, CaseIterable, Sendable {
     case logReadForLearner, stateTransferWasLong, boundedLossFound, unboundedLossFound
     case lossMadeGood, emptyDiskTrusted, snapshotWritten, snapshotOfEarlierState, logPurged
 
+    // Changes of the members and of the leader.
+    case membersChanged, changeDisturbed, leadershipHandedOver, changesWentSmoothly
+
     // Packets.
     case followerInfo, observerInfo, leaderInfo, ackEpoch, diff, trunc, snap, newLeader, upToDate
     case proposal, ack, commit, inform, ping, request, revalidate, sync

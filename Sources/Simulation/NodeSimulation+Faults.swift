@@ -166,7 +166,9 @@ extension NodeSimulation {
     /// one node at a time loses data. The reason: if a majority lost acknowledged transactions, the
     /// ensemble would have to stop working.
     private func loseWhatIsOnDisk(_ node: SimulatedNode) {
-        guard ensemble.voters.count > 1, stranger == nil, nodes.allSatisfy(\.isWhole) else {
+        guard ensemble.voters.count > 1, stranger == nil, nodes.allSatisfy(\.isWhole),
+            memberChanges != .anySize
+        else {
             return
         }
         switch Int.random(in: 0..<5, using: &random) {
@@ -204,7 +206,7 @@ extension NodeSimulation {
     /// lost data, and every other voter has at least the data of this node. Under these conditions,
     /// the replacement must do no harm.
     private func setBack(_ node: SimulatedNode) {
-        guard ensemble.voters.count > 1, node.isRunning else { return }
+        guard ensemble.voters.count > 1, node.isRunning, memberChanges == nil else { return }
         let copy = node.disk.copy()
         after(delay(5_000)) { [self] in
             guard isChaotic, stranger == nil, node.isWhole, let promise = node.promise,
@@ -236,6 +238,7 @@ extension NodeSimulation {
 
     private func mayLose(_ node: SimulatedNode) -> Bool {
         guard node.isWhole else { return false }
+        if let memberChanges { return memberChanges != .anySize && nodes.allSatisfy(\.isWhole) }
         var lost = [node.end]
         for other in nodes where other !== node && !other.isWhole {
             guard case .mayHaveLost(let bound?) = other.integrity else { return false }

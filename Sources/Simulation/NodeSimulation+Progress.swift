@@ -39,6 +39,7 @@ extension NodeSimulation {
         let others = nodes.filter { !quorum.contains($0.id) }
         for node in others where random.oneIn(2) { stop(node, powerLoss: random.oneIn(2)) }
         cut(quorum)
+        guard memberChanges == nil else { return try demandProgress(of: quorum) }
         if random.oneIn(3) {
             filterPort(in: quorum)
         } else if random.oneIn(2) {
@@ -99,6 +100,7 @@ extension NodeSimulation {
         note("all come back")
         try demandProgress(of: Set(ids))
         try demandRepair()
+        if memberChanges != nil, random.oneIn(3) { try demandSmoothChanges() }
         if random.oneIn(4) { try demandSessionOutlivesPause() }
         for node in nodes where node.id != stranger { try checkEnd(of: node) }
         if let stranger { try demandHold(of: self[stranger]) }
@@ -146,7 +148,7 @@ extension NodeSimulation {
         for node in asked { try demandAnswers(of: node, before: limit) }
     }
 
-    private func heal(_ node: SimulatedNode) {
+    func heal(_ node: SimulatedNode) {
         // 0 means that the power was cut during a disk operation. The node has not noticed it yet.
         if node.disk.changesUntilPowerLoss == 0 { stop(node, powerLoss: true) }
         node.healDisk()

@@ -32,7 +32,10 @@ extension NodeSimulation {
                     digests: other.digests,
                     isSynchronized: other.replica?.status.isSynchronized ?? false)
             }
-            guard let action = node.repair?.compare(node.digests, with: reports, now: now) else {
+            guard
+                let action = node.repair?.compare(
+                    node.digests, with: reports, quorum: ensemble.quorum, now: now)
+            else {
                 continue
             }
             guard node.hasWrongDigests, case .takeLeadersState(let reason) = action else {

@@ -87,7 +87,7 @@ extension NodeSimulation {
     /// Empties the disk of one server, and connects this server only to the old leader. The old
     /// leader must not get a quorum again.
     private func forgetNewLeader(after old: SimulatedNode) {
-        guard isChaotic, stranger == nil, nodes.allSatisfy(\.isWhole),
+        guard isChaotic, stranger == nil, nodes.allSatisfy(\.isWhole), memberChanges != .anySize,
             let node = nodes.first(where: { $0.replica?.status.role == .following })
         else { return }
         emptyDisk(of: node)

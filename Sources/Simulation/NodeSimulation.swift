@@ -12,7 +12,13 @@ import ZnodeTree
 package final class NodeSimulation {
     var random: SeededGenerator
     let faults: Faults
-    let ensemble: Ensemble
+    /// The quorum of the newest committed members.
+    var ensemble: Ensemble
+    /// Nil if the members are static.
+    let memberChanges: MemberChanges?
+    /// The members in the configuration of every node.
+    let configuredMembers: Membership
+    var committedMembers: [Zxid: Membership] = [:]
     private var events = EventQueue()
     /// The nodes, in the order of their ids. The first id is 1.
     private(set) var nodes: [SimulatedNode] = []
@@ -22,6 +28,7 @@ package final class NodeSimulation {
     private(set) var haveAllComeBack = false
     private let hasWrongDigests: Bool
     private let hasKeys: Bool
+    private let hasHandovers: Bool
 
     var chronicle = Chronicle()
     var clients: [Client] = []
@@ -53,11 +60,17 @@ package final class NodeSimulation {
         var random = SeededGenerator(seed: seed)
         faults = Faults(using: &random)
         let several: PeerID = [3, 3, 3, 5, 5, 7].randomElement(using: &random) ?? 3
-        let voters = seed % 10 == 1 ? 1 : several
-        let observers: PeerID = random.oneIn(3) ? 1 : 0
-        ensemble = Ensemble(quorum: .majority(voters: Set(1...voters)))
+        memberChanges = strangeDisk == nil ? MemberChanges(seed: seed) : nil
+        let isAlone = memberChanges.map { $0 == .anySize && seed % 2 == 1 } ?? (seed % 10 == 1)
+        let voters = isAlone ? 1 : min(several, memberChanges == nil ? .max : 5)
+        var observers: PeerID = random.oneIn(3) ? 1 : 0
+        if memberChanges != nil { observers = MemberChanges.nodes - voters }
+        configuredMembers = .simulated(
+            voters: 1...voters, observers: voters + 1..<voters + 1 + observers)
+        ensemble = Ensemble(quorum: configuredMembers.quorum)
         self.random = random
-        hasWrongDigests = voters > 1 && seed % 4 == 3
+        hasWrongDigests = voters > 1 && seed % 4 == 3 && memberChanges == nil
+        hasHandovers = memberChanges != nil || (seed % 17 == 8 && strangeDisk == nil)
         hasKeys = seed % 7 == 2
         self.keepsTrace = keepsTrace
         self.strangeDisk = voters > 1 ? strangeDisk : nil
@@ -100,10 +113,11 @@ package final class NodeSimulation {
         if strangeDisk != nil { after(5_000) { [self] in exchangeDisk() } }
         if hasWrongDigests { planWrongDigests() }
         if hasKeys { writeWithKey() }
+        if hasHandovers { administerAgainAndAgain() }
         try run(for: faults.chaosDuration)
         if random.oneIn(4) { try loseWhileLooking() }
         isChaotic = false
-        if let quorum = drawQuorum() {
+        if let quorum = memberChanges == nil ? drawQuorum() : drawQuorumOfChangedMembers() {
             try letGoOn(quorum)
             count(.bareQuorumWentOn)
         }
@@ -160,6 +174,7 @@ package final class NodeSimulation {
 
     func logged(_ proposal: Proposal, at node: SimulatedNode) {
         if node.id == stranger { return }
+        if proposal.isReconfig { disturbChange(at: node) }
         checking("\(node.id) logs") { () throws(BrokenPromise) in
             try chronicle.logged(proposal.zxid, proposal.payload, at: now)
         }

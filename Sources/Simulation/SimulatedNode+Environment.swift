@@ -1,4 +1,5 @@
 import Jute
+import Node
 import Replica
 import Storage
 import Zab
@@ -19,9 +20,10 @@ extension SimulatedNode: ReplicaEnvironment {
             if acts() { world.hangUp(learner, from: id) }
         case .roleEnded(let ending):
             world.note("\(id) leaves its role: \(ending.reason)")
+            if ending.successor == id { world.count(.leadershipHandedOver) }
         case .metStranger(let server, _):
             world.metStranger(id, server)
-        case .awaitsEmptyVoters:
+        case .awaitsEmptyVoters, .membersChanged:
             break
         case .beginSnapshot, .discardSnapshot:
             received = []
@@ -35,6 +37,11 @@ extension SimulatedNode: ReplicaEnvironment {
         case .notify(let notification, let peer):
             world.notify(notification, from: id, to: peer)
         case .connect(let leader):
+            if replica?.peer.state.memberships?.servers.contains(where: { $0.id == leader })
+                == false
+            {
+                world.fail("\(id) does not know the address of its leader \(leader)")
+            }
             world.dial(leader, from: self)
         case .sendToLeader(let packet):
             sendToLeader(packet)
@@ -54,6 +61,11 @@ extension SimulatedNode: ReplicaEnvironment {
             if isDone { entered(epoch) }
         case .saveLoss(let zxid):
             saveLoss(through: zxid)
+        case .saveMembers(let committed, let announced):
+            world.committed(committed, at: self)
+            storing { () throws(StorageError) in
+                try directory?.save(committed: committed, announced: announced)
+            }
         case .trustHistory:
             trustHistory()
         case .append(let proposal, let generation):

@@ -111,7 +111,11 @@ final class SimulatedNode {
         // Smaller than in production. The allocated space is read at each start, and there are many
         // starts here.
         directory.preallocationBytes = 64 << 10
-        var settings = NodeSettings(id: id, ensemble: world.ensemble, directory: directory)
+        var settings = NodeSettings(
+            id: id, ensemble: Ensemble(quorum: world.configuredMembers.quorum), directory: directory
+        )
+        settings.membership = world.configuredMembers
+        settings.allowsChanges = world.memberChanges != nil
         settings.replica = options
         // With a short history in memory, learners are synchronized from the log files.
         settings.recentHistory = History.Limits(
@@ -129,7 +133,7 @@ final class SimulatedNode {
         hasPower = true
         life += 1
         startedAfterCommits = world.chronicle.last > .zero
-        repair = Repair(id: id, quorum: world.ensemble.quorum)
+        repair = Repair(id: id)
         let logger = Logger(label: "node \(id)") { _ in SwiftLogNoOpLogHandler() }
         if life == 1, !world.faults.beginsEmpty { allowEmptyDisk() }
         do throws(StorageError) {

@@ -27,6 +27,8 @@ package enum Effect: Equatable, Sendable {
     /// that restarts before this effect is complete must not rely on its history yet, even if an
     /// epoch or a leader's state was already saved.
     case trustHistory
+    /// Durable before the next effect. Saves the parts of `Memberships` that the log does not show.
+    case saveMembers(committed: Membership, announced: Membership?)
     /// Append to the log. When the proposal is on disk, send `Input.logged` with the same
     /// generation.
     case append(Proposal, generation: Int)
@@ -100,6 +102,8 @@ package enum Effect: Equatable, Sendable {
     /// each only once.
     case deliver(Proposal)
     case changed(Status)
+    /// From now on, the protocol may talk to these servers.
+    case membersChanged([Server])
     /// A configured server has the history of another ensemble. Its messages are ignored. This
     /// effect only tells the operator.
     case metStranger(PeerID, EnsembleID)

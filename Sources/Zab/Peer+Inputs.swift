@@ -70,6 +70,8 @@ extension Peer {
             withLeader { leader, state in leader.read(proposals, for: connection, &state) }
         case .propose(let proposal):
             withLeader { leader, state in leader.propose(proposal, &state) }
+        case .handOver(let successor):
+            withLeader { leader, state in leader.handOver(to: successor, state) }
         case .revalidated(let session, let valid, let connection):
             withLeader { _, state in
                 state.perform(.send(.revalidation(of: session, [valid]), connection))
@@ -88,6 +90,7 @@ extension Peer {
         switch outcome {
         case .truncated(let last, reload: false):
             state.history.truncate(after: last)
+            state.updateMembers { $0.truncate(after: last) }
             isCut = true
         case .truncated(_, reload: true):
             state.perform(
@@ -101,6 +104,7 @@ extension Peer {
     private mutating func receive(_ notification: Notification, from sender: PeerID) {
         state.absent.remove(sender)
         guard sender != state.id else { return }
+        hearMembers(notification, from: sender)
         guard state.ensemble.voters.contains(sender) else {
             // The sender is an observer, or a server that is being added. It needs an answer only
             // while it looks for a leader. If servers answered every message, they would also

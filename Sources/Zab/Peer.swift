@@ -36,13 +36,17 @@ package struct Peer: Sendable {
     /// this server therefore no longer relies on its log. Nil after the election.
     var doubtedName: EnsembleID?
 
+    /// The server that the last leader has named as its successor. Set only between two roles.
+    private var successor: PeerID?
+
     private var reported: Status?
 
     /// Creates a server from what its disk holds.
     ///
     /// - Parameters:
     ///   - id: This server.
-    ///   - ensemble: The ensemble's configuration.
+    ///   - ensemble: The members, if they are static.
+    ///   - memberships: The members at the last committed transaction, if they can change.
     ///   - timing: The time limits of the protocol.
     ///   - history: The content of the server's log. All of it is on disk.
     ///   - acceptedEpoch: The value in the file `acceptedEpoch`.
@@ -53,13 +57,19 @@ package struct Peer: Sendable {
     ///   - startNumber: A new random number for each start.
     ///   - now: The time.
     package init(
-        id: PeerID, ensemble: Ensemble, timing: Timing, history: History,
+        id: PeerID, ensemble: Ensemble, memberships: Memberships? = nil, timing: Timing,
+        history: History,
         acceptedEpoch: Epoch, currentEpoch: Epoch, integrity: Integrity = .trusted,
         mostLost: Int = .max, startNumber: UInt64 = 1, now: Milliseconds
     ) {
         lastQuestion = startNumber
+        var memberships = memberships
+        for change in history.uncommitted.compactMap(Membership.init(setBy:)) {
+            memberships?.log(change)
+        }
         state = PeerState(
-            id: id, ensemble: ensemble, timing: timing, history: history,
+            id: id, ensemble: memberships?.ensemble ?? ensemble, memberships: memberships,
+            timing: timing, history: history,
             acceptedEpoch: acceptedEpoch, currentEpoch: currentEpoch, integrity: integrity,
             leaderlessSince: now, now: now, mostLost: mostLost)
     }
@@ -112,7 +122,7 @@ package struct Peer: Sendable {
                 hold: hold)
         case .following(let learner):
             Status(
-                role: learner.observes ? .observing : .following, phase: learner.statusPhase,
+                role: hasVote ? .following : .observing, phase: learner.statusPhase,
                 leader: learner.leader, epoch: learner.epoch ?? state.acceptedEpoch,
                 synchronizedBy: learner.synchronizedBy, isLedByAviary: learner.isLedByAviary)
         case .leading(let leader):
@@ -120,6 +130,12 @@ package struct Peer: Sendable {
                 role: .leading, phase: leader.statusPhase, leader: state.id,
                 epoch: leader.epoch ?? state.acceptedEpoch, isLedByAviary: true)
         }
+    }
+
+    /// Whether this server is a voter of the committed members.
+    private var hasVote: Bool {
+        guard state.memberships != nil else { return state.isVoter }
+        return state.memberships?.committed[state.id]?.role == .participant
     }
 
     // MARK: Doubt
@@ -218,6 +234,9 @@ package struct Peer: Sendable {
         } catch {
             leader.leave(&state)
             if leader.isEstablished { state.leaderlessSince = state.now }
+            guard leader.handover?.successor == nil else {
+                return drain(after: leader.endOfHandover)
+            }
             state.leadershipEnded(wasEstablished: leader.isEstablished)
             drain(after: error)
         }
@@ -235,19 +254,26 @@ package struct Peer: Sendable {
     private mutating func drain(after ending: RoleEnded) {
         role = .draining
         settledVote = nil
+        successor = ending.successor
         state.generation += 1
         state.perform(.roleEnded(ending))
         state.perform(.drainLog)
         report()
     }
 
-    /// Called when the whole log is on disk. The server then looks for a leader, or it is held.
+    /// Called when the whole log is on disk. The server is then held, or it follows the
+    /// successor of its leader, or it looks for a leader.
     mutating func drained() {
         guard case .draining = role else { return }
         state.history.markDurable(state.history.lastLogged)
+        let successor = successor.take()
         if let hold = state.hold {
             role = .held(hold)
             report()
+        } else if let successor, state.integrity == .trusted {
+            state.needsSnapshot = false
+            settle(
+                Vote(leader: successor, zxid: state.end.zxid, peerEpoch: state.currentEpoch))
         } else {
             look()
         }
@@ -314,9 +340,10 @@ package struct Peer: Sendable {
     }
 
     /// Sends this server's present vote to another server. An observer sends none. Otherwise an
-    /// observer and a voter that both look for a leader would answer each other forever.
+    /// observer and a voter that both look for a leader would answer each other forever. If the
+    /// members can change, an observer that has a leader answers, so that `peer` learns the members.
     mutating func answer(_ peer: PeerID) {
-        guard state.isVoter else { return }
+        guard state.isVoter || (state.memberships != nil && !isLooking) else { return }
         switch role {
         case .draining, .held:
             break
@@ -341,12 +368,13 @@ package struct Peer: Sendable {
         // servers must not be held in that case. So this server sends `replaced` only after a
         // leader has used the restored data.
         let tellsReplaced = state.isNameCommitted && !state.isUntriedRestoration(state.end)
-        let notification = Notification(
+        var notification = Notification(
             state: stand, leader: vote.leader, zxid: vote.zxid, electionEpoch: logicalClock,
             peerEpoch: vote.peerEpoch, config: state.ensemble.configText,
             ensemble: state.isNameCommitted ? state.ensembleID : nil,
             replaced: tellsReplaced ? state.replacedEnsembles : [],
             emptiness: emptiness(for: peer), standing: state.standing)
+        notification.proposedConfig = state.memberships?.pending.last?.text
         state.perform(.notify(notification, peer))
     }
 

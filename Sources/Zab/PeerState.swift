@@ -41,7 +41,9 @@ package enum Integrity: Equatable, Sendable {
 /// The state that a server keeps when its role changes: its configuration, its promises, its log.
 package struct PeerState: Sendable {
     package let id: PeerID
-    package let ensemble: Ensemble
+    package internal(set) var ensemble: Ensemble
+    /// Nil if the members are static. Otherwise `ensemble` is computed from this value.
+    package internal(set) var memberships: Memberships?
     package let timing: Timing
     package internal(set) var history: History
     /// The highest epoch promised to a leader. Never decreases.
@@ -204,19 +206,28 @@ package struct PeerState: Sendable {
 
     mutating func append(_ proposal: Proposal) {
         history.append(proposal)
+        if memberships != nil, let new = Membership(setBy: proposal) {
+            updateMembers { $0.log(new) }
+        }
         perform(.append(proposal, generation: generation))
     }
 
     mutating func deliverNext() {
-        perform(.deliver(history.commitNext()))
+        let proposal = history.commitNext()
+        if proposal.isReconfig { updateMembers { $0.commit(through: proposal.zxid) } }
+        perform(.deliver(proposal))
     }
 }
 
-/// The error that ends a role. The text is only for people to read.
+/// The error that ends a role.
 package struct RoleEnded: Error, Equatable, Sendable {
+    /// Only for people to read.
     package var reason: String
+    /// The server that the leader has named as the next one; nil if an election follows.
+    package var successor: PeerID?
 
-    init(_ reason: String) {
+    init(_ reason: String, successor: PeerID? = nil) {
         self.reason = reason
+        self.successor = successor
     }
 }

@@ -59,14 +59,15 @@ package struct DataTree: Sendable {
     ///
     /// - Parameters:
     ///   - text: The configuration as ZooKeeper prints it.
+    ///   - mzxid: The version of the configuration.
     ///   - mtime: The wall clock, in milliseconds since 1970.
     /// - Source: docs/internals/semantics.md, "Built-in znodes".
-    package mutating func setConfig(text: [UInt8], mtime: Int64) {
+    package mutating func setConfig(text: [UInt8], mzxid: Zxid = .zero, mtime: Int64) {
         if store.find(Self.configPath[...]) == nil { insertConfig() }
         guard let number = store.find(Self.configPath[...]) else { return }
         replaceData(of: number, path: Self.configPath, with: text)
         store[number].stat.version = -1
-        store[number].stat.mzxid = 0
+        store[number].stat.mzxid = mzxid.rawValue
         store[number].stat.mtime = mtime
     }
 

@@ -32,7 +32,7 @@ struct Aviary: AsyncParsableCommand {
             CommandGroup(
                 name: "Server",
                 subcommands: [
-                    Serve.self, Local.self, CertificatesCommand.self, ConfigCommand.self,
+                    Serve.self, Join.self, Local.self, CertificatesCommand.self, ConfigCommand.self,
                     DataCommand.self,
                 ])
         ])

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import Jute
 import Storage
 import TLS
 

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Foundation
+import Jute
 import Logging
 import Node
+import Zab
 
 /// Works on configuration files, without starting a node.
 struct ConfigCommand: ParsableCommand {
@@ -35,7 +37,7 @@ struct ConfigCommand: ParsableCommand {
             } catch {
                 fail(error)
             }
-            let count = configuration.ensemble.members.count
+            let count = configuration.members.servers.count
             let place = count > 1 ? "node \(configuration.myID) of \(count)" : "a single node"
             let scheme = configuration.http.certificate == nil ? "http" : "https"
             print(

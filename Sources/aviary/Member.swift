@@ -1,12 +1,13 @@
 import Gateway
 import HTTPServer
+import Jute
 import Logging
 import Node
 import Storage
 
 /// A running node with its HTTP port.
 struct Member {
-    private let node: Node
+    let node: Node
     private let gateway: Gateway
     private let server: HTTPServer
     private let backups: Task<Void, Never>?

@@ -6,6 +6,7 @@ import PeerTransport
 import Storage
 import Synchronization
 import TLS
+import Zab
 
 /// The files that protect a node: its certificates, the trusted authorities and the tokens. They
 /// are read at the start, and again whenever they change.
@@ -53,7 +54,7 @@ final class Security: Sendable {
         var settings = TLSContext.Settings(
             certificate: try file(tls.keyStore), authorities: try file(tls.trustStore))
         settings.versions = tls.usableVersions
-        let hosts = Set(configuration.ensemble.members.map(\.host)).sorted()
+        let hosts = Set(configuration.members.servers.map(\.host)).sorted()
         var members = MemberTLS(
             context: try TLSContext(settings), hosts: tls.checksHosts ? hosts : nil)
         members.dialsWithTLS = tls.isOn

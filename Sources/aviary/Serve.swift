@@ -32,9 +32,25 @@ struct Serve: AsyncParsableCommand {
         case restart
     }
 
-    func run() async throws {
+    func run() async {
+        await Self.run(file: config, settings: settings, untilEndOfInput: untilEndOfInput)
+    }
+
+    /// Runs a node until it is told to stop.
+    ///
+    /// - Parameters:
+    ///   - file: The configuration file.
+    ///   - settings: The keys that were given as flags.
+    ///   - untilEndOfInput: Whether to stop when standard input ends.
+    ///   - task: Runs beside the node. If the node restarts before `task` has finished, `task` is
+    ///     cancelled and begins again.
+    static func run(
+        file: String?, settings: [String], untilEndOfInput: Bool = false,
+        task: (@Sendable (Node, Logger) async -> Void)? = nil
+    ) async {
+        var task = task
         let (signals, hangups) = (Signals(SIGINT, SIGTERM), Signals(SIGHUP))
-        var configuration = Configuration.loadOrExit(file: config, arguments: settings)
+        var configuration = Configuration.loadOrExit(file: file, arguments: settings)
         OutputLogHandler.configure(configuration.output)
         LoggingSystem.bootstrap { _ in OutputLogHandler() }
         let logger = Logger(label: "aviary")
@@ -63,14 +79,20 @@ struct Serve: AsyncParsableCommand {
                 if !aviary_notify_ready() {
                     logger.warning("cannot tell systemd that the node has started")
                 }
+                let beside = Task { [task, node = member.node] in
+                    await task?(node, logger)
+                    return !Task.isCancelled
+                }
                 var order = await orders.next()
                 while order == .reload {
                     logger.info("SIGHUP: reading the configuration, certificates and tokens again")
-                    reread(&configuration, logger: logger)
+                    reread(&configuration, file: file, settings: settings, logger: logger)
                     member.apply(configuration.output)
                     member.reload()
                     order = await orders.next()
                 }
+                beside.cancel()
+                if await beside.value { task = nil }
                 await member.stop()
                 if order != .restart { break }
                 logger.info("restarting the node")
@@ -82,10 +104,12 @@ struct Serve: AsyncParsableCommand {
     }
 
     /// Takes the new values of the keys that can change, and names the other keys that differ.
-    private func reread(_ configuration: inout Configuration, logger: Logger) {
+    private static func reread(
+        _ configuration: inout Configuration, file: String?, settings: [String], logger: Logger
+    ) {
         do {
             let new = try Configuration.load(
-                file: config, environment: ProcessInfo.processInfo.environment, arguments: settings
+                file: file, environment: ProcessInfo.processInfo.environment, arguments: settings
             ).configuration
             configuration.output = new.output
             let changed = Set(new.texts.keys).union(configuration.texts.keys).filter {

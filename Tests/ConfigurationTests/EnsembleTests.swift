@@ -1,5 +1,7 @@
 import Foundation
+import Jute
 import Testing
+import Zab
 
 @testable import aviary
 
@@ -14,9 +16,9 @@ import Testing
         ("10.0.0.1:65535:2", "10.0.0.1:65535:2:participant"),
     ])
     func `which are printed as the original prints them`(line: String, printed: String) throws {
-        let member = try Configuration.Member(id: 1, parsing: line)
+        let member = try Server(id: 1, parsing: line)
         #expect(member.description == printed)
-        #expect(try Configuration.Member(id: 1, parsing: printed) == member)
+        #expect(try Server(id: 1, parsing: printed) == member)
     }
 
     @Test(arguments: [
@@ -25,7 +27,7 @@ import Testing
         "a:1:2|b:1:2", " :1:2", "h h:1:2", "h:1:2:", "h:१:2",
     ])
     func `and refused when malformed`(line: String) {
-        #expect(throws: BadValue.self) { try Configuration.Member(id: 1, parsing: line) }
+        #expect(throws: MembershipError.self) { try Server(id: 1, parsing: line) }
     }
 
     @Test func `in the order of their numbers, wherever they stand`() throws {
@@ -33,20 +35,20 @@ import Testing
             "server.10=c.localhost:1:2:observer", "server.2=b.localhost:1:2",
             "server.1=a.localhost:1:2;5", "myid=2"
         ).configuration
-        #expect(configuration.ensemble.members.map(\.id) == [1, 2, 10])
-        #expect(configuration.ensemble.voters.map(\.id) == [1, 2])
+        #expect(configuration.members.servers.map(\.id) == [1, 2, 10])
+        #expect(configuration.members.voters == [1, 2])
         #expect(configuration.me?.host == "b.localhost")
         #expect(configuration.me?.quorumAddress.description == "b.localhost:1")
         #expect(configuration.me?.electionAddress.description == "b.localhost:2")
     }
 
-    @Test func `and its text is the one that servers exchange`() {
-        let ensemble = Configuration.Ensemble(members: [
+    @Test func `and its text is the one that servers exchange`() throws {
+        let ensemble = try Membership(servers: [
             .init(id: 1, host: "127.0.0.1", quorumPort: 12881, electionPort: 13881),
             .init(id: 2, host: "127.0.0.1", quorumPort: 12882, electionPort: 13882),
         ])
         #expect(
-            ensemble.text == """
+            String(decoding: ensemble.text, as: UTF8.self) == """
                 server.1=127.0.0.1:12881:13881:participant
                 server.2=127.0.0.1:12882:13882:participant
                 version=0
@@ -58,11 +60,11 @@ import Testing
             "server.1=a.localhost:1:2", "server.2=b.localhost:1:2", "server.3=c.localhost:1:2",
             "server.4=d.localhost:1:2:observer",
             "group.1=1:2", "group.2=3", "weight.2=0", "myid=1"
-        ).configuration.ensemble
-        #expect(ensemble.hierarchy?.groups == [1: [1, 2], 2: [3]])
-        #expect(ensemble.hierarchy?.weights == [1: 1, 2: 0, 3: 1])
+        ).configuration.members
+        #expect(ensemble.groups == [1: [1, 2], 2: [3]])
+        #expect(ensemble.weights == [1: 1, 2: 0, 3: 1])
         #expect(
-            ensemble.text.hasSuffix(
+            String(decoding: ensemble.text, as: UTF8.self).hasSuffix(
                 """
                 server.4=d.localhost:1:2:observer
                 group.1=1:2

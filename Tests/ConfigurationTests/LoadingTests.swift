@@ -1,7 +1,9 @@
 import Gateway
+import Jute
 import Node
 import Storage
 import Testing
+import Zab
 
 @testable import aviary
 
@@ -14,7 +16,7 @@ import Testing
         #expect(configuration.me == nil)
         #expect(configuration.http.address.description == "127.0.0.1:7181")
         #expect(configuration.dataDirectory == "aviary-data")
-        #expect(configuration.ensemble.text.isEmpty)
+        #expect(configuration.members.text.isEmpty)
         #expect(warnings.isEmpty)
     }
 
@@ -64,7 +66,7 @@ import Testing
             arguments: ["--server-3=d.localhost:5:6"]
         ).configuration
         #expect(
-            configuration.ensemble.members.map(\.host) == ["a", "c", "d"].map { $0 + ".localhost" })
+            configuration.members.servers.map(\.host) == ["a", "c", "d"].map { $0 + ".localhost" })
     }
 
     @Test func `flags take their value after a blank or an equals sign, or mean true`() throws {

@@ -1,5 +1,6 @@
 import Gateway
 import Testing
+import Zab
 
 @testable import aviary
 
@@ -72,7 +73,6 @@ import Testing
         ("cluster.name=a", "there is no such key; known keys: cluster.id, cluster.alarmTime"),
         ("ssl.quorum.clientAuth=none", "is not supported yet with a value other than need"),
         ("http.anonymous=admin", "must be one of none, read, write"),
-        ("dynamicConfigFile=x", "is not supported yet"),
         ("digest.enabled=false", "is not supported yet with a value other than true"),
         ("forceSync=no", "is not supported yet with a value other than yes"),
     ])
@@ -106,7 +106,7 @@ import Testing
         (["--http-ports=1"], "--http-ports: is not a flag of Aviary"),
         (["serve"], "serve: is not a flag of Aviary"),
         ([""], ": is not a flag of Aviary"),
-        (["--server-1=a"], "--server-1: server.1=a: must be \(Configuration.Member.form), "),
+        (["--server-1=a"], "--server-1: server.1=a: must be \(Server.form), "),
     ])
     func `the flag`(arguments: [String], expected: String) {
         #expect(refusal(arguments: arguments)?.hasPrefix(expected.trimmingSuffix(", ")) == true)

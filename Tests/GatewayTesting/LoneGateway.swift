@@ -27,8 +27,6 @@ package final class LoneGateway: Sendable {
         node = try Node(
             settings, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         var options = options
-        options.cluster.quorum = .majority(voters: [1])
-        options.cluster.members = [.init(id: 1)]
         options.cluster.dataDirectory = folder
         options.version = "test"
         gateway = Gateway(

@@ -50,7 +50,7 @@ import Testing
         (.noChildrenForEphemerals, .ephemeralParent), (.noAuth, .forbidden),
         (.invalidACL, .badACL), (.badArguments, .badRequest),
         (.sessionExpired, .sessionExpired), (.quotaExceeded, .quota), (.throttledOp, .throttled),
-        (.unimplemented, .unimplemented), (ErrorCode(rawValue: -999), nil),
+        (.unimplemented, .notEnabled), (ErrorCode(rawValue: -999), nil),
     ])
     func `ZooKeeper's errors have their problems`(error: ErrorCode, code: ProblemCode?) {
         #expect(ProblemCode(error) == code)

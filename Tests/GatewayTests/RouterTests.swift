@@ -87,16 +87,6 @@ import Testing
         #expect(problem { try match(.post, "/livez") } == .methodNotAllowed)
     }
 
-    @Test(arguments: [
-        "/v1/cluster/members", "/v1/cluster/members/1",
-        "/v1/cluster/leadership",
-    ])
-    func `what is not built says so`(target: String) {
-        for method in [HTTPMethod.get, .put, .post, .delete] {
-            #expect(problem { try match(method, target) } == .unimplemented)
-        }
-    }
-
     @Test func `conditions of writes are not ignored elsewhere`() {
         #expect(problem { try match(.get, "/v1/znodes/a", ("Prefer", "return=minimal")) } == nil)
         let key = ("Idempotency-Key", "k")

@@ -1,5 +1,7 @@
 import Foundation
+import Jute
 import Testing
+import Zab
 
 @testable import aviary
 
@@ -39,7 +41,7 @@ import Testing
             #expect(configuration.myID == Int64(member.id))
             #expect(configuration.http.address.description == "127.0.0.1:\(member.httpPort)")
             #expect(configuration.dataDirectory == member.folder)
-            #expect(configuration.ensemble.voters.map(\.id) == [1, 2, 3])
+            #expect(configuration.members.voters == [1, 2, 3])
             #expect(configuration.me?.quorumPort == member.quorumPort)
             #expect(configuration.me?.electionPort == member.electionPort)
         }

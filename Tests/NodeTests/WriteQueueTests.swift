@@ -19,7 +19,7 @@ import ZnodeTree
         let history = ChangeHistory(
             files, from: .zero, retention: RetentionPolicy(), windowBytes: 1_000,
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
-        let queue = WriteQueue(history, voters: 1)
+        let queue = WriteQueue(history)
         let write = Write.create("/a", data: [UInt8](repeating: 1, count: 100_000), Creation())
         #expect(queue.admits(write))
 

@@ -15,21 +15,24 @@ import Zab
         ]
     }
 
-    private let repair = Repair(id: 1, quorum: .majority(voters: [1, 2, 3]))
+    private let repair = Repair(id: 1)
+    private let quorum = QuorumVerifier.majority(voters: [1, 2, 3])
 
     @Test func `an outvoted member takes the leader's state, at most once a minute`() {
         var repair = repair
         let expected = Repair.Action.takeLeadersState(
             reason: "a quorum has a different state at \(zxid)")
-        #expect(repair.compare([zxid: 7], with: others(7), now: 0) == nil)
-        #expect(repair.compare([zxid: 8], with: others(7), now: 1) == expected)
-        #expect(repair.compare([zxid: 8], with: others(7), now: 60_000) == nil)
-        #expect(repair.compare([zxid: 8], with: others(7), now: 60_001) == expected)
+        #expect(repair.compare([zxid: 7], with: others(7), quorum: quorum, now: 0) == nil)
+        #expect(repair.compare([zxid: 8], with: others(7), quorum: quorum, now: 1) == expected)
+        #expect(repair.compare([zxid: 8], with: others(7), quorum: quorum, now: 60_000) == nil)
+        #expect(repair.compare([zxid: 8], with: others(7), quorum: quorum, now: 60_001) == expected)
     }
 
     @Test func `an outvoted member keeps its state while the others need it`() {
         var repair = repair
-        #expect(repair.compare([zxid: 8], with: others(7, areSynchronized: false), now: 0) == nil)
+        #expect(
+            repair.compare(
+                [zxid: 8], with: others(7, areSynchronized: false), quorum: quorum, now: 0) == nil)
         #expect(repair.verdict == .outvoted(at: zxid, by: [2, 3]))
     }
 
@@ -38,7 +41,8 @@ import Zab
         var repair = repair
         repair.isMemoryDamaged = true
         let reason = "the state in memory is damaged"
-        let action = repair.compare([zxid: 7], with: others(7, areSynchronized: !isNeeded), now: 0)
+        let action = repair.compare(
+            [zxid: 7], with: others(7, areSynchronized: !isNeeded), quorum: quorum, now: 0)
         #expect(action == (isNeeded ? .restart(reason: reason) : .takeLeadersState(reason: reason)))
         #expect(!repair.isMemoryDamaged)
     }

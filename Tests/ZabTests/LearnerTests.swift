@@ -540,10 +540,11 @@ import Testing
         #expect(follower.status.leader == 3)
         var observer = PeerHarness(id: 4)
         observer.follow(epoch: 1)
-        let effects = observer.receive(.informAndActivate, zxid(1, 1), data: data + [7])
+        let header = TxnHeader(session: .none, cxid: 0, zxid: zxid(1, 1), time: 0, type: .error)
+        let payload = TxnRecord(header: header, txn: .error(.ok), digest: nil).payload
+        let effects = observer.receive(.informAndActivate, zxid(1, 1), data: data + payload)
         #expect(
-            effects.contains(
-                .append(Proposal(zxid: zxid(1, 1), payload: [7]), generation: 0)))
+            effects.contains(.append(Proposal(zxid: zxid(1, 1), payload: payload), generation: 0)))
     }
 
     @Test func `a SYNC holds from the last commit that came before it`() {

@@ -22,13 +22,14 @@ struct PeerHarness {
         log: [Proposal] = [], floor: Zxid = .zero, committed: Zxid = .zero,
         accepted: Epoch = 0, current: Epoch = 0, integrity: Integrity = .trusted,
         limits: History.Limits = History.Limits(), mostLost: Int = .max,
-        ensembleID: EnsembleID? = nil, isNameCommitted: Bool = true, hold: Hold? = nil
+        ensembleID: EnsembleID? = nil, isNameCommitted: Bool = true, hold: Hold? = nil,
+        members: Membership? = nil
     ) {
         peer = Peer(
             id: id,
             ensemble: Ensemble(
                 quorum: .majority(voters: voters), configText: Array("version=0".utf8)),
-            timing: Timing(),
+            memberships: members.map { Memberships(committed: $0) }, timing: Timing(),
             history: History(
                 floor: floor, proposals: log, lastCommitted: committed, limits: limits),
             acceptedEpoch: accepted, currentEpoch: current, integrity: integrity,

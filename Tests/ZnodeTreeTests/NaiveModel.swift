@@ -91,7 +91,7 @@ struct NaiveModel: Equatable {
             for operation in operations {
                 try change(operation, session: session, zxid: zxid, time: time)
             }
-        case .createSession, .closeSession, .deleteContainer:
+        case .createSession, .closeSession, .deleteContainer, .reconfig, .handOver:
             throw .unimplemented
         }
     }

@@ -20,6 +20,9 @@ package final class OriginCheck: Sendable {
     /// dashboard that it has served continues with the other members.
     private let memberURLs = Mutex<[PeerID: String]>([:])
 
+    /// The hosts in the lines `server.N` of the present members.
+    private let memberHosts = Mutex<[String]>([])
+
     package init(hosts: [String] = [], origins: [String] = [], hasTLS: Bool = false) {
         self.hasTLS = hasTLS
         self.hosts = Set(hosts.map { $0.lowercased() })
@@ -31,6 +34,8 @@ package final class OriginCheck: Sendable {
             for member in members { urls[member.id] = member.url?.lowercased() ?? urls[member.id] }
         }
     }
+
+    func note(hosts: [String]) { memberHosts.withLock { $0 = hosts.map { $0.lowercased() } } }
 
     func lastURL(of id: PeerID) -> String? { memberURLs.withLock { $0[id] } }
 
@@ -59,6 +64,7 @@ package final class OriginCheck: Sendable {
             guard let name = OriginCheck.name(ofHost: host),
                 hosts.contains(name) || hosts.contains(host) || name.isLoopbackHost
                     || hosts.contains("*" + name.drop { $0 != "." })
+                    || memberHosts.withLock({ $0.contains(name) })
             else { throw Problem(.misdirected) }
         }
         if !isRead { try checkOrigin(head) }

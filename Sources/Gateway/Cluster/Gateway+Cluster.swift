@@ -68,16 +68,19 @@ extension Gateway {
         let detector = members.watch.detector
         let now = ContinuousClock.now
         let longestSilence = min(options.cluster.quorumPatience, .seconds(4))
-        let configured = options.cluster.members
-        let ids = Set(announcements.keys).union(configured.map(\.id)).union([status.id])
+        // A removed member is shown while it runs. Its announcement stays a little longer.
+        let announced = announcements.keys.filter {
+            !status.allowsChanges || detector.health(of: $0).isUp
+        }
+        let ids = Set(announced).union(status.otherMembers).union([status.id])
         let disk = DiskSpace(of: options.cluster.dataDirectory)
         let ownAlarms = self.members.alarms(status, disk).map(\.rawValue)
         let members = ids.sorted().map { id in
-            let entry = configured.first { $0.id == id }
+            let entry = status.membership[id]
             var member = ClusterMember(
-                id: id, isVoter: options.cluster.quorum.voters.contains(id))
-            member.quorumAddress = entry?.quorumAddress
-            member.electionAddress = entry?.electionAddress
+                id: id, isVoter: status.quorum.voters.contains(id))
+            member.quorumAddress = entry?.quorumAddress.description
+            member.electionAddress = entry?.electionAddress.description
             member.httpAddress = announcements[id].map { self.members.reachable($0.http, id) }
             member.url =
                 announcements[id].map { self.members.url(of: id, $0) } ?? gate.lastURL(of: id)
@@ -110,7 +113,7 @@ extension Gateway {
         let alarms = Set(members.flatMap(\.alarms)).sorted()
         return ClusterView(
             id: options.clusterID ?? node.served.lineage?.name, epoch: status.protocolStatus.epoch,
-            leader: leader, zxid: zxid, members: members, quorum: options.cluster.quorum,
+            leader: leader, zxid: zxid, members: members, quorum: status.quorum,
             alarms: alarms, historyFloor: node.history.floor, recovery: recoveryView(),
             znodes: znodes, sessions: status.sessions)
     }
@@ -139,6 +142,7 @@ extension Gateway {
         members.updateHealth()
         let state = clusterState()
         gate.note(members: state.view.members)
+        gate.note(hosts: node.status.membership.servers.map(\.host))
         let full = state.view.members.filter { $0.alarms.contains(Alarm.noSpace.rawValue) }
         node.note(full: Set(full.map(\.id)))
         let last = watchedClusterTag.withLock { exchange(&$0, with: state.tag) }
@@ -164,7 +168,7 @@ extension Gateway {
             json.member("epoch", status.protocolStatus.epoch)
             json.member("acceptedEpoch", status.acceptedEpoch)
             json.member("currentEpoch", status.currentEpoch)
-            json.member("configVersion", 0)
+            json.member("configVersion", status.membership.version.rawValue)
             json.member("zxid", zxid)
             json.member("logged", status.logged)
             json.member("durable", status.durable)

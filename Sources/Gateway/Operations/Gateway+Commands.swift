@@ -47,7 +47,7 @@ extension Gateway {
         }
     }
 
-    private var isStandalone: Bool { options.cluster.members.first?.quorumAddress == nil }
+    private var isStandalone: Bool { node.status.membership.servers.isEmpty }
     private var serverState: String { isStandalone ? "standalone" : node.status.role.rawValue }
     private var versionLine: String { options.version + "-aviary" }
 
@@ -68,7 +68,7 @@ extension Gateway {
         }
         if isStandalone { return }
         json.member("peer_state", "\(status.role) - \(status.protocolStatus.phase.rawValue)")
-        let voters = options.cluster.quorum.voters
+        let voters = status.quorum.voters
         json.member("quorum_size", voters.count)
         guard status.role == .leading else { return }
         let synchronized = status.learners.filter(\.isActive).map(\.id)
@@ -138,7 +138,7 @@ extension Gateway {
     private func writeLeader(_ json: inout JSONWriter) {
         let status = node.status
         let leader = status.protocolStatus.leader
-        let address = options.cluster.members.first { $0.id == leader }?.quorumAddress ?? ""
+        let address = leader.flatMap { status.membership[$0]?.quorumAddress.description } ?? ""
         json.member("is_leader", status.role == .leading)
         json.member("leader_id", leader)
         json.member(
@@ -147,14 +147,11 @@ extension Gateway {
 
     private func writeVotingView(_ json: inout JSONWriter) {
         json.object("current_config") { json in
-            for member in options.cluster.members {
-                guard let quorum = member.quorumAddress, let election = member.electionAddress,
-                    options.cluster.quorum.voters.contains(member.id)
-                else { continue }
+            for member in node.status.membership.servers where member.role == .participant {
                 json.key(text: "\(member.id)")
                 json.object { json in
-                    json.member("server_addresses", [quorum])
-                    json.member("election_addresses", [election])
+                    json.member("server_addresses", [member.quorumAddress.description])
+                    json.member("election_addresses", [member.electionAddress.description])
                     json.member("client_address", String?.none)
                     json.member("learner_type", "participant")
                 }
@@ -164,12 +161,12 @@ extension Gateway {
 
     private func writeZabState(_ json: inout JSONWriter) {
         let status = node.status
-        let me = options.cluster.members.first { $0.id == node.id }
+        let me = status.membership[node.id]
         json.member("myid", node.id)
         json.member("is_leader", status.role == .leading)
-        json.member("quorum_address", me?.quorumAddress)
-        json.member("election_address", me?.electionAddress)
-        json.member("voting", !isStandalone && options.cluster.quorum.voters.contains(node.id))
+        json.member("quorum_address", me?.quorumAddress.description)
+        json.member("election_address", me?.electionAddress.description)
+        json.member("voting", me?.role == .participant)
         json.member("last_zxid", "0x" + String(status.committed.rawValue, radix: 16))
         json.member("zab_epoch", status.committed.epoch)
         json.member("zab_counter", Int64(status.committed.counter))

@@ -59,7 +59,7 @@ extension Gateway {
     }
 
     private func writePeerMetrics(to text: inout PrometheusText, _ status: NodeStatus) {
-        let peers = options.cluster.members.map(\.id).filter { $0 != node.id }
+        let peers = node.status.otherMembers
         let now = ContinuousClock.now
         let detector = members.watch.detector
         text.family("aviary_peer_up", "Whether another member is alive.")

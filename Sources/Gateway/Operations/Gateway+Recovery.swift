@@ -126,7 +126,7 @@ extension Gateway {
     /// Tells the node to replace its data with the quorum's state, then restarts the node. A second
     /// call is refused.
     private func rebuild(_ document: ReportDocument, because reason: String) throws(Problem) {
-        guard options.cluster.members.count != 1 else {
+        guard !node.status.otherMembers.isEmpty else {
             throw Problem(.notHeld, "No other member has data that could replace this node's data.")
         }
         let desk = node.recovery

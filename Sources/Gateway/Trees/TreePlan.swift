@@ -21,7 +21,7 @@ struct TreePlan: Sendable {
     /// Checks all operations, and refuses those that the leader would refuse. Without this check,
     /// the leader could refuse an operation after a part of the change has been applied.
     ///
-    /// - Throws: `bad-acl`, `bad-path`, `too-large`, and `unimplemented` for a TTL if
+    /// - Throws: `bad-acl`, `bad-path`, `too-large`, and `not-enabled` for a TTL if
     ///   `extendedTypesEnabled` is off.
     init(_ difference: TreeDifference, _ options: GatewayOptions) throws(Problem) {
         self.difference = difference
@@ -58,7 +58,7 @@ struct TreePlan: Sendable {
         guard case .create(let create) = operation else { return }
         guard path.isValid else { throw Problem(.badPath, path: path) }
         if case .ttl = create.mode, !options.extendedTypes {
-            throw Problem(.unimplemented, "extendedTypesEnabled is off.", path: path)
+            throw Problem(.notEnabled, "extendedTypesEnabled is off.", path: path)
         }
         try check(create.acl, path)
     }

@@ -109,7 +109,7 @@ extension Gateway {
     ///   - body: The body. An envelope may have `mode`, `ttl` and `acl`.
     ///   - sequential: Whether ZooKeeper's sequence number is added to the name.
     /// - Returns: Nil if the request says nothing about the creation.
-    /// - Throws: `bad-parameter`, `bad-request`, `bad-session`, `bad-acl`, `unimplemented`.
+    /// - Throws: `bad-parameter`, `bad-request`, `bad-session`, `bad-acl`, `not-enabled`.
     func creation(
         _ call: Call, _ body: ZnodeBody, sequential: Bool = false
     ) throws(Problem) -> Creation? {
@@ -145,7 +145,7 @@ extension Gateway {
                 throw Problem(.badRequest, "The mode persistent-with-ttl needs a ttl.")
             }
             guard options.extendedTypes else {
-                throw Problem(.unimplemented, "TTLs need extendedTypesEnabled.")
+                throw Problem(.notEnabled, "TTLs need extendedTypesEnabled.")
             }
             guard (1...DataTree.longestTTL).contains(ttl.milliseconds) else {
                 throw Problem(.badRequest, "A ttl must be from 1 ms to 34 years.")

@@ -24,6 +24,9 @@ package struct Notification: Equatable, Sendable {
     package var peerEpoch: Epoch
     /// The sender's last committed configuration as UTF-8 text; nil from ZooKeeper before 3.5.
     package var config: [UInt8]?
+    /// A newer configuration that the sender has, and that may be uncommitted; nil if there is
+    /// none, and from ZooKeeper servers.
+    package var proposedConfig: [UInt8]?
     /// The id of the ensemble to which the sender's history belongs; nil if the history has no such
     /// id, or if the sender is a ZooKeeper server.
     package var ensemble: EnsembleID?
@@ -99,13 +102,14 @@ package struct Notification: Equatable, Sendable {
     /// never overflows. Only a faulty server can cause such a high number.
     package static let highestRound: Int64 = 1 << 62
 
-    /// Aviary adds up to four fields after the configuration, in the order of these marks. Each
+    /// Aviary adds up to five fields after the configuration, in the order of these marks. Each
     /// field begins with its mark. ZooKeeper ignores everything after the configuration, and
     /// earlier versions of Aviary ignore everything after the ensemble's id.
     private static let ensembleMark = Array("aviary 1".utf8)
     private static let replacedMark = Array("aviary 2".utf8)
     private static let emptinessMark = Array("aviary 3".utf8)
     private static let standingMark = Array("aviary 4".utf8)
+    private static let proposedMark = Array("aviary 5".utf8)
 
     /// Reads one message without its length prefix.
     ///
@@ -158,6 +162,9 @@ package struct Notification: Equatable, Sendable {
                     try reader.readLong()
                 })
         }
+        if reader.skip(prefix: Notification.proposedMark) {
+            proposedConfig = try reader.readBuffer()
+        }
     }
 
     /// The message without its length prefix, in the form of version 2, followed by Aviary's
@@ -193,6 +200,10 @@ package struct Notification: Equatable, Sendable {
             writer.write(zxid: standing.zxid)
             writer.write(bool: standing.canLead)
             writer.write(vector: standing.reachable) { $0.write(long: $1) }
+        }
+        if let proposedConfig {
+            writer.write(raw: Notification.proposedMark)
+            writer.write(buffer: proposedConfig)
         }
         return writer.bytes
     }

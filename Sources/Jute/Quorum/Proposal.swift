@@ -8,6 +8,12 @@ package struct Proposal: Equatable, Sendable {
         self.zxid = zxid
         self.payload = payload
     }
+
+    /// Whether the transaction changes the members. Its type is the end of its `TxnHeader`.
+    package var isReconfig: Bool {
+        payload.count > 32 && payload[31] == OperationCode.reconfig.rawValue
+            && payload[28..<31].allSatisfy { $0 == 0 }
+    }
 }
 
 // Aviary leaders add a checksum to everything that becomes a part of a learner's data, because

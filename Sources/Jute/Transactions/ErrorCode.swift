@@ -19,6 +19,8 @@ package struct ErrorCode: RawRepresentable, Hashable, Sendable, Error {
     package static let marshallingError = ErrorCode(rawValue: -5)
     package static let unimplemented = ErrorCode(rawValue: -6)
     package static let badArguments = ErrorCode(rawValue: -8)
+    package static let newConfigNoQuorum = ErrorCode(rawValue: -13)
+    package static let reconfigInProgress = ErrorCode(rawValue: -14)
     package static let noNode = ErrorCode(rawValue: -101)
     package static let noAuth = ErrorCode(rawValue: -102)
     package static let badVersion = ErrorCode(rawValue: -103)
@@ -28,6 +30,7 @@ package struct ErrorCode: RawRepresentable, Hashable, Sendable, Error {
     package static let sessionExpired = ErrorCode(rawValue: -112)
     package static let invalidACL = ErrorCode(rawValue: -114)
     package static let sessionMoved = ErrorCode(rawValue: -118)
+    package static let reconfigDisabled = ErrorCode(rawValue: -123)
     package static let quotaExceeded = ErrorCode(rawValue: -125)
     package static let throttledOp = ErrorCode(rawValue: -127)
 }

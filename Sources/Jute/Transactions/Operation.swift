@@ -15,6 +15,9 @@ package enum Operation: Equatable, Sendable {
     /// Deletes an empty container or an expired znode with a TTL. Only the leader itself requests
     /// this.
     case deleteContainer(path: ZnodePath)
+    indirect case reconfig(ReconfigOperation)
+    /// Asks the leader to give its role to another server. Only an Aviary leader can do this.
+    case handOver(to: PeerID)
 
     package var code: OperationCode {
         switch self {
@@ -27,6 +30,8 @@ package enum Operation: Equatable, Sendable {
         case .createSession: .createSession
         case .closeSession: .closeSession
         case .deleteContainer: .deleteContainer
+        case .reconfig: .reconfig
+        case .handOver: .handOver
         }
     }
 }
@@ -106,6 +111,10 @@ extension Operation {
             self = .createSession(timeoutMs: try reader.readInt())
         case .closeSession where !insideMulti:
             self = .closeSession
+        case .reconfig where !insideMulti:
+            self = .reconfig(try ReconfigOperation(from: &reader))
+        case .handOver where !insideMulti:
+            self = .handOver(to: try reader.readLong())
         case .multi where !insideMulti:
             self = .multi(try Operation.multi(from: &reader))
         default:
@@ -162,6 +171,10 @@ extension Operation {
             break
         case .deleteContainer(let path):
             writer.write(path: path)
+        case .reconfig(let request):
+            request.write(to: &writer)
+        case .handOver(let successor):
+            writer.write(long: successor)
         }
     }
 }

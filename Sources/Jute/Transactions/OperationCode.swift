@@ -22,6 +22,8 @@ package struct OperationCode: RawRepresentable, Hashable, Sendable {
     package static let createContainer = OperationCode(rawValue: 19)
     package static let deleteContainer = OperationCode(rawValue: 20)
     package static let createTTL = OperationCode(rawValue: 21)
+    /// Only Aviary has this request. No transaction has this type.
+    package static let handOver = OperationCode(rawValue: 1_001)
     package static let createSession = OperationCode(rawValue: -10)
     package static let closeSession = OperationCode(rawValue: -11)
     package static let error = OperationCode(rawValue: -1)

@@ -12,7 +12,7 @@ package import Zab
 /// Used only on the replica's thread.
 package struct SpaceGuard {
     private let id: PeerID
-    private let quorum: QuorumVerifier
+    var quorum: QuorumVerifier
     private let room: DiskRoom?
     /// The most memory that the tree may need.
     private let mostTreeBytes: Int

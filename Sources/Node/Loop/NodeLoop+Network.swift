@@ -12,7 +12,7 @@ extension NodeLoop {
     func connectTransports() {
         election?.onMessage = { [unowned self] sender, message in
             // Any host can send messages with new ids, so only configured members are remembered.
-            if settings.election?.peers[sender] != nil { heardInElections[sender] = now }
+            if election?.peers[sender] != nil { heardInElections[sender] = now }
             do throws(JuteError) {
                 let notification = try Notification(message: message)
                 step(.notification(notification, from: sender))
@@ -43,7 +43,7 @@ extension NodeLoop {
     }
 
     private func dial(_ leader: PeerID) {
-        guard let address = settings.quorumAddresses[leader] else {
+        guard let address = quorumAddresses[leader] else {
             return logger.error("server \(leader) was elected and is not in the configuration")
         }
         heardFromLeader = nil
@@ -165,6 +165,17 @@ extension NodeLoop {
         }
     }
 
+    private func saveMembers(_ committed: Membership, _ announced: Membership?) {
+        let start = now
+        store("the members cannot be saved") { () throws(StorageError) in
+            try storage.directory.save(committed: committed, announced: announced)
+        }
+        step(.wasBusy(for: now - start))
+        let voters = Set(committed.voters).listed
+        let remark = committed[settings.id] == nil ? "; this node is no member, and can stop" : ""
+        logger.notice("members of version \(committed.version): the voters are \(voters)\(remark)")
+    }
+
     private func saveEpoch(
         _ failure: String, _ change: (inout EpochStore) throws(StorageError) -> Void
     ) {
@@ -191,7 +202,9 @@ extension NodeLoop: ReplicaEnvironment {
         case .discardSnapshot:
             storage.discardReceived()
         case .roleEnded(let ending):
-            logger.warning("\(ending.reason)")
+            logger.log(level: ending.successor == nil ? .warning : .notice, "\(ending.reason)")
+        case .membersChanged(let servers):
+            membersChanged(servers)
         case .metStranger(let server, let ensemble):
             logger.error(
                 """
@@ -247,6 +260,8 @@ extension NodeLoop: ReplicaEnvironment {
             store("the integrity of the history cannot be saved") { () throws(StorageError) in
                 try storage.directory.noteLoss(.through(zxid))
             }
+        case .saveMembers(let committed, let announced):
+            saveMembers(committed, announced)
         case .trustHistory:
             store("the integrity of the history cannot be saved") { () throws(StorageError) in
                 try storage.directory.clearLoss()

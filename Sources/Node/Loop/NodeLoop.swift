@@ -40,6 +40,9 @@ final class NodeLoop {
     let election: ElectionTransport?
     let listener: QuorumListener
     var leaderConnection: LeaderConnection?
+    var quorumAddresses: [PeerID: PeerAddress]
+
+    private var endOfFormerHosts: Scheduled<Void>?
 
     private var isBatchOpen = false
     var timer: Scheduled<Void>?
@@ -111,7 +114,8 @@ final class NodeLoop {
                 room, logger: logger, comeBack: { desk.restartNow() },
                 makeRoom: { shared.post { loop, replica in loop.makeRoom(replica) } })
         }
-        writeQueue = WriteQueue(history, voters: settings.ensemble.voters.count)
+        writeQueue = WriteQueue(history)
+        quorumAddresses = settings.quorumAddresses
         // A ZooKeeper follower that has received a state reads nothing until it has written its own
         // snapshot. Meanwhile, the next transactions wait in the listener, so its limit must be
         // high.
@@ -125,7 +129,41 @@ final class NodeLoop {
             peer: opened.peer, served: served, options: settings.replica, environment: self,
             random: SystemRandomNumberGenerator(), clock: Node.wallClock,
             exactAfter: opened.exactAfter, sinceSnapshot: opened.sinceSnapshot)
+        membersChanged(opened.peer.state.memberships?.servers)
+    }
+
+    /// Called at the start, and whenever the members have changed.
+    ///
+    /// - Parameter servers: The servers that the protocol may talk to; nil for static members.
+    func membersChanged(_ servers: [Server]?) {
+        if let servers {
+            let byID = Dictionary(uniqueKeysWithValues: servers.map { ($0.id, $0) })
+            election?.peers = byID.mapValues { PeerAddress($0.electionAddress) }
+            quorumAddresses = byID.mapValues { PeerAddress($0.quorumAddress) }
+            acceptCertificates(for: servers.map(\.host))
+        }
+        spaceGuard.quorum = quorum
+        writeQueue.voters = quorum.voters.count
         publishStatus(now)
+    }
+
+    /// Replaces the hosts that certificates of members may be for. The host of a removed member is
+    /// accepted for another `initLimit`, so that this member can answer its last requests.
+    private func acceptCertificates(for hosts: [String]) {
+        guard let tls = settings.election?.tls else { return }
+        // At the start, `tls` has the hosts of the configuration, which may be out of date.
+        let former = endOfFormerHosts == nil ? [] : tls.hostNames
+        tls.accept(hosts: hosts + former)
+        endOfFormerHosts?.cancel()
+        let time = settings.timing.tickTime * settings.timing.initLimit
+        endOfFormerHosts = eventLoop.scheduleTask(in: .milliseconds(time)) {
+            tls.accept(hosts: hosts)
+        }
+    }
+
+    /// The quorum of the committed members.
+    private var quorum: QuorumVerifier {
+        replica?.peer.state.memberships?.committed.quorum ?? settings.ensemble.quorum
     }
 
     var now: Milliseconds { monotonicMillis() }
@@ -193,7 +231,7 @@ final class NodeLoop {
         let followers = Set(replica.peer.learners.filter { $0.isActive }.map { $0.id })
         guard now - since >= patienceIfUnfit,
             isSlow
-                ? settings.ensemble.quorum.isQuorum(followers)
+                ? quorum.isQuorum(followers)
                 : spaceGuard.prefersOtherLeader(among: followers)
         else { return }
         // This server may be elected again, if only its history is complete. So the next time, it
@@ -297,6 +335,8 @@ final class NodeLoop {
         shared.publish(
             NodeStatus(
                 id: peer.state.id, protocolStatus: protocolStatus,
+                membership: peer.state.memberships?.committed ?? settings.membership,
+                quorum: quorum, allowsChanges: peer.state.memberships != nil,
                 committed: served.read { $0.lastApplied },
                 logged: peer.state.history.lastLogged, durable: peer.state.history.durable,
                 acceptedEpoch: peer.state.acceptedEpoch, currentEpoch: peer.state.currentEpoch,

@@ -25,7 +25,8 @@ final class WriteQueue {
     private var small = CircularBuffer<Waiting>()
     private var large = CircularBuffer<Waiting>()
     private let underWay = BytesUnderWay()
-    private let mostBytesUnderWay: Int
+    /// The number of voters. They share the limit for data in progress.
+    var voters = 1
 
     /// A write with at least this much data is large. Only large writes are counted.
     private static let largeWrite = 64 << 10
@@ -34,15 +35,11 @@ final class WriteQueue {
     /// How long a small write usually waits while too much of the history is not on the disk.
     private static let longestSmallDelay: Milliseconds = 250
 
-    /// - Parameters:
-    ///   - history: The history of this node.
-    ///   - voters: The number of voters. They share the limit for data in progress.
-    init(_ history: ChangeHistory, voters: Int) {
-        self.history = history
-        mostBytesUnderWay = WriteQueue.mostBytes / max(1, voters)
-    }
+    init(_ history: ChangeHistory) { self.history = history }
 
-    private var hasRoom: Bool { underWay.count.load(ordering: .relaxed) < mostBytesUnderWay }
+    private var hasRoom: Bool {
+        underWay.count.load(ordering: .relaxed) < WriteQueue.mostBytes / max(1, voters)
+    }
 
     var isEmpty: Bool { small.isEmpty && large.isEmpty }
 
@@ -51,7 +48,7 @@ final class WriteQueue {
     /// Whether a write can be submitted without waiting.
     func admits(_ write: Write) -> Bool {
         switch write {
-        case .createSession, .closeSession, .barrier: true
+        case .createSession, .closeSession, .barrier, .changeMembers, .handOver: true
         case .put, .create, .delete, .setACL, .transaction:
             !history.isBehind
                 && (WriteQueue.isLarge(write) ? large.isEmpty && hasRoom : small.isEmpty)

@@ -57,6 +57,8 @@ package struct PeerHealth: Equatable, Sendable {
 /// The protocol does not use the results. They are for operators and their programs.
 package struct FailureDetector: Sendable {
     private struct Memory {
+        /// Since this time, the server is a member. Earlier silence does not count.
+        let knownSince: ContinuousClock.Instant
         var health = PeerHealth()
         /// The time when the member began to report that it receives nothing from this node.
         var deafSince: ContinuousClock.Instant?
@@ -76,7 +78,6 @@ package struct FailureDetector: Sendable {
 
     /// `syncLimit` ticks. Every failure is detected within this time.
     let patience: Duration
-    private let beginning: ContinuousClock.Instant
     private var lastLook: ContinuousClock.Instant
     /// Silence before this time does not count: this node itself was paused then, or had not
     /// started yet.
@@ -85,7 +86,6 @@ package struct FailureDetector: Sendable {
 
     init(patience: Duration, now: ContinuousClock.Instant) {
         self.patience = patience
-        beginning = now
         lastLook = now
         listeningSince = now
     }
@@ -98,7 +98,8 @@ package struct FailureDetector: Sendable {
     /// Whether a member has been silent for so long that the members should be polled more often.
     var suspectsFailure: Bool {
         memories.values.contains { memory in
-            memory.health.isUp && lastLook - (memory.health.heardAt ?? beginning) > patience / 2
+            memory.health.isUp
+                && lastLook - (memory.health.heardAt ?? memory.knownSince) > patience / 2
         }
     }
 
@@ -113,10 +114,12 @@ package struct FailureDetector: Sendable {
     ) -> [HealthChange] {
         // If this node itself was paused, the silence of the other members is counted from now on.
         if now - lastLook > patience / 2 { listeningSince = now }
+        let knownSince = lastLook
         lastLook = now
+        memories = memories.filter { evidence[$0.key] != nil }
         var changes: [HealthChange] = []
         for (peer, found) in evidence.sorted(by: { $0.key < $1.key }) {
-            var memory = memories[peer] ?? Memory()
+            var memory = memories[peer] ?? Memory(knownSince: knownSince)
             let before = memory.health
             memory.health = verdict(found, &memory, now)
             memory.health.heardAt = found.heardAt
@@ -124,7 +127,9 @@ package struct FailureDetector: Sendable {
             if failure != before.failure {
                 if let failure {
                     memory.counts[failure, default: 0] += 1
-                    if before.failure == nil { memory.failedAt = found.heardAt ?? beginning }
+                    if before.failure == nil {
+                        memory.failedAt = found.heardAt ?? memory.knownSince
+                    }
                 }
                 let since = memory.failedAt ?? now
                 changes.append(HealthChange(peer: peer, failure: failure, after: now - since))
@@ -151,14 +156,14 @@ package struct FailureDetector: Sendable {
         memory.deafSince = found.isDeaf ? memory.deafSince ?? now : nil
         memory.disconnectedSince =
             found.isConnected ? nil : memory.disconnectedSince ?? now
-        let silence = now - max(found.heardAt ?? beginning, listeningSince)
+        let silence = now - max(found.heardAt ?? memory.knownSince, listeningSince)
         if isGone(found, memory, now), found.heardAt != nil || silence >= patience {
             return PeerHealth(failure: .gone)
         }
         // Members are polled four times within `patience`. After three missing answers, a member
         // counts as failed.
         if silence >= patience * 3 / 4 {
-            let heard = found.heardAt ?? beginning
+            let heard = found.heardAt ?? memory.knownSince
             // The silent member still runs if another member has heard it much more recently than
             // this node has. A small difference shows nothing, because the members poll at
             // different moments.

@@ -12,7 +12,7 @@ extension Members {
         let status = node.status
         let reports = datedReports
         let addresses = lastKnown.addresses
-        let others = Set(options.members.map(\.id)).union(reports.keys).subtracting([node.id])
+        let others = Set(status.otherMembers).union(reports.keys).subtracting([node.id])
         var evidence: [PeerID: PeerEvidence] = [:]
         for peer in others {
             evidence[peer] = self.evidence(
@@ -91,7 +91,7 @@ extension Members {
     package func writeHealth(to json: inout JSONWriter) {
         let reports = datedReports
         let now = ContinuousClock.now
-        json.objects("peers", options.members.map(\.id).filter { $0 != node.id }) { json, peer in
+        json.objects("peers", node.status.otherMembers) { json, peer in
             let health = watch.detector.health(of: peer)
             json.member("id", peer)
             json.member("up", health.isUp)

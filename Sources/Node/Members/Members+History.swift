@@ -105,13 +105,12 @@ extension Members {
     package func mayBeElsewhere(historyAfter zxid: Zxid) -> Bool {
         let reports = poller.reports
         let recently = ContinuousClock.now - Members.longestSilence
-        return options.members.contains { member in
-            guard member.id != node.id else { return false }
-            guard let report = reports[member.id], let receivedAt = report.receivedAt else {
+        return node.status.otherMembers.contains { member in
+            guard let report = reports[member], let receivedAt = report.receivedAt else {
                 return startedAt > recently
             }
             guard receivedAt > recently,
-                let told = parsed(report, of: member.id),
+                let told = parsed(report, of: member),
                 let floor = told.historyFloor
             else { return false }
             return floor <= zxid && zxid <= told.zxid

@@ -3,7 +3,7 @@ package import PeerTransport
 import Replica
 package import Storage
 package import Synchronization
-package import Zab
+import Zab
 package import ZnodeTree
 
 /// What this node knows about the other members, from HTTP and from the protocol: their health,
@@ -12,10 +12,6 @@ package import ZnodeTree
 /// ZAB does not use this information.
 package final class Members: Sendable {
     package struct Options: Sendable {
-        /// The members of the configuration, by id.
-        package var members: [Member] = []
-        /// Decides which members are a quorum.
-        package var quorum = QuorumVerifier.majority(voters: [])
         /// `syncLimit` ticks. Every failure is detected within this time. If a node has had no
         /// quorum for a longer time, it counts as stranded.
         package var quorumPatience = Duration.seconds(10)
@@ -29,22 +25,6 @@ package final class Members: Sendable {
         package var tls: MemberTLS?
 
         package init() {}
-
-        /// One line `server.N` of the configuration.
-        package struct Member: Equatable, Sendable {
-            package var id: PeerID
-            /// `host:port`; nil for a node that stands alone.
-            package var quorumAddress: String?
-            package var electionAddress: String?
-
-            package init(
-                id: PeerID, quorumAddress: String? = nil, electionAddress: String? = nil
-            ) {
-                self.id = id
-                self.quorumAddress = quorumAddress
-                self.electionAddress = electionAddress
-            }
-        }
     }
 
     let node: any NodeInterface
@@ -72,7 +52,7 @@ package final class Members: Sendable {
         self.node = node
         self.options = options
         self.backups = backups
-        repair = Mutex(Repair(id: node.id, quorum: options.quorum))
+        repair = Mutex(Repair(id: node.id))
         client = PeerClient(tls: options.tls) { node.served.secrets.first }
         poller = PeerPoller(path: "/v1/node", patience: options.quorumPatience)
         watch = PeerMonitor(patience: options.quorumPatience)
@@ -83,7 +63,10 @@ package final class Members: Sendable {
         tasks.start(pause: .seconds(1), of: self) { $0.compareDigests() }
         tasks.start(pause: options.scrubInterval, of: self) { await $0.scrub() }
         poller.start(
-            addresses: { [weak self] in self.map { $0.lastKnown.merge($0.addresses) } ?? [:] },
+            addresses: { [weak self] in
+                self.map { $0.lastKnown.merge($0.addresses, members: $0.node.status.otherMembers) }
+                    ?? [:]
+            },
             isInHurry: { [weak self] in
                 guard let self else { return false }
                 return self.lastKnown.isUnsettled(self.node.standing.role)
@@ -133,10 +116,10 @@ package final class Members: Sendable {
     /// replaced, because another machine would understand it as its own address.
     package func reachable(_ http: String, _ id: PeerID) -> String {
         for wildcard in ["0.0.0.0:", "[::]:"] where http.hasPrefix(wildcard) {
-            guard let quorum = options.members.first(where: { $0.id == id })?.quorumAddress,
-                let colon = quorum.lastIndex(of: ":")
+            guard let host = node.status.membership[id]?.host,
+                let port = Int(http.dropFirst(wildcard.count))
             else { return http }
-            return quorum[..<colon] + ":" + http.dropFirst(wildcard.count)
+            return HostPort(host: host, port: port).description
         }
         return http
     }
@@ -150,13 +133,18 @@ extension Members {
     /// Compares this node's digests with the other members' digests. If a quorum has a different
     /// state, starts a repair.
     func compareDigests() {
-        guard node.status.isSynchronized else { return }
+        let status = node.status
+        guard status.isSynchronized else { return }
         let own = node.digests
         let others = datedReports.filter(\.value.poll.isReachable).mapValues {
             Repair.Report(digests: $0.report.digests, isSynchronized: $0.report.isSynchronized)
         }
         let (former, action, verdict) = repair.withLock {
-            ($0.verdict, $0.compare(own, with: others, now: monotonicMillis()), $0.verdict)
+            (
+                $0.verdict,
+                $0.compare(own, with: others, quorum: status.quorum, now: monotonicMillis()),
+                $0.verdict
+            )
         }
         switch verdict {
         case .undecided(let zxid) where verdict != former:
@@ -206,12 +194,15 @@ final class LastKnown: Sendable {
 
     var addresses: [PeerID: String] { state.withLock { $0.addresses } }
 
-    /// - Parameter addresses: The addresses that are published now.
+    /// - Parameters:
+    ///   - addresses: The addresses that are published now.
+    ///   - members: The other members.
     /// - Returns: These addresses, and the last known address of each member that publishes no
     ///   address now.
-    func merge(_ addresses: [PeerID: String]) -> [PeerID: String] {
+    func merge(_ addresses: [PeerID: String], members: [PeerID]) -> [PeerID: String] {
         state.withLock { state in
-            state.addresses.merge(addresses) { _, new in new }
+            state.addresses = state.addresses.filter { members.contains($0.key) }
+                .merging(addresses) { _, new in new }
             return state.addresses
         }
     }

@@ -107,6 +107,7 @@ package final class PeerPoller: Sendable {
     ) -> [(PeerID, String)] {
         let now = ContinuousClock.now
         return state.withLock { state in
+            state.reports = state.reports.filter { addresses[$0.key] != nil }
             var due: [(PeerID, String)] = []
             for (peer, address) in addresses.sorted(by: { $0.key < $1.key }) {
                 guard !state.underWay.contains(peer) else { continue }

@@ -84,7 +84,8 @@ extension Write {
         switch self {
         case .put, .create, .setACL: .value
         case .delete: .deletion
-        case .transaction, .createSession, .closeSession, .barrier: .transaction
+        case .transaction, .createSession, .closeSession, .barrier, .changeMembers, .handOver:
+            .transaction
         }
     }
 }

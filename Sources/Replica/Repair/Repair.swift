@@ -31,27 +31,25 @@ package struct Repair: Sendable {
     package var isMemoryDamaged = false
 
     private let id: PeerID
-    private let quorum: QuorumVerifier
     private var pausesUntil = Milliseconds.min
 
     /// The shortest time between two repairs. Without it, a repair that does not help would be
     /// repeated all the time.
     private static let pause: Milliseconds = 60_000
 
-    package init(id: PeerID, quorum: QuorumVerifier) {
-        self.id = id
-        self.quorum = quorum
-    }
+    package init(id: PeerID) { self.id = id }
 
     /// Compares the digests of a synchronized member with those of the other members.
     ///
     /// - Parameters:
     ///   - own: This member's digests, by zxid.
     ///   - others: The reports of the members that this member can reach.
+    ///   - quorum: The quorum of the members.
     ///   - now: The time.
     /// - Returns: The repair that must begin now; nil if there is none.
     package mutating func compare(
-        _ own: [Zxid: UInt64], with others: [PeerID: Report], now: Milliseconds
+        _ own: [Zxid: UInt64], with others: [PeerID: Report], quorum: QuorumVerifier,
+        now: Milliseconds
     ) -> Action? {
         verdict = DigestVerdict(
             own: own, others: others.mapValues(\.digests), id: id, quorum: quorum)

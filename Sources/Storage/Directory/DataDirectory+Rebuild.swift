@@ -7,10 +7,14 @@ extension DataDirectory {
     /// Saves the order to replace the data with the quorum's state. The next start carries it out.
     /// Durable on return.
     ///
-    /// - Parameter keepsPromises: Whether to keep the epochs. False if the data belong to another
-    ///   ensemble.
+    /// - Parameter keepsPromises: Whether to keep the epochs and the members. False if the data
+    ///   belong to another ensemble.
     /// - Throws: `.disk`.
     package func orderRebuild(keepingPromises keepsPromises: Bool) throws(StorageError) {
+        if !keepsPromises {
+            try disk.removeIfPresent(dataDirectory + "/" + FileNames.members)
+            try disk.syncDirectory(dataDirectory)
+        }
         try order(keepsPromises ? "quorum" : "quorum-without-promises")
     }
 

@@ -59,6 +59,7 @@ package final class DataDirectory: Sendable {
     /// The folders of logs and snapshots. Only one folder if they are the same.
     let folders: [String]
     package let initializePath: String
+    let dataDirectory: String
     let logDirectory: String
     /// The loss that was found when the directory was opened: `.unknown` or nil. It is `.unknown`
     /// if the identity is damaged or missing in one of the folders, and other files may be missing
@@ -85,6 +86,7 @@ package final class DataDirectory: Sendable {
         _ configuration: Configuration, on disk: any Disk, readOnly: Bool = false
     ) throws(StorageError) {
         logDirectory = configuration.logDirectory ?? configuration.dataDirectory
+        dataDirectory = configuration.dataDirectory
         isReadOnly = readOnly
         isReplicated = configuration.isReplicated
         preallocationBytes = configuration.preallocationBytes

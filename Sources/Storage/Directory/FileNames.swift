@@ -5,7 +5,7 @@ package import Jute
 /// - Source: docs/internals/files.md, "Names" and "Files of Aviary".
 package enum FileNames {
     /// The folder in `dataDir` and in `dataLogDir` that contains the files that are listed here,
-    /// except `initialize` and `myid`.
+    /// except `initialize`, `myid` and `aviary.members`.
     package static let version = "version-2"
     package static let setAside = "aviary-detached"
     package static let lock = "aviary.lock"
@@ -30,6 +30,7 @@ package enum FileNames {
     /// separate folder.
     package static let logFolder = "aviary.logdir"
     package static let initialize = "initialize"
+    package static let members = "aviary.members"
     package static let myID = "myid"
     static let temporarySuffix = ".tmp"
     /// Beside each folder in `aviary-detached` is a file with the same name and this suffix. It

@@ -199,6 +199,12 @@ package struct Restoration: Sendable {
     private func successor() -> DataTree {
         let base = Zxid(epoch: epoch, counter: 0)
         var successor = tree
+        // The new ensemble has the members of its configuration. Members with a higher version than
+        // 0 would replace them.
+        let members = tree.find(SystemPath.config).flatMap { tree.data(of: $0) } ?? []
+        if !members.isEmpty, !members.suffix(2).elementsEqual("=0".utf8) {
+            successor.setConfig(text: [], mtime: 0)
+        }
         var txn = Txn.error(.ok)
         if let lineage = Lineage(in: tree), let stat = tree.stat(of: SystemPath.lineage) {
             let next = lineage.replaced(

@@ -30,6 +30,13 @@ struct Election: Sendable {
     /// server cannot lead, and votes only for candidates whose history ends here or later. Nil if
     /// nothing was lost, or if the end is unknown.
     private let leastSupported: Bound?
+    /// Whether this server is allowed to follow a leader that has no quorum without this server.
+    ///
+    /// False if this server does not know what it has lost. Such a server may have forgotten its
+    /// promise to a newer leader. If it then followed an older leader, the older leader could get a
+    /// quorum again. If the members can change, the same is true of an observer, because it can be
+    /// a voter without knowing it.
+    private let promisesCount: Bool
 
     private(set) var logicalClock: Int64
     private(set) var proposal: Vote
@@ -71,6 +78,9 @@ struct Election: Sendable {
         timing = state.timing
         self.initialVote = initialVote
         leastSupported = state.bound
+        promisesCount =
+            state.integrity == .trusted || leastSupported != nil
+            || (!state.isVoter && state.memberships == nil)
         absent = state.absent
         patienceEnds = state.leaderlessSince + timing.electionPatience
         self.logicalClock = logicalClock
@@ -283,15 +293,6 @@ struct Election: Sendable {
         }
         return statements[leader]?.state == .leading
             && quorum.isQuorum(promisesCount ? supporters.union([id]) : supporters)
-    }
-
-    /// Whether this server is allowed to follow a leader that has no quorum without this server.
-    ///
-    /// False if this server does not know what it has lost. Such a server may have forgotten its
-    /// promise to a newer leader. If it then followed an older leader, the older leader could get a
-    /// quorum again.
-    private var promisesCount: Bool {
-        initialVote.zxid != .untrusted || leastSupported != nil
     }
 
     private func supporters(

@@ -79,11 +79,11 @@ extension Leader {
         followers[connection]?.acknowledged = max(follower.acknowledged, zxid)
     }
 
-    /// The zxid of the next proposal; nil if this leader is not established yet.
+    /// The zxid of the next proposal; nil if this leader is not established yet, or hands over.
     ///
     /// - Throws: When the counter of this epoch is used up (ZOOKEEPER-1277).
     func zxidOfNextProposal() throws(RoleEnded) -> Zxid? {
-        guard isEstablished else { return nil }
+        guard isEstablished, handover == nil else { return nil }
         guard nextZxid.counter < UInt32.max else { throw RoleEnded("the counter is used up") }
         return nextZxid
     }
@@ -100,6 +100,7 @@ extension Leader {
             sendProposal(proposal, checksum, connection, &state)
         }
         state.append(proposal)
+        if proposal.isReconfig, !state.mayLead(state.id) { handOver(to: nil, state) }
     }
 
     mutating func logged(_ state: inout PeerState) throws(RoleEnded) {
@@ -119,20 +120,39 @@ extension Leader {
         }
         guard let limit else { return }
         while let next = state.history.firstUncommitted, next.zxid <= limit {
-            lazy var checksum = next.checksum
-            for connection in connections {
-                guard let follower = followers[connection], follower.isForwarding else {
-                    continue
-                }
-                let packet =
-                    follower.observes
-                    ? QuorumPacket(
-                        .inform, zxid: next.zxid, data: next.payload, identities: checksum)
-                    : QuorumPacket(.commit, zxid: next.zxid)
-                state.perform(.send(packet, connection))
-            }
+            guard let designated = designatedLeader(after: next.zxid, state) else { return }
+            sendCommit(of: next, naming: designated, &state)
             answerOrderedSyncs(behind: next.zxid, &state)
             state.deliverNext()
+            if handover != nil, !state.history.hasUncommitted { name(successor: designated, state) }
+            // The later transactions need only a quorum of the new members.
+            if next.isReconfig { return commit(&state) }
+        }
+    }
+
+    /// - Parameters:
+    ///   - proposal: The transaction.
+    ///   - designated: The server that leads after this transaction.
+    ///   - state: This server's state.
+    private func sendCommit(
+        of proposal: Proposal, naming designated: PeerID, _ state: inout PeerState
+    ) {
+        lazy var checksum = proposal.checksum
+        let (zxid, isReconfig) = (proposal.zxid, proposal.isReconfig)
+        for connection in connections {
+            guard let follower = followers[connection], follower.isForwarding else { continue }
+            var packet =
+                follower.observes
+                ? QuorumPacket(.inform, zxid: zxid, data: proposal.payload, identities: checksum)
+                : QuorumPacket(.commit, zxid: zxid)
+            // A ZooKeeper server accepts an activation only for a change of the members.
+            if isReconfig || (designated != state.id && !follower.isOriginal) {
+                var data = JuteWriter()
+                data.write(long: designated)
+                packet.kind = follower.observes ? .informAndActivate : .commitAndActivate
+                packet.data = data.bytes + (packet.data ?? [])
+            }
+            state.perform(.send(packet, connection))
         }
     }
 }

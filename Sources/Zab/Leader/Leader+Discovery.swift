@@ -20,7 +20,12 @@ extension Leader {
         if let id = info.id, state.strangers[id] != nil {
             return close(connection, "it has the data of another ensemble", &state)
         }
-        guard info.configVersion <= 0 else {
+        // A version with the counter 0 is not a change. Aviary servers have it after a restore.
+        let version = Zxid(rawValue: info.configVersion)
+        guard
+            version <= state.memberships?.newest.version ?? .zero
+                || (info.followsChanges && version.beginsEpoch)
+        else {
             return close(connection, "its configuration is newer", &state)
         }
         let accepted = packet.zxid.epoch
@@ -40,8 +45,12 @@ extension Leader {
         }
         followers[connection]?.id = id
         followers[connection]?.observes = packet.kind == .observerInfo
+        followers[connection]?.followsChanges = info.followsChanges
         followers[connection]?.stage = .introduced
-        guard state.ensemble.voters.contains(id), packet.kind == .followerInfo else { return }
+        // If the members can change, every follower can become a voter.
+        guard state.ensemble.voters.contains(id) || state.memberships != nil,
+            packet.kind == .followerInfo
+        else { return }
         state.highestPromiseHeard = max(state.highestPromiseHeard, accepted)
         guard let epoch else {
             introduced.insert(id)
@@ -74,7 +83,12 @@ extension Leader {
         } catch {
             return close(connection, "malformed ACKEPOCH", &state)
         }
+        let isStatic = !told.isOriginals && followers[connection]?.followsChanges == false
+        guard !isStatic || state.memberships?.hasChanged != true else {
+            return close(connection, "the members have changed: it needs reconfigEnabled", &state)
+        }
         followers[connection]?.isOriginal = told.isOriginals
+        followers[connection]?.isStatic = isStatic
         if told.currentEpoch != -1, case .promising = phase {
             let end = Bound(epoch: told.currentEpoch, zxid: packet.zxid)
             guard end <= initialEnd else {

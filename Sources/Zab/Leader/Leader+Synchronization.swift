@@ -107,11 +107,13 @@ extension Leader {
             sendCommitted(
                 state.history.entries(after: sent, through: committed), connection, &state)
         }
+        // At UPTODATE, the learner takes these members as committed.
+        let members = isEstablished ? nil : state.memberships?.newest.text
         state.perform(
             .send(
                 QuorumPacket(
                     .newLeader, zxid: Zxid(epoch: epoch, counter: 0),
-                    data: state.ensemble.configText),
+                    data: members ?? state.ensemble.configText),
                 connection))
         followers[connection]?.synchronizedThrough = committed
         followers[connection]?.stage = .synchronizing

@@ -14,6 +14,7 @@ extension Leader {
         if !isEstablished, state.now >= phaseDeadline {
             throw RoleEnded("no quorum joined within the initLimit")
         }
+        try checkHandover(&state)
         if state.now >= nextPing {
             nextPing = state.now + state.timing.pingInterval
             pingFollowers(&state)

@@ -42,6 +42,10 @@ struct Leader: Sendable {
         var observes = false
         /// Whether the learner is a ZooKeeper server.
         var isOriginal = false
+        /// See `LearnerInfo.followsChanges`.
+        var followsChanges = false
+        /// Whether the learner is known to be an Aviary server with static members.
+        var isStatic = false
         var stage = Stage.connected
         /// Whether the learner has given a promise that can count for the quorum of a new epoch.
         var hasPromised = false
@@ -101,6 +105,9 @@ struct Leader: Sendable {
     /// SYNCs of ZooKeeper servers. Each is answered right after the commit of `zxid`.
     var orderedSyncs: Deque<(zxid: Zxid, connection: LearnerConnection)> = []
 
+    /// Set when this leader begins to give its role to another server.
+    var handover: Handover?
+
     var phaseDeadline: Milliseconds
     var nextPing: Milliseconds
     var nextQuorumCheck: Milliseconds
@@ -114,7 +121,9 @@ struct Leader: Sendable {
 
     init(_ state: inout PeerState) {
         initialEnd = state.end
-        highestAcceptedEpoch = max(state.acceptedEpoch, state.highestPromiseHeard)
+        // The next change of the members must have a higher version, even if all data were lost.
+        let epochOfMembers = state.memberships?.newest.version.epoch ?? 0
+        highestAcceptedEpoch = max(state.acceptedEpoch, state.highestPromiseHeard, epochOfMembers)
         phaseDeadline = state.now + state.timing.introductionPeriod
         nextPing = state.now + state.timing.pingInterval
         nextQuorumCheck = state.now + state.timing.tickTime
@@ -144,7 +153,7 @@ struct Leader: Sendable {
     }
 
     var nextDeadline: Milliseconds {
-        min(nextPing, nextQuorumCheck, isEstablished ? .max : phaseDeadline)
+        min(nextPing, nextQuorumCheck, isEstablished ? handover?.deadline ?? .max : phaseDeadline)
     }
 
     /// Connections in a fixed order. The order of a dictionary differs in every process.
@@ -161,7 +170,8 @@ struct Leader: Sendable {
         _ connection: LearnerConnection, _ state: inout PeerState
     ) throws(RoleEnded) {
         noteSilence(of: connection, &state)
-        followers[connection] = nil
+        let id = followers.removeValue(forKey: connection)?.id
+        if let id, id == handover?.successor { throw endOfHandover }
         if isEstablished { try checkQuorum(state) }
     }
 
@@ -291,7 +301,16 @@ struct Leader: Sendable {
         while state.history.hasUncommitted {
             state.deliverNext()
         }
+        state.updateMembers { members in
+            members.commit(members.newest)
+            members.forgetRumors()
+        }
         activateFollowers(&state)
+        // This server was elected only because it has a change that removes it, or because it has
+        // the newest history. The followers need a moment to receive UPTODATE.
+        if !state.mayLead(state.id) {
+            handover = Handover(deadline: state.now + state.timing.finalizeWait)
+        }
     }
 
     private mutating func activateFollowers(_ state: inout PeerState) {

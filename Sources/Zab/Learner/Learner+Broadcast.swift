@@ -5,6 +5,14 @@ extension Learner {
     mutating func beginBroadcast(_ epoch: Epoch, _ state: inout PeerState) {
         phase = .broadcast(epoch)
         heard(state)
+        let committed = max(commitReceived, Zxid(epoch: epoch, counter: 0))
+        state.updateMembers { [leaderMembers] members in
+            // A ZooKeeper leader also sends a change that it has only proposed.
+            if let leaderMembers, leaderMembers.version <= committed {
+                members.commit(leaderMembers)
+            }
+            members.forgetRumors()
+        }
         if hasSnapshot { state.perform(.serveSnapshot) }
         acknowledge(Zxid(epoch: epoch, counter: 0), &state)
         deliverCommitted(&state)
@@ -15,13 +23,15 @@ extension Learner {
     ) throws(RoleEnded) {
         switch packet.kind {
         case .proposal:
-            try takeLive(proposal(packet), &state)
+            try takeLive(proposal(packet, state), &state)
         case .commit, .commitAndActivate:
             try commitLive(packet.zxid, &state)
+            if packet.kind == .commitAndActivate { try activate(packet, &state) }
         case .inform, .informAndActivate:
-            let proposal = try proposal(packet)
+            let proposal = try proposal(packet, state)
             try takeLive(proposal, &state)
             try commitLive(proposal.zxid, &state)
+            if packet.kind == .informAndActivate { try activate(packet, &state) }
         case .ping:
             state.perform(
                 .answerPing(
@@ -55,6 +65,21 @@ extension Learner {
         }
         commitReceived = zxid
         deliverCommitted(&state)
+    }
+
+    /// Handles a commit that changes the members or the leader.
+    private func activate(_ packet: QuorumPacket, _ state: inout PeerState) throws(RoleEnded) {
+        // With static members, a ZooKeeper leader's activation is an ordinary commit
+        // (ZOOKEEPER-3829).
+        guard isLedByAviary || state.memberships != nil else { return }
+        state.updateMembers { $0.commit(through: packet.zxid) }
+        var reader = JuteReader(packet.data ?? [])
+        guard let designated = try? reader.readLong(), state.mayLead(designated) else {
+            // The leader has no successor. If it must go, it closes the connection.
+            return
+        }
+        guard designated != leader else { return }
+        throw RoleEnded("server \(designated) takes over the leadership", successor: designated)
     }
 
     private func receiveRevalidation(

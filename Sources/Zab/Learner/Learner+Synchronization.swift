@@ -8,11 +8,11 @@ extension Learner {
     ) throws(RoleEnded) {
         switch packet.kind {
         case .proposal:
-            try take(proposal(packet), &state)
+            try take(proposal(packet, state), &state)
         case .commit, .commitAndActivate:
             try commit(packet.zxid, &state)
         case .inform, .informAndActivate:
-            let proposal = try proposal(packet)
+            let proposal = try proposal(packet, state)
             try take(proposal, &state)
             try commit(proposal.zxid, &state)
         case .newLeader:
@@ -22,6 +22,9 @@ extension Learner {
             guard packet.zxid == Zxid(epoch: epoch, counter: 0) else {
                 throw RoleEnded("NEWLEADER of \(packet.zxid) in epoch \(epoch)")
             }
+            let members = Membership(ifValid: packet.data)
+            leaderMembers = members
+            state.updateMembers { $0.announce(members) }
             // First, everything received so far must be durable. Then currentEpoch is saved. Only
             // then is NEWLEADER acknowledged (rule 1 in quorum-protocol.md).
             phase = .synchronization(epoch, .persisting(state.history.lastLogged))
@@ -36,17 +39,20 @@ extension Learner {
         }
     }
 
-    func proposal(_ packet: QuorumPacket) throws(RoleEnded) -> Proposal {
-        guard let data = packet.data else { throw RoleEnded("\(packet.kind) without data") }
-        guard packet.kind == .informAndActivate else {
-            let proposal = Proposal(zxid: packet.zxid, payload: data)
-            try check(proposal, packet.identities ?? [])
-            return proposal
+    func proposal(_ packet: QuorumPacket, _ state: PeerState) throws(RoleEnded) -> Proposal {
+        guard var data = packet.data else { throw RoleEnded("\(packet.kind) without data") }
+        if packet.kind == .informAndActivate {
+            // The data begin with the id of the designated leader. Then comes the transaction.
+            guard data.count > 8 else { throw RoleEnded("\(packet.kind) is too short") }
+            data.removeFirst(8)
         }
-        // The data begin with the id of the designated leader (8 bytes), which is only used for
-        // reconfiguration (ZOOKEEPER-3829). Then comes the transaction.
-        guard data.count > 8 else { throw RoleEnded("\(packet.kind) is too short") }
-        return Proposal(zxid: packet.zxid, payload: Array(data.dropFirst(8)))
+        let proposal = Proposal(zxid: packet.zxid, payload: data)
+        try check(proposal, packet.identities ?? [])
+        // With the old members, this server could later lead beside another leader.
+        if state.memberships != nil, proposal.isReconfig, Membership(setBy: proposal) == nil {
+            throw RoleEnded("transaction \(proposal.zxid) sets members that Aviary cannot use")
+        }
+        return proposal
     }
 
     /// Checks a proposal before it is logged. The reason: if a server has to apply an unreadable
@@ -171,6 +177,7 @@ extension Learner {
         }
         hasSnapshot = true
         state.history.restart(at: zxid, leaderEnds ?? EpochEnds())
+        state.updateMembers { $0.truncate(after: .zero) }
         commitReceived = zxid
         acknowledged = zxid
         phase = .synchronization(epoch, .collecting)

@@ -32,6 +32,9 @@ struct Learner: Sendable {
     }
 
     let leader: PeerID
+    /// Whether this server gets only committed transactions, and acknowledges none. If the members
+    /// can change, an observer gets and acknowledges everything, like a voter, and the leader does
+    /// not count it. So it can become a voter without a new connection.
     let observes: Bool
     var phase: Phase = .connecting(retryAt: nil)
     var synchronizedBy: Status.Synchronization?
@@ -46,6 +49,8 @@ struct Learner: Sendable {
     var losesTransactions = false
     /// The ends of the epochs in the leader's history; nil for a ZooKeeper leader.
     var leaderEnds: EpochEnds?
+    /// The members in NEWLEADER.
+    var leaderMembers: Membership?
     /// Whether the ACKEPOCH on this connection asked for the leader's whole state.
     var asksForSnapshot = false
     /// The last COMMIT received. Invariant: never behind `history.lastCommitted`.
@@ -59,7 +64,7 @@ struct Learner: Sendable {
 
     init(leader: PeerID, state: inout PeerState) {
         self.leader = leader
-        observes = !state.isVoter
+        observes = !state.isVoter && state.memberships == nil
         commitReceived = state.history.lastCommitted
         acknowledged = state.history.lastCommitted
         connectUntil = state.now + state.timing.leaderConnectPeriod
@@ -95,6 +100,9 @@ struct Learner: Sendable {
             throw refusal ?? RoleEnded("leader \(leader) is silent")
         }
         if case .connecting(let retryAt?) = phase, state.now >= retryAt {
+            guard state.ensemble.voters.contains(leader) else {
+                throw RoleEnded("server \(leader) is no longer a voter")
+            }
             phase = .connecting(retryAt: nil)
             state.perform(.connect(to: leader))
         }
@@ -116,7 +124,9 @@ struct Learner: Sendable {
         guard case .connecting = phase else { throw RoleEnded("connected twice") }
         phase = .discovery
         heard(state)
-        let info = LearnerInfo(id: state.id)
+        let version = state.memberships?.committed.version
+        var info = LearnerInfo(id: state.id, configVersion: version?.rawValue ?? 0)
+        info.followsChanges = version != nil
         state.perform(
             .sendToLeader(
                 QuorumPacket(

@@ -213,7 +213,7 @@ extension RequestPreparer {
     }
 
     /// The znode after all outstanding changes.
-    private func znode(
+    func znode(
         at path: ArraySlice<UInt8>, _ tree: DataTree
     ) throws(ErrorCode) -> SpeculativeZnode {
         guard let znode = outstanding.znode(at: path, over: tree) else { throw .noNode }

@@ -138,7 +138,22 @@ package struct RequestPreparer: Sendable {
             try createSession(timeoutMs: timeoutMs, request, tree)
         case .closeSession: closeSession(request, tree)
         case .deleteContainer(let path): try deleteContainer(path, request, tree)
+        case .reconfig(let change):
+            try administering(
+                .reconfig(path: SystemPath.config, data: change.members, version: -1), request, tree
+            )
+        case .handOver: try administering(.multi([]), request, tree)
         }
+    }
+
+    /// Returns `txn` if the client may write `/zookeeper/config`. The digest does not include this
+    /// znode, so no outstanding change is needed.
+    private mutating func administering(
+        _ txn: Txn, _ request: Request, _ tree: DataTree
+    ) throws(ErrorCode) -> Txn {
+        try requireSession(request, tree)
+        try require(.write, on: try znode(at: SystemPath.config.bytes[...], tree), request)
+        return txn
     }
 
     /// Prepares a multi. Either all of its operations are applied or none. If one fails, the record
@@ -220,7 +235,8 @@ extension Operation {
     fileprivate var mayStandInMulti: Bool {
         switch self {
         case .create, .delete, .setData, .check: true
-        case .setACL, .multi, .createSession, .closeSession, .deleteContainer: false
+        case .setACL, .multi, .createSession, .closeSession, .deleteContainer, .reconfig, .handOver:
+            false
         }
     }
 }

@@ -1,5 +1,6 @@
 import Client
 import Jute
+import Zab
 
 extension Configuration {
     /// Combines a file, environment variables and flags.
@@ -18,10 +19,7 @@ extension Configuration {
     static func load(
         file: String? = nil, environment: [String: String] = [:], arguments: [String] = []
     ) throws(ConfigurationError) -> (configuration: Configuration, warnings: [String]) {
-        var draft = Draft()
-        if let file { try draft.read(PropertiesFile(reading: file), named: file) }
-        try draft.read(environment: environment)
-        try draft.read(arguments: arguments)
+        var draft = try Draft(file: file, environment: environment, arguments: arguments)
         let configuration = try draft.finished()
         return (configuration, draft.warnings)
     }
@@ -29,7 +27,7 @@ extension Configuration {
     /// Every key, in groups with titles.
     static var reference: [(title: String, keys: [ConfigurationKey])] {
         let families = [
-            ("server.N", nil, "server N: \(Member.form)"),
+            ("server.N", nil, "server N: \(Server.form)"),
             ("group.G", nil, "servers of group G of a hierarchical quorum: N:N…"),
             ("weight.N", "1", "weight of server N in its group"),
         ].map { name, defaultText, summary in
@@ -53,6 +51,15 @@ extension Configuration {
 }
 
 extension Draft {
+    /// Reads all values, as `Configuration.load` describes it.
+    init(
+        file: String?, environment: [String: String], arguments: [String]
+    ) throws(ConfigurationError) {
+        if let file { try read(PropertiesFile(reading: file), named: file) }
+        try read(environment: environment)
+        try read(arguments: arguments)
+    }
+
     mutating func read(_ properties: PropertiesFile, named file: String) throws(ConfigurationError)
     {
         var seen: [String: Int] = [:]
@@ -168,28 +175,12 @@ extension Draft {
     /// Applies the value of a key `server.N`, `group.G` or `weight.N`. Returns false for other
     /// keys.
     private mutating func applyFamily(_ name: String, _ value: String) throws(BadValue) -> Bool {
-        let parts = name.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 2, Self.families.contains(String(parts[0])) else { return false }
-        guard let number = Int(decimal: parts[1]), 0...254 ~= number || parts[0] == "group" else {
-            throw BadValue("the number in the key must be from 0 to 254")
+        do throws(MembershipError) {
+            return try lines.read(name, value)
+        } catch {
+            throw BadValue(error.problem)
         }
-        switch parts[0] {
-        case "server":
-            members[PeerID(number)] = try .init(id: PeerID(number), parsing: value)
-        case "group":
-            let texts = value.split(separator: ":", omittingEmptySubsequences: false)
-            let ids = texts.compactMap { Int(decimal: $0) }
-            guard ids.count == texts.count else {
-                throw BadValue("must be server numbers separated by colons")
-            }
-            groups[Int64(number)] = ids.map { PeerID($0) }
-        default:
-            weights[PeerID(number)] = try ValueFormat.number(0...1_000_000)(value)
-        }
-        return true
     }
-
-    private static let families = ["server", "group", "weight"]
 
     private static func key(_ name: String) -> ConfigurationKey? {
         ConfigurationKey.all.first { $0.name == name }
@@ -201,7 +192,7 @@ extension Draft {
         if let key = ConfigurationKey.all.first(where: { spelling($0.name) == text }) {
             return key.name
         }
-        for family in families {
+        for family in MembershipLines.families {
             let start = spelling(family + ".")
             if text.hasPrefix(start), let number = Int(decimal: text.dropFirst(start.count)) {
                 return "\(family).\(number)"

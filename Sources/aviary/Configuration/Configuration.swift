@@ -3,6 +3,7 @@ import Jute
 import Logging
 import Storage
 import TLS
+import Zab
 
 /// The configuration of one member. All values have been checked, and missing values are replaced
 /// by their defaults.
@@ -20,6 +21,7 @@ struct Configuration: Sendable {
 
     var timing = Timing()
     var sessions = Sessions()
+    var members = Membership()
     var ensemble = Ensemble()
     var http = HTTP()
     var quorumTLS = QuorumTLS()
@@ -34,15 +36,29 @@ struct Configuration: Sendable {
     var texts: [String: String] = [:]
 
     /// The value of `peerType`. It must be the same as the role in this member's server line.
-    var peerType: Member.Role?
+    var peerType: Server.Role?
     /// The value of `clientPort`. It must differ from the other ports of this member.
     var clientPort: Int?
 
     /// This member's entry in the ensemble; nil for a single node.
-    var me: Member? { ensemble[myID] }
+    var me: Server? { members[myID] }
 }
 
 extension Configuration {
+    /// How this member takes part in the ensemble.
+    struct Ensemble: Sendable {
+        /// Whether the members can change at run time (`reconfigEnabled`).
+        var allowsChanges = false
+        /// A file with the lines `server.N` (`dynamicConfigFile`).
+        var membersFile: String?
+        /// Whether to listen on every address of the machine, not only on the address in the server
+        /// line (`quorumListenOnAllIPs`).
+        var listensOnAllAddresses = false
+        /// How many times to try to bind the election port (`electionPortBindRetry`). There is one
+        /// attempt each second. Nil means that there is no limit.
+        var bindAttempts: Int? = 3
+    }
+
     /// Timeouts between servers. They should be the same on every member.
     struct Timing: Sendable {
         /// The unit of every timeout between servers (`tickTime`).

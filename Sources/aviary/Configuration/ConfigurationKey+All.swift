@@ -1,4 +1,5 @@
 import Gateway
+import Jute
 import Logging
 import Node
 import Storage
@@ -44,6 +45,12 @@ extension ConfigurationKey {
             "cluster.id", .name, \.gateway.clusterID,
             "name of the ensemble; data of another one is refused"),
         .init("peerType", .role, \.peerType, "participant or observer, as the server line says"),
+        .init(
+            "reconfigEnabled", .flag, \.ensemble.allowsChanges, default: "false",
+            "whether the members can change at run time; must be the same on all members"),
+        .init(
+            "dynamicConfigFile", .path, \.ensemble.membersFile,
+            "file with the server lines, as ZooKeeper writes it; it is only read"),
         .init(
             "quorumListenOnAllIPs", .flag, \.ensemble.listensOnAllAddresses, default: "false",
             "listen for other servers on every address"),
@@ -190,8 +197,6 @@ extension ConfigurationKey {
 
     private static let unsupported: [ConfigurationKey] = [
         .init("quorum.auth.enableSasl", onlySupporting: "false", "SASL between servers"),
-        .init("dynamicConfigFile", onlySupporting: nil, "file of the server lines"),
-        .init("reconfigEnabled", onlySupporting: "false", "change of the server lines"),
         .init("multiAddress.enabled", onlySupporting: "false", "several addresses of a server"),
         .init("oraclePath", onlySupporting: nil, "oracle of an ensemble of two"),
         .init("localSessionsEnabled", onlySupporting: "false", "sessions known to one server only"),

@@ -1,5 +1,7 @@
 import Gateway
+import Jute
 import TLS
+import Zab
 
 // A node is safe by default. It starts without TLS only if no other machine can reach it, or if the
 // operator has said so.
@@ -22,7 +24,7 @@ extension Draft {
         if configuration.http.clientCheck != .none {
             try require("http.tls.clientCA", for: "http.tls.clientAuth")
         }
-        if configuration.http.clientAuth == .need, configuration.ensemble.members.count > 1,
+        if configuration.http.clientAuth == .need, configuration.members.servers.count > 1,
             !configuration.quorumTLS.isOn
         {
             throw error(
@@ -66,7 +68,7 @@ extension Draft {
     /// alarms.
     private mutating func warnOfLoopback() {
         guard let me = configuration.me else { return }
-        let areElsewhere = configuration.ensemble.members.contains {
+        let areElsewhere = configuration.members.servers.contains {
             $0.host != me.host && !$0.quorumAddress.isLoopback
         }
         guard areElsewhere else { return }
@@ -78,7 +80,7 @@ extension Draft {
     private mutating func checkQuorumAddresses() throws(ConfigurationError) {
         let (ensemble, tls) = (configuration.ensemble, configuration.quorumTLS)
         guard configuration.me != nil, !tls.isOn || tls.acceptsBoth else { return }
-        let remote = ensemble.members.first { !$0.quorumAddress.isLoopback }
+        let remote = configuration.members.servers.first { !$0.quorumAddress.isLoopback }
         guard remote != nil || ensemble.listensOnAllAddresses else { return }
         let danger =
             "anyone who reaches the ports of the server lines can read and change everything"

@@ -1,14 +1,14 @@
 import Foundation
 import Gateway
 import Jute
+import Storage
+import Zab
 
 /// A configuration that is being read. Some values can only be computed or checked when all keys
 /// have been read.
 struct Draft {
     var configuration = Configuration()
-    var members: [PeerID: Configuration.Member] = [:]
-    var groups: [Int64: [PeerID]] = [:]
-    var weights: [PeerID: Int] = [:]
+    var lines = MembershipLines()
     /// Where the value of each key comes from, for error messages. If a key has several values,
     /// this is the origin of the value that is used.
     var origins: [String: String] = [:]
@@ -61,12 +61,37 @@ extension Draft {
         }
     }
 
+    /// Like `finished`, for a node that is about to join these members.
+    mutating func finished(
+        joining members: Membership, as id: PeerID
+    ) throws(ConfigurationError) -> Configuration {
+        guard lines.isEmpty, configuration.ensemble.membersFile == nil else {
+            throw ConfigurationError(problem: "a node that joins must have no lines server.N")
+        }
+        try readLines(members.text, from: "the ensemble")
+        configuration.myID = id
+        origins["myid"] = origins["myid"] ?? "the ensemble"
+        try allowChanges(because: "a node that joins")
+        return try finished()
+    }
+
     private mutating func finishEnsemble() throws(ConfigurationError) {
-        configuration.ensemble.members = members.values.sorted { $0.id < $1.id }
-        try checkMembers()
-        configuration.ensemble.hierarchy = try hierarchy()
+        try readMembersFiles()
+        do throws(MembershipError) {
+            if !lines.isEmpty { configuration.members = try lines.membership() }
+        } catch {
+            throw self.error(error.key, error.problem)
+        }
+        let voters = configuration.members.voters.count
+        if voters > 0, voters.isMultiple(of: 2), configuration.members.version == .zero {
+            warnings.append(
+                "\(voters) participants survive no more failures than \(voters - 1) would")
+        }
         configuration.myID = try identity()
-        guard let me = configuration.me else { return }
+        guard let me = configuration.me else {
+            if !configuration.ensemble.allowsChanges { return }
+            throw error("reconfigEnabled", "needs a line server.N, even for a single node")
+        }
         if let peerType = configuration.peerType, peerType != me.role {
             throw error(
                 "peerType",
@@ -74,84 +99,70 @@ extension Draft {
         }
     }
 
-    private mutating func checkMembers() throws(ConfigurationError) {
-        let ensemble = configuration.ensemble
-        guard let first = ensemble.members.first else { return }
-        guard !ensemble.voters.isEmpty else {
-            throw error("server.\(first.id)", "at least one server must be a participant")
+    /// Reads `dynamicConfigFile`. If there are no server lines at all, takes those that the node has
+    /// saved.
+    private mutating func readMembersFiles() throws(ConfigurationError) {
+        if let path = configuration.ensemble.membersFile {
+            let text = try reading(path) { try String(contentsOfFile: path, encoding: .utf8) }
+            let used = text.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("#") }
+            try readLines(Array(used.joined(separator: "\n").utf8), from: path)
+            // Static members always have the version 0.
+            if !configuration.ensemble.allowsChanges { lines.version = .zero }
         }
-        var taken: [HostPort: String] = [:]
-        for member in ensemble.members {
-            let key = "server.\(member.id)"
-            for address in [member.quorumAddress, member.electionAddress] {
-                if let other = taken.updateValue(key, forKey: address) {
-                    throw error(key, "\(address) is already used by \(other)")
-                }
-            }
-        }
-        let voters = ensemble.voters.count
-        if voters.isMultiple(of: 2) {
-            warnings.append(
-                "\(voters) participants survive no more failures than \(voters - 1) would")
+        // If the file cannot be read, the node reports this when it opens its data.
+        guard let saved = try? SavedMembers(in: configuration.dataDirectory, on: PosixDisk())
+        else { return }
+        let path = configuration.dataDirectory + "/" + FileNames.members
+        try allowChanges(because: path)
+        if lines.isEmpty { try readLines(saved.committed, from: path) }
+    }
+
+    private mutating func readLines(_ text: [UInt8], from origin: String) throws(ConfigurationError)
+    {
+        do throws(MembershipError) {
+            try lines.read(text)
+        } catch {
+            throw ConfigurationError(origin: origin, key: error.key, problem: error.problem)
         }
     }
 
-    /// The groups and weights of a hierarchical quorum; nil if a quorum is a majority.
-    ///
-    /// - Source: docs/internals/quorum-protocol.md, "Quorums".
-    private func hierarchy() throws(ConfigurationError) -> Configuration.Ensemble.Hierarchy? {
-        guard !groups.isEmpty else {
-            if let id = weights.keys.min() {
-                throw error("weight.\(id)", "has no effect without group lines")
-            }
-            return nil
+    private mutating func allowChanges(because reason: String) throws(ConfigurationError) {
+        guard configuration.ensemble.allowsChanges || origins["reconfigEnabled"] == nil else {
+            throw error("reconfigEnabled", "is false, but \(reason) needs true")
         }
-        let voters = configuration.ensemble.voters.map(\.id)
-        var groupOf: [PeerID: Int64] = [:]
-        for (group, ids) in groups.sorted(by: { $0.key < $1.key }) {
-            for id in ids {
-                guard voters.contains(id) else {
-                    throw error("group.\(group)", "server.\(id) is not a participant")
-                }
-                if let other = groupOf.updateValue(group, forKey: id) {
-                    throw error("group.\(group)", "server.\(id) is in group.\(other) already")
-                }
-            }
+        configuration.ensemble.allowsChanges = true
+    }
+
+    private var identityPath: String { configuration.dataDirectory + "/" + FileNames.myID }
+
+    /// The value of the key `myid` or of the file `myid`; nil if there is neither.
+    func givenIdentity() throws(ConfigurationError) -> PeerID? {
+        let stored = try Self.storedIdentity(identityPath)
+        let given = origins["myid"] == nil ? nil : configuration.myID
+        if let given, let stored, stored != given {
+            throw error("myid", "is \(given), but \(identityPath) says \(stored)")
         }
-        for id in voters where groupOf[id] == nil {
-            throw error("server.\(id)", "must be in exactly one group")
-        }
-        for id in weights.keys.sorted() where groupOf[id] == nil {
-            throw error("weight.\(id)", "server.\(id) is not a participant")
-        }
-        let everyWeight = Dictionary(uniqueKeysWithValues: voters.map { ($0, weights[$0] ?? 1) })
-        guard everyWeight.values.contains(where: { $0 > 0 }) else {
-            throw error(
-                "weight.\(voters[0])", "at least one participant must have a weight above 0")
-        }
-        return .init(groups: groups.mapValues { Set($0) }, weights: everyWeight)
+        return given ?? stored
     }
 
     private func identity() throws(ConfigurationError) -> PeerID {
-        let path = configuration.dataDirectory + "/myid"
-        let stored = try Self.storedIdentity(path)
-        let given = origins["myid"] == nil ? nil : configuration.myID
-        if let given, let stored, stored != given {
-            throw error("myid", "is \(given), but \(path) says \(stored)")
-        }
-        let members = configuration.ensemble.members
-        guard let id = given ?? stored else {
+        let members = configuration.members.servers
+        guard let id = try givenIdentity() else {
             guard members.isEmpty else {
                 throw ConfigurationError(
-                    origin: path, problem: "is missing; it must contain the number of this server")
+                    origin: identityPath,
+                    problem: "is missing; it must contain the number of this server")
             }
             return 1
         }
-        guard members.isEmpty || configuration.ensemble[id] != nil else {
+        guard members.isEmpty || configuration.members[id] != nil else {
             let known = members.map { "server.\($0.id)" }.joined(separator: ", ")
-            let problem = "there is no server.\(id), only \(known)"
-            guard given == nil else { throw error("myid", problem) }
-            throw ConfigurationError(origin: "\(path):1", problem: problem)
+            let wasRemoved = configuration.members.version > .zero
+            let problem =
+                "there is no server.\(id), only \(known)"
+                + (wasRemoved ? "; if this node was removed, `aviary join` adds it again" : "")
+            guard origins["myid"] == nil else { throw error("myid", problem) }
+            throw ConfigurationError(origin: "\(identityPath):1", problem: problem)
         }
         return id
     }

@@ -15,7 +15,7 @@ import Zab
 
 extension NodeSettings {
     init(_ configuration: Configuration, tls: MemberTLS? = nil) {
-        let members = configuration.ensemble.members
+        let members = configuration.members.servers
         let me = configuration.me
         let listensEverywhere = configuration.ensemble.listensOnAllAddresses
         func listening(_ address: HostPort) -> PeerAddress {
@@ -26,11 +26,14 @@ extension NodeSettings {
         self.init(
             id: configuration.myID,
             ensemble: Ensemble(
-                quorum: QuorumVerifier(configuration),
-                configText: Array(configuration.ensemble.text.utf8)),
+                quorum: members.isEmpty
+                    ? .majority(voters: [configuration.myID]) : configuration.members.quorum,
+                configText: configuration.members.text),
             directory: DataDirectory.Configuration(
                 dataDirectory: configuration.dataDirectory,
                 logDirectory: configuration.separateLogDirectory))
+        membership = configuration.members
+        allowsChanges = configuration.ensemble.allowsChanges
         directory.preallocationBytes = configuration.log.preallocationBytes
         directory.reserveBytes = configuration.log.reserveBytes
 
@@ -125,12 +128,12 @@ extension GatewayOptions {
         access.anonymous = http.anonymous ?? (isPrivate ? .write : Role.none)
         access.trustsLocalClients =
             isPrivate && http.anonymous == nil && http.token == nil && http.clientAuthorities == nil
-        hosts += [http.address.host, machineName()] + configuration.ensemble.members.map(\.host)
+        hosts += [http.address.host, machineName()] + configuration.members.servers.map(\.host)
         if !http.address.isLoopback { hosts += ownAddresses() }
         sessionTimeout =
             configuration.sessions.minimumTimeout...configuration.sessions.maximumTimeout
         cluster.quorumPatience = configuration.timing.syncTimeout
-        cluster.quorum = QuorumVerifier(configuration)
+        allowsRemoteMembers = configuration.quorumTLS.isOn || configuration.quorumTLS.isInsecure
         cluster.dataDirectory = configuration.dataDirectory
         tick = configuration.timing.tick
         logDirectory = configuration.dataLogDirectory
@@ -142,34 +145,6 @@ extension GatewayOptions {
             ("gnutls", gnutlsVersion),
             ("nettle", nettleVersion),
         ]
-        cluster.members = configuration.ensemble.members.map { member in
-            Members.Options.Member(
-                id: member.id, quorumAddress: "\(member.quorumAddress)",
-                electionAddress: "\(member.electionAddress)")
-        }
-        if cluster.members.isEmpty {
-            cluster.members = [Members.Options.Member(id: configuration.myID)]
-        }
-    }
-}
-
-extension PeerAddress {
-    fileprivate init(_ address: HostPort) {
-        self.init(host: address.host, port: address.port)
-    }
-}
-
-extension QuorumVerifier {
-    init(_ configuration: Configuration) {
-        let ensemble = configuration.ensemble
-        if let hierarchy = ensemble.hierarchy {
-            self = .hierarchical(
-                groups: hierarchy.groups, weights: hierarchy.weights.mapValues(Int64.init))
-        } else if ensemble.members.isEmpty {
-            self = .majority(voters: [configuration.myID])
-        } else {
-            self = .majority(voters: Set(ensemble.voters.map(\.id)))
-        }
     }
 }
 

@@ -1,5 +1,6 @@
 import Foundation
 import Jute
+import Zab
 
 /// How to read one kind of value, and how to describe it in an error message.
 struct ValueFormat<Value>: Sendable {
@@ -116,7 +117,7 @@ extension ValueFormat where Value == Duration? {
     }
 }
 
-extension ValueFormat where Value == Configuration.Member.Role {
+extension ValueFormat where Value == Server.Role {
     static var role: Self {
         ValueFormat(allowed: "participant or observer") { .init(rawValue: $0.lowercased()) }
     }

@@ -114,6 +114,7 @@ struct LocalEnsemble: Equatable, Sendable {
             dataDir=\(member.folder.replacing("\\", with: "\\\\"))
             http.port=\(member.httpPort)
             log.format=text
+            reconfigEnabled=true
             \(servers.joined())\(tls ?? "")
             """
     }

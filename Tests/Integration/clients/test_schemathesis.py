@@ -38,6 +38,15 @@ expected-statuses = ["2xx", "3xx", "4xx", "503"]
 # These succeed only on a held node. recovery/test_held_nodes.py tests them.
 NEED_A_HELD_NODE = {"GET /v1/recovery/report", "PUT /v1/recovery/flag"}
 
+# Random changes would end the ensemble, so its members are static. ensembles/test_reconfiguration.py
+# tests these.
+CHANGE_THE_ENSEMBLE = {
+    "POST /v1/cluster/members",
+    "PATCH /v1/cluster/members/{member}",
+    "DELETE /v1/cluster/members/{member}",
+    "POST /v1/cluster/leadership",
+}
+
 
 @pytest.fixture
 def run(make_ensemble, tmp_path):
@@ -85,7 +94,7 @@ def run(make_ensemble, tmp_path):
 def test_examples_limits_and_methods(run):
     """There is no time limit, so a slow machine checks as much as a fast one."""
     succeeded = run("--phases", "examples,coverage")
-    assert _operations() - succeeded <= NEED_A_HELD_NODE
+    assert _operations() - succeeded <= NEED_A_HELD_NODE | CHANGE_THE_ENSEMBLE
 
 
 def test_random_requests_and_sequences(run):

@@ -122,19 +122,6 @@ class TestBrowsers:
             http.request("GET", "/v1/znodes", headers={"Host": host}).expect(200)
 
 
-class TestNotBuiltYet:
-    @pytest.mark.parametrize(
-        ("method", "target"),
-        [
-            ("GET", "/v1/cluster/members"),
-            ("POST", "/v1/cluster/leadership"),
-        ],
-    )
-    def test_says_so(self, http, method, target):
-        body = None if method == "GET" else b"{}"
-        http.request(method, target, body).problem(501, "unimplemented", outcome="not-applied")
-
-
 class TestCompression:
     def test_long_json_is_compressed_on_request(self, http, base):
         http.put(znode(base), "x" * 2_000).expect(200)

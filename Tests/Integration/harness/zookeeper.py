@@ -10,6 +10,10 @@ from pathlib import Path
 from .processes import Process
 from .waiting import eventually
 
+# A client with these credentials may do everything.
+SUPER_USER = "super:test"
+_SUPER_DIGEST = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
+
 _JARS = Path("/usr/share/java")
 _NEEDED = [
     "zookeeper.jar",
@@ -68,7 +72,10 @@ class JavaServer:
             _java(
                 "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                 self.config,
-                properties={"zookeeper.extendedTypesEnabled": "true"},
+                properties={
+                    "zookeeper.extendedTypesEnabled": "true",
+                    "zookeeper.DigestAuthenticationProvider.superDigest": _SUPER_DIGEST,
+                },
             ),
             self.folder / "log",
             cwd=self.folder,

@@ -20,11 +20,11 @@ class Ports:
         return type("Member", (), {"seat": type("Seat", (), {"http": self.first + number - 1})})
 
 
-def _three_in_a_row():
-    """The first of three neighbouring ports that are free now."""
+def _four_in_a_row():
+    """The first of four neighbouring ports that are free now."""
     while True:
         first = free_port()
-        taken = [port for port in (first + 1, first + 2) if not _is_free(port)]
+        taken = [port for port in range(first + 1, first + 4) if not _is_free(port)]
         if not taken:
             return first
 
@@ -42,7 +42,7 @@ def _is_free(port):
 
 @pytest.mark.parametrize("page", ["docs/recovery.md", "docs/members.md"])
 def test_the_commands_of_a_page(page, tmp_path):
-    http, quorum, election = (_three_in_a_row() for _ in range(3))
+    http, quorum, election = (_four_in_a_row() for _ in range(3))
     folder = tmp_path / "bin"
     folder.mkdir()
     (folder / "aviary").symlink_to(binary())
@@ -52,6 +52,14 @@ def test_the_commands_of_a_page(page, tmp_path):
         f"--quorum-port {quorum} --election-port {election}",
         "127.0.0.1:718$1/": f"127.0.0.1:$(({http} + $1 - 1))/",
     }
+    if page == "docs/members.md":
+        replaced |= {
+            "127.0.0.1:2891:3891": f"127.0.0.1:{quorum + 3}:{election + 3}",
+            "--http-port 7184": f"--http-port {http + 3}",
+            "join 127.0.0.1:7181": f"join 127.0.0.1:{http}",
+            "--endpoints 127.0.0.1:7181": f"--endpoints 127.0.0.1:{http}",
+            **{f"  {2888 + n}         {3888 + n}": "  …" for n in (0, 1, 3)},
+        }
     for old, new in replaced.items():
         assert any(old in block.text for block in shown), old
         for block in shown:

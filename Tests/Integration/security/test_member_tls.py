@@ -14,6 +14,7 @@ import time
 import pytest
 from harness import tls
 from harness.client import znode
+from harness.joining import CHANGEABLE, join, members_command, newcomer
 from harness.load import Load
 from harness.tls import REFUSED, Authority
 from harness.waiting import eventually
@@ -334,3 +335,23 @@ def test_the_authority_is_replaced_under_load_without_a_restart(make_ensemble, t
     ensemble[3].start().wait_ready()
     eventually(lambda: len(members_that_answer(ensemble[3])) == 3, "the members ask each other")
     check_everywhere(ensemble, load)
+
+
+def test_a_new_member_is_accepted_under_its_own_host_and_a_removed_one_is_not(
+    make_ensemble, authority
+):
+    ensemble = make_ensemble(settings={**CHANGEABLE, "initLimit": 2}, start=False)
+    tls.secure(ensemble, quorum=authority).start().wait_ready()
+    authority.issue("node4", "extendedKeyUsage=clientAuth,serverAuth", "subjectAltName=IP:127.0.0.4")
+    member = newcomer(ensemble, 4, {"sslQuorum": "true", **tls.store_settings(authority, "node4")})
+    join(member, ensemble[1], host="127.0.0.4")
+    members_command(member, "lead", 4)
+    members_command(member, "remove", 4)
+    member.http.put(znode("/last")).expect(201)
+
+    def is_refused():
+        members_command(ensemble[1], "lead", ensemble.followers()[0].id)
+        return "is not valid for 127.0.0.1" in ensemble.tails(200)
+
+    eventually(is_refused, "its next connections are refused")
+    ensemble[1].http.put(znode("/after")).expect(201)

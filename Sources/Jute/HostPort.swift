@@ -1,32 +1,35 @@
-import Jute
-
 /// A host, by name or address, and a TCP port.
-struct HostPort: Hashable, Sendable {
+package struct HostPort: Hashable, Sendable {
     /// The host as in the configuration, but an IPv6 address has no brackets.
-    var host: String
-    var port: Int
+    package var host: String
+    package var port: Int
+
+    package init(host: String, port: Int) {
+        self.host = host
+        self.port = port
+    }
 
     /// Whether the host is a loopback host, which only this machine can reach.
-    var isLoopback: Bool { host.lowercased().isLoopbackHost }
+    package var isLoopback: Bool { host.lowercased().isLoopbackHost }
 }
 
 extension HostPort: CustomStringConvertible {
     /// `host:port`. An IPv6 address is in brackets.
-    var description: String {
+    package var description: String {
         host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
     }
 }
 
 extension HostPort {
     /// Whether a text can be a host: a name, an IPv4 address, or an IPv6 address without brackets.
-    static func isHost(_ text: some StringProtocol) -> Bool {
+    package static func isHost(_ text: some StringProtocol) -> Bool {
         guard !text.isEmpty, text.utf8.count <= 253 else { return false }
         guard text.contains(":") else { return isName(text) }
         return text.count { $0 == ":" } >= 2
             && text.allSatisfy { $0.isASCII && $0.isHexDigit || $0 == ":" || $0 == "." }
     }
 
-    static func isName(_ text: some StringProtocol) -> Bool {
+    package static func isName(_ text: some StringProtocol) -> Bool {
         text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_".contains($0)) }
     }
 
@@ -34,7 +37,7 @@ extension HostPort {
     /// address, is not split.
     ///
     /// - Returns: The host without brackets, and the other parts; nil if there is no valid host.
-    static func split(_ text: Substring) -> (host: String, rest: [Substring])? {
+    package static func split(_ text: Substring) -> (host: String, rest: [Substring])? {
         if text.first == "[" {
             guard let close = text.firstIndex(of: "]") else { return nil }
             let host = text[text.index(after: text.startIndex)..<close]
@@ -53,7 +56,7 @@ extension HostPort {
     }
 
     /// Reads a port number from 1 to 65535; nil for any other text.
-    static func port(_ text: some StringProtocol) -> Int? {
+    package static func port(_ text: some StringProtocol) -> Int? {
         guard let number = Int(decimal: text), 1...65_535 ~= number else { return nil }
         return number
     }
@@ -61,7 +64,7 @@ extension HostPort {
 
 extension Int {
     /// Reads a number that consists of ASCII digits only; nil for any other text.
-    init?(decimal text: some StringProtocol) {
+    package init?(decimal text: some StringProtocol) {
         guard !text.isEmpty, text.allSatisfy({ $0.isASCII && $0.isNumber }) else { return nil }
         self.init(text)
     }

@@ -9,6 +9,9 @@ package enum QuorumVerifier: Equatable, Sendable {
     /// More than half of the weight in more than half of the groups. Groups of weight 0 do not
     /// count.
     case hierarchical(groups: [Int64: Set<PeerID>], weights: [PeerID: Int64])
+    /// A quorum of each of several memberships, while the members change. The guests take part in
+    /// elections like voters, but no quorum needs them.
+    case joint([QuorumVerifier], guests: Set<PeerID>)
 
     package var voters: Set<PeerID> {
         switch self {
@@ -16,6 +19,8 @@ package enum QuorumVerifier: Equatable, Sendable {
             voters
         case .hierarchical(let groups, _):
             groups.values.reduce(into: []) { $0.formUnion($1) }
+        case .joint(let parts, let guests):
+            parts.reduce(guests) { $0.union($1.voters) }
         }
     }
 
@@ -24,6 +29,9 @@ package enum QuorumVerifier: Equatable, Sendable {
         switch self {
         case .majority(let voters): voters.contains(peer) ? 1 : 0
         case .hierarchical(_, let weights): weights[peer] ?? 1
+        case .joint(let parts, let guests):
+            parts.filter { $0.voters.contains(peer) }.map { $0.weight(of: peer) }.max()
+                ?? (guests.contains(peer) ? 1 : 0)
         }
     }
 
@@ -37,6 +45,8 @@ package enum QuorumVerifier: Equatable, Sendable {
                 totalWeight(of: group.intersection(acknowledged)) > totalWeight(of: group) / 2
             }
             return won.count > weighty.count / 2
+        case .joint(let parts, _):
+            return parts.allSatisfy { $0.isQuorum(acknowledged) }
         }
     }
 
@@ -61,6 +71,8 @@ package enum QuorumVerifier: Equatable, Sendable {
                 return failures
             }
             return needed.sorted().prefix(needed.count - weighty.count / 2).reduce(0, +) - 1
+        case .joint(let parts, _):
+            return parts.map { $0.failureTolerance(of: live) }.min() ?? 0
         }
     }
 
@@ -69,7 +81,7 @@ package enum QuorumVerifier: Equatable, Sendable {
     }
 }
 
-/// The members of the ensemble, as configured on one server.
+/// What the protocol needs to know about the members of the ensemble.
 package struct Ensemble: Equatable, Sendable {
     package var quorum: QuorumVerifier
     /// The configuration text in notifications and in NEWLEADER.

@@ -1,0 +1,97 @@
+import ArgumentParser
+import JSON
+package import Jute
+import NIOHTTP1
+
+/// The members of an ensemble, as a node has told them, and the requests that change them.
+package struct MemberList: Sendable {
+    private let client: EnsembleClient
+    let json: JSONValue
+
+    private static let resource = "/v1/cluster/members"
+
+    /// Asks the ensemble at `endpoints`.
+    package init(
+        at endpoints: String, _ connection: ConnectionOptions
+    ) async throws(ClientFailure) {
+        var connection = connection
+        connection.endpoints = endpoints
+        try await self.init(readFrom: connection.client())
+    }
+
+    init(readFrom client: EnsembleClient, isLocal: Bool = false) async throws(ClientFailure) {
+        let query: KeyValuePairs = ["consistency": isLocal ? nil : "linearizable"]
+        self.init(client, try await client.send(Request(.GET, Self.resource, nil, query)).json())
+    }
+
+    private init(_ client: EnsembleClient, _ json: JSONValue) {
+        self.client = client
+        self.json = json
+    }
+
+    /// The lines `server.N` and `version`.
+    package var text: [UInt8] { Array((json["text"]?.string ?? "").utf8) }
+
+    subscript(id: PeerID) -> JSONValue? { json[all: "members"].first { $0["id"]?.integer == id } }
+
+    static func address(_ id: PeerID) -> String { "\(resource)/\(id)" }
+
+    /// Adds an observer. Does nothing if this member exists with this address.
+    package func add(
+        _ id: PeerID, at address: MemberAddress
+    ) async throws(ClientFailure) -> MemberList {
+        let request = Request(.POST, Self.resource).with { json in
+            json.member("id", id)
+            json.member("host", address.host)
+            json.member("quorumPort", address.quorumPort)
+            json.member("electionPort", address.electionPort)
+        }
+        return try await send(request) { members in
+            guard let member = members[id] else { return false }
+            return member["host"]?.string == address.host
+                && member["quorumPort"] == .integer(Int64(address.quorumPort))
+                && member["electionPort"] == .integer(Int64(address.electionPort))
+        }
+    }
+
+    /// - Parameters:
+    ///   - id: The member.
+    ///   - role: `participant` or `observer`.
+    /// - Returns: The members after the change.
+    /// - Throws: The node's problem.
+    package func setRole(
+        of id: PeerID, to role: String
+    ) async throws(ClientFailure) -> MemberList {
+        try await send(Request(.PATCH, Self.address(id)).with { $0.member("role", role) }) { _ in
+            false
+        }
+    }
+
+    /// Sends a change, and repeats it if its outcome is unknown. The second copy of a change is
+    /// refused. So after a refusal, `isDone` looks whether the members are as wanted.
+    func send(
+        _ request: Request, isDone: (MemberList) -> Bool
+    ) async throws(ClientFailure) -> MemberList {
+        do {
+            return MemberList(client, try await client.send(request.repeatable()).json())
+        } catch  where error.code == "member-exists" || error.code == "no-member" {
+            let members = try await MemberList(readFrom: client)
+            guard isDone(members) else { throw error }
+            return members
+        }
+    }
+}
+
+/// Where the other members reach a member: `host`, or `host:quorumPort:electionPort`.
+package struct MemberAddress: ExpressibleByArgument, Sendable {
+    package let host: String
+    package let quorumPort: Int
+    package let electionPort: Int
+
+    package init?(argument: String) {
+        guard let (host, rest) = HostPort.split(argument[...]) else { return nil }
+        let ports = rest.isEmpty ? [2888, 3888] : rest.compactMap { HostPort.port($0) }
+        guard ports.count == 2, rest.count <= 2 else { return nil }
+        (self.host, quorumPort, electionPort) = (host, ports[0], ports[1])
+    }
+}

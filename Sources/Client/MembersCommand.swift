@@ -1,0 +1,128 @@
+import ArgumentParser
+import JSON
+import Jute
+import NIOHTTP1
+
+struct MembersCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "members", abstract: "Show or change the members of the ensemble.",
+        discussion: """
+            Changes need reconfigEnabled=true on all nodes. A new node adds itself with \
+            `aviary join`.
+
+              aviary members
+              aviary members replace 3 4    # 4 takes the place of 3, in one step
+              aviary members remove 5
+              aviary members lead 2
+            """,
+        subcommands: [
+            List.self, Add.self, Promote.self, Demote.self, Replace.self, Remove.self, Lead.self,
+        ], defaultSubcommand: List.self)
+
+    struct List: MemberChange {
+        static let configuration = CommandConfiguration(abstract: "Show the members.")
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList { members }
+    }
+
+    struct Add: MemberChange {
+        static let configuration = CommandConfiguration(
+            abstract: "Add an observer, and do not start it. For ZooKeeper servers.")
+        @Argument(help: "The number of the new member.") var id: PeerID
+        @Argument(help: "host:quorumPort:electionPort") var address: MemberAddress
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+            try await members.add(id, at: address)
+        }
+    }
+
+    struct Promote: MemberChange {
+        static let configuration = CommandConfiguration(abstract: "Make an observer a voter.")
+        @Argument(help: "The number of the member.") var id: PeerID
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+            try await members.setRole(of: id, to: "participant")
+        }
+    }
+
+    struct Demote: MemberChange {
+        static let configuration = CommandConfiguration(abstract: "Make a voter an observer.")
+        @Argument(help: "The number of the member.") var id: PeerID
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+            try await members.setRole(of: id, to: "observer")
+        }
+    }
+
+    struct Replace: MemberChange {
+        static let configuration = CommandConfiguration(
+            abstract: "Remove a member, and give its role to another one, in one step.",
+            discussion: "Start the new member first, with `aviary join --observer`.")
+        @Argument(help: "The number of the member that goes.") var old: PeerID
+        @Argument(help: "The number of the member that takes its place.") var new: PeerID
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+            try await members.send(
+                Request(.PATCH, MemberList.address(new)).with { $0.member("replaces", old) }
+            ) { members[old] != nil && $0[old] == nil && $0[new] != nil }
+        }
+    }
+
+    struct Remove: MemberChange {
+        static let configuration = CommandConfiguration(
+            abstract: "Remove a member. Stop it afterwards.")
+        @Argument(help: "The number of the member.") var id: PeerID
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+            try await members.send(Request(.DELETE, MemberList.address(id))) {
+                members[id] != nil && $0[id] == nil
+            }
+        }
+    }
+
+    struct Lead: ClientCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make a voter the leader. This also works with static members.")
+        @Argument(help: "The number of the member.") var id: PeerID
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func run(_ client: EnsembleClient) async throws(ClientFailure) {
+            let request = Request(.POST, "/v1/cluster/leadership").with { $0.member("to", id) }
+            _ = try await client.send(request.repeatable())
+        }
+    }
+}
+
+/// A command that prints the members after its change.
+protocol MemberChange: ClientCommand {
+    var format: FormatOptions { get }
+    func change(_ members: MemberList) async throws(ClientFailure) -> MemberList
+}
+
+extension MemberChange {
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        // Without a quorum, the list of one node is still useful.
+        let known = try await MemberList(readFrom: client, isLocal: self is MembersCommand.List)
+        let members = try await change(known).json
+        if format.json { return output(json: members) }
+        let rows = members[all: "members"].map { member in
+            [
+                member[cell: "id"], member[cell: "role"], member[cell: "host"],
+                member[cell: "quorumPort"], member[cell: "electionPort"],
+            ]
+        }
+        output(table: [["NODE", "ROLE", "HOST", "QUORUM PORT", "ELECTION PORT"]] + rows)
+    }
+}

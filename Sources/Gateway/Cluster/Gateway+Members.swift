@@ -1,0 +1,228 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import Replica
+import Zab
+
+// The list of members, and the choice of the leader. See docs/members.md.
+extension Gateway {
+    /// `GET /v1/cluster/members`.
+    func readMembers(_ call: Call) throws(Problem) -> HTTPResponse? {
+        let condition = try ReadCondition(headers: call.headers)
+        return try whenFresh(call, isShort: { true }) { () throws(Problem) in
+            let members = self.node.status.membership
+            return try self.known(members.tag, condition, call, zxid: self.servedZxid)
+                ?? self.answer(members, call, zxid: self.servedZxid)
+        }
+    }
+
+    /// `POST /v1/cluster/members`.
+    func addMember(_ call: Call) throws(Problem) -> HTTPResponse? {
+        let form =
+            #"The body must be like {"id":4,"host":"d","quorumPort":2888,"electionPort":3888}."#
+        let body = try JSONObject(call.request.body, Server.fields.union(["id"]), else: form)
+        guard let id = try body.serverID("id"), body["host"] != nil else {
+            throw Problem(.badRequest, form)
+        }
+        let usual = Server(id: id, host: "", quorumPort: 2888, electionPort: 3888, role: .observer)
+        let server = try usual.changed(by: body)
+        return try changeMembers(call, status: 201) { members throws(Problem) in
+            guard members[id] == nil else { throw Problem(.memberExists) }
+            return ([server], [])
+        }
+    }
+
+    /// `PATCH /v1/cluster/members/{member}`.
+    func changeMember(_ call: Call) throws(Problem) -> HTTPResponse? {
+        let form = #"The body must be like {"role":"participant"}."#
+        let body = try JSONObject(call.request.body, Server.fields.union(["replaces"]), else: form)
+        let replaced = try body.serverID("replaces")
+        guard replaced != call.member else {
+            throw Problem(.badRequest, "A member cannot replace itself.")
+        }
+        return try changeMembers(call) { members throws(Problem) in
+            var server = try members.server(call.member)
+            if let replaced { server.role = try members.server(replaced).role }
+            return ([try server.changed(by: body)], replaced.map { [$0] } ?? [])
+        }
+    }
+
+    /// `DELETE /v1/cluster/members/{member}`.
+    func removeMember(_ call: Call) throws(Problem) -> HTTPResponse? {
+        try changeMembers(call) { members throws(Problem) in
+            ([], [try members.server(call.member).id])
+        }
+    }
+
+    /// Says which servers join and leave the present members.
+    private typealias Plan =
+        @Sendable (Membership) throws(Problem) -> (joining: [Server], leaving: [PeerID])
+
+    private func changeMembers(
+        _ call: Call, status: Int = 200, _ plan: @escaping Plan
+    ) throws(Problem) -> HTTPResponse? {
+        try call.refuseConditions(["If-None-Match"])
+        let condition = try ReadCondition(headers: call.headers)
+        guard node.status.allowsChanges else { throw Problem(.staticMembers) }
+        whenCurrent(call) {
+            self.complete(call) { () throws(Problem) in
+                let old = self.node.status.membership
+                guard condition.verdict(current: old.tag) == .serve else {
+                    throw Problem(.preconditionFailed, etag: old.tag)
+                }
+                let new = try self.apply(plan, to: old)
+                if new.lines == old.lines { return self.answer(old, call, zxid: self.servedZxid) }
+                self.administer(.changeMembers(to: new, expected: old.version), call) { zxid in
+                    var committed = new
+                    committed.version = zxid
+                    return self.answer(committed, call, status: status, zxid: zxid)
+                }
+                return nil
+            }
+        }
+        return nil
+    }
+
+    private func apply(_ plan: Plan, to old: Membership) throws(Problem) -> Membership {
+        let (joining, leaving) = try plan(old)
+        if !options.allowsRemoteMembers, joining.contains(where: { !$0.quorumAddress.isLoopback }) {
+            throw Problem(
+                .badMembers, "A member on another machine needs sslQuorum or quorum.insecure.")
+        }
+        do throws(MembershipError) {
+            return try old.changed(joining: joining, leaving: leaving)
+        } catch {
+            throw Problem(.badMembers, "\(error).")
+        }
+    }
+
+    /// `POST /v1/cluster/leadership`.
+    func handOver(_ call: Call) throws(Problem) -> HTTPResponse? {
+        let form = #"The body must be like {"to":2}."#
+        let body = try JSONObject(call.request.body, ["to"], else: form)
+        guard let successor = try body.serverID("to") else { throw Problem(.badRequest, form) }
+        administer(.handOver(to: successor), call) { zxid throws(Problem) in
+            let status = self.node.status.protocolStatus
+            guard status.leader == successor else {
+                var problem = Problem(.cannotLead, "Server \(successor) has not become the leader.")
+                problem.outcome = .unknown
+                throw problem
+            }
+            return self.json(call, zxid: zxid) { json in
+                json.member("leader", successor)
+                json.member("epoch", status.epoch)
+            }
+        }
+        return nil
+    }
+
+    /// Sends a write that changes the members or the leader. After its commit, waits until a quorum
+    /// follows a leader again. That quorum knows the change, so a removed member can be stopped.
+    private func administer(
+        _ write: Write, _ call: Call,
+        answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
+    ) {
+        node.submit(write, call.administrator, timeout: call.timeLeft) { outcome in
+            guard case .committed(let committed) = outcome else {
+                return self.fail(call, self.problem(outcome, of: write, call))
+            }
+            let zxid = committed.zxid
+            // The change is applied even if no quorum confirms it in time.
+            self.node.linearize(timeout: call.timeLeft) { _ in
+                self.complete(call) { () throws(Problem) in try answer(zxid) }
+            }
+        }
+    }
+
+    private func problem(_ outcome: WriteOutcome, of write: Write, _ call: Call) -> Problem {
+        guard case .refused(let refusal) = outcome else { return problem(outcome, nil, call) }
+        switch (refusal.reason, write) {
+        case (.code(.newConfigNoQuorum), .handOver): return Problem(.cannotLead)
+        case (.code(.badArguments), _):
+            return Problem(
+                .badMembers, "The leader refuses them. See its log, and standaloneEnabled.")
+        case (.conditionFailed, _):
+            return Problem(
+                call.headers.contains("If-Match") ? .preconditionFailed : .changeInProgress)
+        default: return problem(outcome, nil, call)
+        }
+    }
+
+    private func answer(
+        _ members: Membership, _ call: Call, status: Int = 200, zxid: Zxid
+    ) -> HTTPResponse {
+        json(call, status: status, zxid: zxid, tag: members.tag) { json in
+            json.member("version", members.version)
+            json.member("changeable", node.status.allowsChanges)
+            json.objects("members", members.servers) { json, server in
+                json.member("id", server.id)
+                json.member("role", server.role.rawValue)
+                json.member("host", server.host)
+                json.member("quorumPort", server.quorumPort)
+                json.member("electionPort", server.electionPort)
+                json.member("client", server.clientAddress?.description)
+            }
+            json.member("text", String(decoding: members.text, as: UTF8.self))
+        }
+    }
+}
+
+extension Membership {
+    fileprivate var tag: EntityTag { .raw(mzxid: version) }
+
+    fileprivate func server(_ id: PeerID) throws(Problem) -> Server {
+        guard let server = self[id] else { throw Problem(.noMember, "There is no member \(id).") }
+        return server
+    }
+}
+
+extension Server {
+    /// The members of a JSON object that `changed(by:)` reads.
+    fileprivate static let fields: Set = ["role", "host", "quorumPort", "electionPort", "client"]
+
+    /// This server with the values that a request has given.
+    fileprivate func changed(by body: JSONObject) throws(Problem) -> Server {
+        var server = self
+        server.role =
+            try body.value("role", "participant or observer") { $0.text.flatMap(Role.init) } ?? role
+        server.host =
+            try body.value("host", "a name or an IP address") { value in
+                value.text.flatMap { HostPort.isHost($0) ? $0 : nil }
+            } ?? host
+        server.quorumPort = try body.port("quorumPort") ?? quorumPort
+        server.electionPort = try body.port("electionPort") ?? electionPort
+        server.clientAddress =
+            try body["client"] == .null
+            ? nil
+            : body.value("client", "host:port") { $0.text.flatMap { Self.clientAddress($0[...]) } }
+                ?? clientAddress
+        return server
+    }
+}
+
+extension JSONObject {
+    /// Reads a member; nil if it is missing. If `read` returns nil, the request is refused with the
+    /// text `allowed`.
+    fileprivate func value<Value>(
+        _ name: StaticString, _ allowed: String, read: (JSONValue) -> Value?
+    ) throws(Problem) -> Value? {
+        guard let given = self[name] else { return nil }
+        guard let value = read(given) else {
+            throw Problem(.badRequest, "\(name) must be \(allowed).")
+        }
+        return value
+    }
+
+    fileprivate func serverID(_ name: StaticString) throws(Problem) -> PeerID? {
+        try value(name, "a number from 0 to 254") { value in
+            value.integer.flatMap { Server.ids.contains($0) ? $0 : nil }
+        }
+    }
+
+    fileprivate func port(_ name: StaticString) throws(Problem) -> Int? {
+        try value(name, "a number from 1 to 65535") {
+            $0.integer.flatMap { HostPort.port("\($0)") }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+import Jute
+import Logging
+import Replica
+package import Storage
+package import Zab
+import ZnodeTree
+
+extension OpenedNode {
+    /// Reads `aviary.members`. Nil if the members have never changed.
+    static func savedMembers(
+        _ settings: NodeSettings, on disk: any Disk, logger: Logger
+    ) throws(StorageError) -> Memberships? {
+        let saved: SavedMembers?
+        do throws(StorageError) {
+            saved = try SavedMembers(in: settings.directory.dataDirectory, on: disk)
+        } catch {
+            guard case .damagedFile(let path, _) = error, settings.allowsChanges else {
+                throw error
+            }
+            // The snapshot and the log have every change that this node has acknowledged.
+            logger.error("\(path) is damaged: the members are taken from the log")
+            return nil
+        }
+        return Membership(ifValid: saved?.committed).map {
+            Memberships(committed: $0, announced: Membership(ifValid: saved?.announced))
+        }
+    }
+
+    /// The members at the start: the newest of those in the configuration, in `aviary.members` and
+    /// in the tree. Nil if the members are static.
+    static func memberships(
+        _ settings: NodeSettings, saved: Memberships?, tree: DataTree
+    ) -> Memberships? {
+        guard settings.allowsChanges || saved != nil else { return nil }
+        var configured = settings.membership
+        // The members from before a restore may be gone, so the configuration replaces them.
+        let restoredAt = Lineage(in: tree)?.discarded.last?.base ?? .zero
+        configured.version = max(configured.version, restoredAt)
+        var memberships = Memberships(committed: configured, announced: saved?.announced)
+        for known in [saved?.committed, Membership(in: tree)].compactMap(\.self) {
+            memberships.commit(known)
+        }
+        return memberships
+    }
+}
+
+extension DataDirectory {
+    /// Performs the effect `saveMembers`.
+    package func save(
+        committed: Membership, announced: Membership?
+    ) throws(StorageError) {
+        try save(SavedMembers(committed: committed.text, announced: announced?.text ?? []))
+        // If `aviary.members` is ever lost, these voters keep the node from starting alone.
+        if committed.voters.count > 1 { try setVoters(Set(committed.voters)) }
+    }
+}

@@ -1,0 +1,62 @@
+import Jute
+package import Zab
+package import ZnodeTree
+
+// On the leader: requests that change the members or the leader.
+extension Replica {
+    /// Checks what only the protocol knows about a request. The preparer checks the rest.
+    ///
+    /// - Returns: The operation to prepare. A reconfig then has the whole text of the new members.
+    func checked(
+        _ operation: Operation, zxid: Zxid, _ now: Milliseconds
+    ) throws(ErrorCode) -> Operation {
+        switch operation {
+        case .reconfig(let request):
+            guard let known = peer.state.memberships else { throw .reconfigDisabled }
+            guard known.logged == nil else { throw .reconfigInProgress }
+            guard request.expected ?? known.committed.version == known.committed.version else {
+                throw .badVersion
+            }
+            var membership = try known.committed.changed(by: request)
+            try peer.checkChange(to: membership, now: now)
+            membership.version = zxid
+            return .reconfig(ReconfigOperation(members: membership.text))
+        case .handOver(let successor) where !peer.canHandOver(to: successor, now: now):
+            throw .newConfigNoQuorum
+        default:
+            return operation
+        }
+    }
+
+    /// Writes this server's members into the tree, if the tree does not have them. A transaction
+    /// has them only if it has changed them, and a leader's state has the leader's members.
+    func setConfig(in tree: inout DataTree) {
+        let version = peer.state.memberships?.committed.version ?? .zero
+        if version > .zero, Membership(in: tree)?.version ?? .zero >= version { return }
+        tree.setConfig(
+            text: peer.state.ensemble.configText, mzxid: version, mtime: environment.wallClock)
+    }
+}
+
+extension Membership {
+    /// The members in `/zookeeper/config`; nil if it has none.
+    package init?(in tree: DataTree) {
+        self.init(ifValid: tree.find(SystemPath.config).flatMap { tree.data(of: $0) })
+    }
+
+    /// The members that a request asks for.
+    fileprivate func changed(by request: ReconfigOperation) throws(ErrorCode) -> Membership {
+        let words = String(decoding: request.leaving?.filter { $0 > 0x20 } ?? [], as: UTF8.self)
+            .split(separator: ",")
+        let leaving = words.compactMap { PeerID($0) }
+        guard leaving.count == words.count else { throw .marshallingError }
+        do throws(MembershipError) {
+            if let members = request.members { return try Membership(parsing: members) }
+            var joining = MembershipLines()
+            try joining.read(request.joining ?? [])
+            return try changed(joining: Array(joining.servers.values), leaving: leaving)
+        } catch {
+            throw .badArguments
+        }
+    }
+}

@@ -1,0 +1,79 @@
+import Jute
+
+// A leader gives its role to another server: because an administrator asks for it, or because the
+// leader is no longer a voter. It proposes nothing more. The commit of its last transaction names
+// the successor, and all servers that receive this commit follow the successor without an election.
+// This is as safe as an election, because a new leader checks that no follower is ahead of it.
+extension Leader {
+    struct Handover: Sendable {
+        /// The server that should lead; nil if any voter will do.
+        var wanted: PeerID?
+        /// Until this time, the leader waits for `wanted` to acknowledge the last transaction. After
+        /// the commit, it waits until this time for the successor to disconnect.
+        var deadline: Milliseconds
+        /// The server that the last commit has named.
+        var successor: PeerID?
+    }
+
+    /// Stops proposing. The last transaction in the log will be the last one of this leader.
+    mutating func handOver(to wanted: PeerID?, _ state: PeerState) {
+        guard isEstablished, handover == nil else { return }
+        handover = Handover(wanted: wanted, deadline: state.now + state.timing.tickTime)
+    }
+
+    /// The server that leads after this transaction: this server, or its successor. Nil if the
+    /// commit must wait.
+    func designatedLeader(after zxid: Zxid, _ state: PeerState) -> PeerID? {
+        guard let handover, zxid == state.history.lastLogged else { return state.id }
+        let complete = followers.values
+            .filter { $0.stage == .active && !$0.observes && $0.acknowledged >= zxid }
+            .compactMap(\.id).filter(state.mayLead)
+        guard let wanted = handover.wanted, !complete.contains(wanted) else {
+            return handover.wanted ?? complete.max() ?? state.id
+        }
+        return state.now < handover.deadline ? nil : state.id
+    }
+
+    /// Called when the last transaction is committed.
+    mutating func name(successor: PeerID, _ state: PeerState) {
+        // Closing the connections now could lose the commit on its way.
+        handover?.deadline = state.now + state.timing.finalizeWait
+        if successor != state.id { handover?.successor = successor }
+    }
+
+    /// Ends the role when the time for the handover is over. If there is no successor, an election
+    /// follows. The leader cannot simply continue, because it has dropped requests.
+    mutating func checkHandover(_ state: inout PeerState) throws(RoleEnded) {
+        guard let deadline = handover?.deadline, state.now >= deadline else { return }
+        commit(&state)
+        guard handover?.deadline == deadline else { return }
+        throw endOfHandover
+    }
+
+    var endOfHandover: RoleEnded {
+        guard let successor = handover?.successor else {
+            return RoleEnded("this server gives up the leadership, and has no successor")
+        }
+        return RoleEnded("server \(successor) takes over the leadership", successor: successor)
+    }
+
+    /// This server, and the followers that have answered a PING a short time ago.
+    func responsive(_ state: PeerState, now: Milliseconds) -> Set<PeerID> {
+        let since = now - max(state.timing.tickTime, 1_000)
+        let answering = followers.values.filter {
+            $0.stage == .active && !$0.observes && $0.reportedAt >= since
+        }
+        return Set(answering.compactMap(\.id) + [state.id])
+    }
+
+    /// Whether an Aviary learner would ignore a change of the members.
+    var hasStaticLearner: Bool { followers.values.contains(where: \.isStatic) }
+}
+
+extension PeerState {
+    /// Whether a server can lead when all pending changes of the members are committed.
+    func mayLead(_ server: PeerID) -> Bool {
+        let quorum = memberships?.newest.quorum ?? ensemble.quorum
+        return quorum.voters.contains(server) && quorum.weight(of: server) != 0
+    }
+}

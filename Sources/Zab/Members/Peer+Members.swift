@@ -1,0 +1,93 @@
+package import Jute
+
+extension PeerState {
+    /// Changes what this server knows about the members, and saves what the log does not show. Does
+    /// nothing if the members are static.
+    mutating func updateMembers(_ change: (inout Memberships) -> Void) {
+        guard let old = memberships else { return }
+        var new = old
+        change(&new)
+        guard new != old else { return }
+        memberships = new
+        ensemble = new.ensemble
+        if new.committed != old.committed || new.announced != old.announced {
+            perform(.saveMembers(committed: new.committed, announced: new.announced))
+        }
+        perform(.membersChanged(new.servers))
+    }
+}
+
+extension Peer {
+    /// Tells the protocol that a membership is committed. Called with the membership in a leader's
+    /// state, before this state replaces the log.
+    package mutating func know(committed membership: Membership) {
+        state.updateMembers { $0.commit(membership) }
+    }
+
+    /// Learns what another server knows about the members.
+    mutating func hearMembers(_ notification: Notification, from sender: PeerID) {
+        guard state.memberships != nil, let theirs = Membership(ifValid: notification.config),
+            isOfThisEnsemble(notification, theirs, from: sender)
+        else { return }
+        let isLooking = isLooking
+        let quorum = state.ensemble.quorum
+        state.updateMembers { members in
+            members.commit(theirs)
+            guard isLooking, let proposed = Membership(ifValid: notification.proposedConfig)
+            else { return }
+            members.hearRumor(of: proposed)
+        }
+        guard state.ensemble.quorum != quorum else { return }
+        if isLooking { return look() }
+        withLeader { _, _ throws(RoleEnded) in
+            throw RoleEnded("another leader has changed the members")
+        }
+    }
+
+    /// Whether the sender can be believed. ZooKeeper servers and empty servers send no name. They
+    /// are believed if this server knows them, or if they know this server.
+    private func isOfThisEnsemble(
+        _ notification: Notification, _ theirs: Membership, from sender: PeerID
+    ) -> Bool {
+        if let name = notification.ensemble, let own = state.ensembleID, state.isNameCommitted {
+            return name == own
+        }
+        let known = state.memberships?.servers ?? []
+        return known.contains { server in
+            server.id == sender
+                || (server.id == state.id && theirs[state.id]?.hasAddresses(of: server) == true)
+        }
+    }
+
+    /// Checks whether this leader can change the members now.
+    ///
+    /// - Parameters:
+    ///   - membership: The new members.
+    ///   - now: The time.
+    /// - Throws: `.reconfigDisabled`, `.reconfigInProgress` or `.newConfigNoQuorum`.
+    package func checkChange(to membership: Membership, now: Milliseconds) throws(ErrorCode) {
+        guard let known = state.memberships,
+            withReadOnlyLeader({ $0.hasStaticLearner }) == false
+        else { throw .reconfigDisabled }
+        guard known.pending.isEmpty else { throw .reconfigInProgress }
+        // A server with a new address has to restart. A former observer must be ready to vote.
+        let present = withReadOnlyLeader { $0.responsive(state, now: now) } ?? []
+        let staying = present.filter { id in
+            known.committed[id].flatMap { membership[id]?.hasAddresses(of: $0) } ?? true
+        }
+        let promoted = membership.voters.filter { known.committed[$0]?.role == .observer }
+        let connected = learners.filter(\.isActive).map(\.id)
+        guard membership.quorum.isQuorum(staying), promoted.allSatisfy(connected.contains) else {
+            throw .newConfigNoQuorum
+        }
+    }
+
+    /// Whether this leader can hand its role to a server: a voter that runs Aviary, and follows.
+    package func canHandOver(to successor: PeerID, now: Milliseconds) -> Bool {
+        guard state.mayLead(successor) else { return false }
+        return withReadOnlyLeader { leader in
+            leader.responsive(state, now: now).contains(successor)
+                && !leader.followers.values.contains { $0.id == successor && $0.isOriginal }
+        } ?? false
+    }
+}

@@ -1,0 +1,235 @@
+"""The members and the leader change while the ensemble runs (docs/members.md)."""
+
+import json
+import shutil
+
+import pytest
+from harness import aviary
+from harness.client import znode
+from harness.ensemble import Seat
+from harness.joining import (
+    CHANGEABLE,
+    MEMBERS,
+    StrictLoad,
+    join,
+    join_arguments,
+    members_command,
+    newcomer,
+    roles,
+    voters,
+)
+from harness.waiting import eventually
+
+LEADERSHIP = "/v1/cluster/leadership"
+
+
+@pytest.fixture
+def three(make_ensemble):
+    return make_ensemble(settings=CHANGEABLE).wait_sessions()
+
+
+def _body(seat, **more):
+    ports = {"quorumPort": seat.quorum, "electionPort": seat.election}
+    return {"id": seat.id, "host": "127.0.0.1", **ports, **more}
+
+
+def _patch(member, number, body):
+    return member.http.request("PATCH", f"{MEMBERS}/{number}", json.dumps(body))
+
+
+def _shown(member):
+    return {server["id"]: server["role"] for server in member.cluster()["members"]}
+
+
+class TestUnderLoad:
+    def test_from_one_to_three_to_five_and_back_no_request_fails(self, make_ensemble):
+        ensemble = make_ensemble(["aviary"], CHANGEABLE).wait_sessions()
+        with StrictLoad([ensemble[1]], attempts=1) as load:
+            for number in (2, 3, 4, 5):
+                load.members += [join(newcomer(ensemble, number), ensemble[number - 1])]
+                load.progress()
+                assert voters(ensemble[1]) == set(range(1, number + 1))
+            eventually(lambda: ensemble[5].cluster()["failureTolerance"] == 2, "two may fail")
+            # The leader goes each time, which is the harder case.
+            while len(load.members) > 1:
+                leader = ensemble.leader()
+                members_command(load.members[0], "remove", leader.id)
+                load.leave(leader)
+                leader.stop()
+                load.progress()
+        (last,) = load.members
+        load.check(last)
+        assert voters(last) == {last.id}
+        eventually(lambda: _shown(last) == {last.id: "leader"}, "the others are forgotten")
+        last.kill()
+        last.start().wait_ready()
+        load.check(last)
+
+    @pytest.mark.parametrize("is_dead", [True, False], ids=["dead", "running"])
+    def test_each_of_three_machines_is_replaced(self, three, is_dead):
+        """A request may be repeated once, because its node may die."""
+        with StrictLoad(three, attempts=2 if is_dead else 1) as load:
+            for old, new in ((1, 4), (2, 5), (3, 6)):
+                other = three[old + 1]
+                # Of all machines, the leader is the hardest to lose.
+                members_command(other, "lead", old)
+                if is_dead:
+                    three[old].kill()
+                    load.leave(three[old])
+                join(newcomer(three, new), other, "--observer")
+                members_command(other, "replace", old, new)
+                load.leave(three[old])
+                three[old].kill()
+                load.members += [three[new]]
+                load.progress()
+        print(f"{sum(load.written)} writes, {load.repeated} requests repeated")
+        assert roles(three[4]) == dict.fromkeys((4, 5, 6), "participant")
+        three.kill()
+        three.start(4, 5, 6).wait_ready()
+        for number in (4, 5, 6):
+            load.check(three[number])
+
+    @pytest.mark.parametrize("settings", [{}, CHANGEABLE], ids=["static", "changeable"])
+    def test_the_leadership_goes_round_and_no_request_fails(self, make_ensemble, settings):
+        ensemble = make_ensemble(["aviary"] * 4, settings, observers=[4]).wait_sessions()
+        with StrictLoad(ensemble, attempts=1) as load:
+            for turn in range(12):
+                successor = turn % 3 + 1
+                answer = ensemble[turn % 4 + 1].http.post(LEADERSHIP, {"to": successor})
+                assert answer.expect(200).json["leader"] == successor
+                assert ensemble.leader().id == successor
+                load.progress()
+        load.check(ensemble[4])
+
+
+class TestRefusals:
+    def test_static_members_are_listed_but_do_not_change(self, make_ensemble):
+        node = make_ensemble()[1]
+        listed = node.http.get(MEMBERS).expect(200).json
+        assert (listed["version"], listed["changeable"]) == ("0" * 16, False)
+        assert [server["id"] for server in listed["members"]] == [1, 2, 3]
+        node.http.delete(f"{MEMBERS}/3").problem(409, "static-members", outcome="not-applied")
+
+    def test_no_change_while_one_member_would_ignore_it(self, three):
+        follower, leader = three.followers()[0], three.leader()
+        follower.stop()
+        follower.configure({"reconfigEnabled": None})
+        follower.start().wait_ready()
+        leader.http.post(MEMBERS, _body(Seat.take(4))).problem(409, "static-members")
+        follower.stop()
+        leader.http.post(MEMBERS, _body(Seat.take(4))).expect(201)
+        follower.start()
+        eventually(lambda: "needs reconfigEnabled" in leader.process.output(), "it is refused")
+        assert not follower.ready()
+
+    def test_a_change_that_would_lose_the_quorum(self, three):
+        leader, (dead, alive) = three.leader(), three.followers()
+        dead.kill()
+        eventually(lambda: _shown(leader)[dead.id] == "down", "it is down")
+        for answer in (
+            alive.http.delete(f"{MEMBERS}/{alive.id}"),
+            alive.http.delete(f"{MEMBERS}/{leader.id}"),
+            _patch(alive, alive.id, {"role": "observer"}),
+            _patch(alive, alive.id, {"quorumPort": Seat.take(9).quorum}),
+            alive.http.post(MEMBERS, _body(Seat.take(4), role="participant")),
+        ):
+            answer.problem(409, "would-lose-quorum", outcome="not-applied")
+        alive.http.post(LEADERSHIP, {"to": dead.id}).problem(409, "cannot-lead")
+        alive.http.delete(f"{MEMBERS}/{dead.id}").expect(200)
+        assert voters(leader) == {leader.id, alive.id}
+
+    def test_an_observer_that_does_not_run_neither_votes_nor_leads(self, three):
+        three[1].http.post(MEMBERS, _body(Seat.take(4))).expect(201)
+        _patch(three[1], 4, {"role": "participant"}).problem(409, "would-lose-quorum")
+        _patch(three[1], 4, {"replaces": 3}).problem(409, "would-lose-quorum")
+        three[1].http.post(LEADERSHIP, {"to": 4}).problem(409, "cannot-lead")
+
+    def test_conditions_and_mistakes(self, three):
+        http, seat = three.followers()[0].http, Seat.take(4)
+        before = http.get(MEMBERS).headers["ETag"]
+        added = http.post(MEMBERS, _body(seat), If_Match=before).expect(201)
+        assert added.json["version"] == added.zxid
+        http.get(MEMBERS, If_None_Match=added.headers["ETag"]).expect(304)
+        config = http.get(znode("/zookeeper/config")).json
+        assert (config["text"], config["stat"]["mzxid"]) == (added.json["text"], added.zxid)
+        http.delete(f"{MEMBERS}/4", If_Match=before).problem(412, "precondition-failed")
+        http.post(MEMBERS, _body(seat)).problem(409, "member-exists")
+        http.post(MEMBERS, _body(seat, id=5)).problem(409, "bad-members")
+        http.post(MEMBERS, {"id": 5, "host": "elsewhere"}).problem(409, "bad-members")
+        for number in ("9", "x", "99999999999999999999"):
+            http.delete(f"{MEMBERS}/{number}").problem(404, "no-member")
+        for wrong in ({"id": 255}, {"host": "a,server.9=b"}, {"role": "king"}, {"quorumPort": 0}):
+            http.post(MEMBERS, _body(seat, **{"id": 5, **wrong})).problem(400, "bad-request")
+        _patch(three[1], 4, {"electionPort": seat.quorum}).problem(409, "bad-members")
+        http.delete(f"{MEMBERS}/4", If_Match=added.headers["ETag"]).expect(200)
+
+    def test_the_last_voter_stays(self, make_ensemble):
+        node = make_ensemble(["aviary"], CHANGEABLE)[1]
+        node.http.delete(f"{MEMBERS}/1").problem(409, "bad-members")
+
+    def test_a_join_that_cannot_start_changes_nothing(self, three):
+        member = newcomer(three, 4, {"http.address": "192.0.2.1"})
+        ended = aviary.run(*join_arguments(member, three[1]))
+        assert ended.returncode == 1 and "http.tls.certificate" in ended.stderr
+        assert roles(three[1]).keys() == {1, 2, 3}
+
+
+class TestRestarts:
+    def test_a_member_that_missed_two_changes_learns_them(self, three):
+        three[1].kill()
+        for old, new in ((2, 4), (3, 5)):
+            join(newcomer(three, new), three[old])
+            members_command(three[new], "remove", old)
+        three[2].stop()
+        three[1].start().wait_ready()
+        three[3].stop()
+        assert voters(three[1]) == {1, 4, 5}
+        three[4].kill()
+        three[1].http.put(znode("/after")).expect(201)
+
+    def test_the_first_node_does_not_begin_anew_when_its_data_are_gone(self, make_ensemble):
+        """Its configuration still lists only itself."""
+        ensemble = make_ensemble(["aviary"], CHANGEABLE)
+        for number in (2, 3):
+            join(newcomer(ensemble, number), ensemble[1])
+        ensemble[1].http.put(znode("/kept")).expect(201)
+        ensemble[1].stop()
+        shutil.rmtree(ensemble[1].data / "version-2")
+        ensemble[1].start().wait_ready()
+        ensemble[1].http.get(znode("/kept", consistency="linearizable")).expect(200)
+
+    def test_a_removed_member_can_join_again(self, three):
+        member = join(newcomer(three, 4), three[1])
+        members_command(member, "remove", 4)
+        member.stop()
+        ended = aviary.run("serve", "--config", member.config)
+        assert ended.returncode == 1 and "`aviary join` adds it again" in ended.stderr
+        member.process.log.write_text("")
+        join(member, three[1])
+        assert voters(member) == {1, 2, 3, 4}
+
+    def test_a_member_gets_a_new_address(self, three):
+        member, seat = three.leader(), Seat.take(9)
+        _patch(member, member.id, {"quorumPort": seat.quorum}).expect(200)
+        member.stop()
+        text = member.config.read_text()
+        member.config.write_text(text.replace(f":{member.seat.quorum}:", f":{seat.quorum}:"))
+        member.start().wait_ready()
+        members_command(member, "lead", member.id)
+        member.http.put(znode("/after")).expect(201)
+
+    def test_restored_data_have_the_members_of_the_configuration(self, three, tmp_path):
+        join(newcomer(three, 4), three[1])
+        members_command(three[1], "remove", 3)
+        three[1].http.put(znode("/kept")).expect(201)
+        three.stop()
+        restored = tmp_path / "restored"
+        ended = aviary.run("data", "restore", three[1].data, "--output", restored)
+        assert ended.returncode == 0, ended.stderr
+        for number in (1, 2, 3):
+            shutil.rmtree(three[number].data / "version-2")
+            shutil.copytree(restored / "version-2", three[number].data / "version-2")
+        three.start(1, 2, 3).wait_ready()
+        assert roles(three[3]) == dict.fromkeys((1, 2, 3), "participant")
+        three[3].http.get(znode("/kept")).expect(200)
+        three[3].http.delete(f"{MEMBERS}/2").expect(200)

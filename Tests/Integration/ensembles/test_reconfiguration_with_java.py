@@ -1,0 +1,110 @@
+"""Aviary and ZooKeeper servers change their members together."""
+
+import pytest
+from harness.client import znode
+from harness.ensemble import Seat
+from harness.joining import CHANGEABLE, MEMBERS, join, members_command, newcomer, voters
+from harness.waiting import eventually
+from harness.zookeeper import SUPER_USER, JavaServer
+from kazoo.exceptions import BadVersionError, NoAuthError
+
+pytestmark = pytest.mark.usefixtures("java")
+
+
+def _start(make_ensemble, kinds, leader):
+    """Of two empty servers, the one with the higher number leads."""
+    ensemble = make_ensemble(kinds, CHANGEABLE, start=False)
+    for member in ensemble.aviaries:
+        (member.data / "initialize").touch()
+    ensemble.start(1, leader).wait_ready()
+    ensemble.start(*{2, 3} - {leader}).wait_ready()
+    assert ensemble.leader().id == leader
+    return ensemble
+
+
+def _voters_in_java(server):
+    lines = server.four_letter_word("conf").splitlines()
+    return {int(line[7:].split("=")[0]) for line in lines if ":participant" in line}
+
+
+def _agree(ensemble, expected):
+    """All members that run know these voters, and a write reaches each of them."""
+    ensemble.wait_ready()
+    node = next(member for member in ensemble.aviaries if member.process.alive)
+    zxid = int(node.http.post("/v1/znodes?name=n-&sequential=true").expect(201).zxid, 16)
+    for member in ensemble.running:
+        if member.kind == "java":
+            eventually(lambda m=member: _voters_in_java(m) == expected, "Java knows the voters")
+            eventually(lambda m=member: m.last_zxid() >= zxid, "Java has the write")
+        else:
+            assert voters(member) == expected
+        assert member.digest_mismatches() == 0
+
+
+def test_under_a_java_leader_until_only_aviary_is_left(make_ensemble):
+    ensemble = _start(make_ensemble, ["java", "aviary", "java"], leader=3)
+    ensemble[2].http.post("/v1/cluster/leadership", {"to": 2}).problem(501, "needs-aviary-leader")
+    join(newcomer(ensemble, 4), ensemble[2])
+    _agree(ensemble, {1, 2, 3, 4})
+    join(newcomer(ensemble, 5), ensemble[4], "--observer")
+    members_command(ensemble[2], "replace", 3, 5)
+    _agree(ensemble, {1, 2, 4, 5})
+    ensemble[3].stop()
+    members_command(ensemble[5], "remove", 1)
+    ensemble[1].stop()
+    _agree(ensemble, {2, 4, 5})
+    ensemble.kill()
+    ensemble.start(2, 5)
+    _agree(ensemble, {2, 4, 5})
+
+
+def test_under_an_aviary_leader_until_java_leads(make_ensemble):
+    ensemble = _start(make_ensemble, ["java", "java", "aviary"], leader=3)
+    seat, node = Seat.take(4, "observer"), ensemble[3]
+    body = {"id": 4, "host": "127.0.0.1", "quorumPort": seat.quorum, "electionPort": seat.election}
+    text = node.http.post(MEMBERS, {**body, "client": f"127.0.0.1:{seat.client}"}).json["text"]
+    lines = [line for line in text.splitlines() if line.startswith("server.")]
+    ensemble.members[4] = JavaServer(seat, ensemble.folder / "4-java", lines, CHANGEABLE).start()
+    _agree(ensemble, {1, 2, 3})
+    members_command(node, "promote", 4)
+    _agree(ensemble, {1, 2, 3, 4})
+    assert ensemble[4].role() == "follower"
+    members_command(node, "demote", 3)
+    _agree(ensemble, {1, 2, 4})
+    assert ensemble.leader().kind == "java"
+    assert node.role() == "observer"
+
+
+@pytest.mark.parametrize("leader", [2, 3], ids=["aviary leads", "java leads"])
+def test_a_zookeeper_client_changes_the_members(make_ensemble, leader):
+    ensemble = _start(make_ensemble, ["java", "aviary", "java"], leader)
+    client, line = ensemble[1].kazoo(), Seat.take(4, "observer").server_line(with_client=True)
+    try:
+        with pytest.raises(NoAuthError):
+            client.reconfig(joining=line, leaving=None, new_members=None)
+        client.add_auth("digest", SUPER_USER)
+        text, stat = client.reconfig(joining=line, leaving=None, new_members=None)
+        assert line.encode() in text
+        with pytest.raises(BadVersionError):
+            client.reconfig(joining=None, leaving="4", new_members=None, from_config=1)
+        config = znode("/zookeeper/config", consistency="linearizable")
+        assert ensemble[2].http.get(config).json["text"].encode() == text
+        client.reconfig(joining=None, leaving="3,4", new_members=None, from_config=stat.mzxid)
+    finally:
+        client.stop()
+        client.close()
+    ensemble[3].stop()
+    _agree(ensemble, {1, 2})
+
+
+def test_aviary_takes_the_place_of_a_server_whose_members_have_changed(make_ensemble):
+    """It reads the data and the `dynamicConfigFile` that the server has left."""
+    ensemble = _start(make_ensemble, ["java", "aviary", "java"], leader=3)
+    join(newcomer(ensemble, 4), ensemble[2])
+    _agree(ensemble, {1, 2, 3, 4})
+    old = ensemble[1]
+    old.stop()
+    (named,) = [line for line in old.config.read_text().splitlines() if "dynamicConfigFile" in line]
+    settings = {**CHANGEABLE, "dataDir": old.data, "dynamicConfigFile": named.split("=")[1]}
+    newcomer(ensemble, 1, settings).start()
+    _agree(ensemble, {1, 2, 3, 4})

@@ -1,0 +1,105 @@
+import Jute
+import Testing
+
+@testable import Zab
+
+private func members(_ voters: [PeerID], version: Zxid = .zero) throws -> Membership {
+    try Membership(
+        servers: voters.map { Server(id: $0, host: "h\($0)", quorumPort: 1, electionPort: 2) },
+        version: version)
+}
+
+private func change(to members: Membership) -> Proposal {
+    let txn = Txn.reconfig(path: SystemPath.config, data: members.text, version: -1)
+    let header = TxnHeader(session: .none, cxid: 1, zxid: members.version, time: 0, type: txn.type)
+    return Proposal(
+        zxid: members.version, payload: TxnRecord(header: header, txn: txn, digest: nil).payload)
+}
+
+/// What the simulation cannot show, because it has no ZooKeeper servers and no malformed texts.
+@Suite struct `Members that change` {
+    private var server: PeerHarness
+
+    init() throws { server = PeerHarness(members: try members([1, 2, 3])) }
+
+    private var known: Memberships? { server.peer.state.memberships }
+
+    @Test mutating func `members in NEWLEADER are saved before the ACK, and count at once`() throws
+    {
+        let new = try members([1, 3, 4], version: zxid(1, 9))
+        server.discover(epoch: 2)
+        server.receive(.diff, .zero)
+        let effects = server.receive(.newLeader, zxid(2, 0), data: new.text)
+        #expect(
+            effects.has(
+                .saveMembers(committed: try members([1, 2, 3]), announced: new),
+                before: .sendToLeader(QuorumPacket(.ack, zxid: zxid(2, 0)))))
+        #expect(!server.peer.state.ensemble.quorum.isQuorum([1, 2]))
+        server.receive(.upToDate, .untrusted)
+        #expect(known?.committed == new)
+    }
+
+    @Test mutating func `UPTODATE does not commit what a ZooKeeper leader has only proposed`()
+        throws
+    {
+        let new = try members([1, 3, 4], version: zxid(1, 1))
+        server.discover(epoch: 1)
+        server.receive(.diff, .zero)
+        server.receive(change(to: new))
+        server.receive(.newLeader, zxid(1, 0), data: new.text)
+        server.sync()
+        server.receive(.upToDate, .untrusted)
+        #expect(known?.committed.version == .zero)
+        #expect(known?.logged == new)
+    }
+
+    @Test mutating func `a designated leader leads without an election`() throws {
+        server.follow(epoch: 1)
+        server.receive(change(to: try members([1, 2], version: zxid(1, 1))))
+        server.receive(.commitAndActivate, zxid(1, 1), data: [0, 0, 0, 0, 0, 0, 0, 1])
+        #expect(server.drain().contains(.listen))
+        #expect(known?.committed.voters == [1, 2])
+    }
+
+    @Test mutating func `members that cannot be read are not logged`() throws {
+        var proposal = change(to: try members([1, 2], version: zxid(1, 1)))
+        let colon = try #require(proposal.payload.lastIndex(of: UInt8(ascii: ":")))
+        proposal.payload[colon] = UInt8(ascii: "|")
+        server.follow(epoch: 1)
+        let effects = server.receive(proposal)
+        #expect(effects.endsRole && effects.appended.isEmpty)
+    }
+
+    @Test(arguments: [
+        (2 as PeerID, 8 as EnsembleID?, false), (9, nil, false), (9, 7, true), (2, nil, true),
+    ])
+    mutating func `only this ensemble can tell new members`(
+        sender: PeerID, name: EnsembleID?, isBelieved: Bool
+    ) throws {
+        let new = try members([2, 9], version: zxid(1, 5))
+        server.step { peer, _ in peer.know(7) }
+        let vote = Notification(
+            state: .looking, leader: sender, zxid: zxid(1, 5), electionEpoch: 1, peerEpoch: 1,
+            config: new.text, ensemble: name)
+        server.step(.notification(vote, from: sender))
+        #expect((known?.committed == new) == isBelieved)
+    }
+
+    @Test func `a text is read as ZooKeeper writes it`() throws {
+        let text =
+            "server.2=b:1:2:observer;0.0.0.0:3\nserver.1=a:1:2:participant\nversion=100000002"
+        let read = try Membership(parsing: Array(text.utf8))
+        #expect((read.voters, read.version) == ([1], zxid(1, 2)))
+        #expect(try Membership(parsing: read.text) == read)
+    }
+
+    @Test(arguments: [
+        "", "version=1", "server.1=a:1:2\nversion=-1", "server.1=a:1:2\nversion=10000000000000000",
+        "server.255=a:1:2", "server.1=a:1:2:observer", "server.1=a:1:2,server.2=a:2:3",
+        "server.1=a:1:2,weight.1=1", "server.1=a:1:2,group.1=1:1", "server.1=a:1:2,dataDir=/", "=",
+        "server.1=a:1:2,group.1=1,weight.1=9223372036854775807",
+    ])
+    func `a wrong text is refused`(text: String) {
+        #expect(throws: MembershipError.self) { try Membership(parsing: Array(text.utf8)) }
+    }
+}
