@@ -171,11 +171,16 @@ extension Operation {
         }
     }
 
-    /// Whether a client's operations make data grow. The record of a key does, unless a znode is
-    /// deleted for it.
+    /// Whether a client's operations make data grow. Checks and the record of a key use room in the
+    /// log. So they are accepted only beside a delete, and checks only as far as it needs them.
     fileprivate static func grow(_ operations: some Collection<Operation>, isKeyed: Bool) -> Bool {
-        let deletes = operations.contains { if case .delete = $0 { true } else { false } }
-        return operations.contains(where: \.grows) || (isKeyed && !deletes)
+        var (deleted, checked) = (0, 0)
+        for operation in operations {
+            if case .delete(let path, _) = operation { deleted += path.bytes.count + 128 }
+            if case .check(let path, _) = operation { checked += path.bytes.count + 16 }
+        }
+        if operations.contains(where: \.grows) { return true }
+        return deleted == 0 ? isKeyed || checked > 0 : checked > 2 * deleted + 4_096
     }
 
     fileprivate var dataBytes: Int {

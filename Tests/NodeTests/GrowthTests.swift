@@ -135,6 +135,10 @@ import Zab
         .create("/a", data: [], Creation()),
         .setACL("/a", [], .none),
         .createSession(timeoutMs: 1),
+        .transaction([TransactionStep(.check(path: "/a", version: -1))]),
+        .transaction(
+            [TransactionStep(.delete(path: "/a", version: -1))]
+                + Array(repeating: TransactionStep(.check(path: "/a", version: -1)), count: 1_000)),
         .transaction([
             TransactionStep(.delete(path: "/a", version: -1)),
             TransactionStep(.setData(path: "/b", data: [], version: -1)),
@@ -165,7 +169,7 @@ import Zab
     }
 
     @Test(arguments: passing.indices)
-    func `what takes away or only looks does not`(index: Int) {
+    func `what takes away does not`(index: Int) {
         #expect(!Self.passing[index].grows(for: Caller(identities: [])))
     }
 }
