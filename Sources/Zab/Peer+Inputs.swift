@@ -116,6 +116,14 @@ extension Peer {
         if belongs {
             state.reachability.receive(notification, from: sender, now: state.now)
         }
+        if belongs, notification.state == .looking, notification.electionEpoch > logicalClock {
+            // The connection to a leader that has given up may never be answered. Meanwhile, the
+            // next leader would wait for this server.
+            withLearner { learner, _ throws(RoleEnded) in
+                guard learner.leader == sender, learner.epoch == nil else { return }
+                throw RoleEnded("server \(sender) looks for a leader again")
+            }
+        }
         guard isLooking else {
             if notification.state == .looking { answer(sender) }
             return

@@ -472,6 +472,15 @@ import Testing
         #expect(server.status.leader == nil)
     }
 
+    @Test func `a server stops waiting for a leader that has begun a new election`() {
+        var server = PeerHarness()
+        server.joinQuorum(of: 3)
+        server.connect()
+        #expect(!server.hear(.looking, for: 3, round: 50, from: 3).endsRole)
+        #expect(!server.hear(.looking, for: 2, round: 51, from: 2).endsRole)
+        #expect(server.hear(.looking, for: 3, round: 51, from: 3).endsRole)
+    }
+
     // MARK: Repetition
 
     @Test func `an unanswered notification is repeated, ever more slowly`() {
