@@ -42,7 +42,7 @@ package struct ProblemCode: Equatable, Sendable {
         "bad-acl", 400, "Bad access control list",
         """
         The list is empty or has more than 1,000 entries, or an entry has an unknown \
-        scheme or a bad id.
+        scheme or a bad id. An id cannot have emoji or other characters above U+FFFF.
         """)
     package static let unauthenticated = ProblemCode(
         "unauthenticated", 401, "Credentials needed",

@@ -108,7 +108,7 @@ package struct JuteReader: Sendable {
 
     /// Reads a string that must not be null. Invalid UTF-8 becomes U+FFFD, as in ZooKeeper.
     package mutating func readString() throws(JuteError) -> String {
-        String(decoding: try readStringBytes(), as: UTF8.self)
+        String(jute: try readStringBytes())
     }
 
     package mutating func readPath() throws(JuteError) -> ZnodePath {

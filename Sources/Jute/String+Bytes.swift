@@ -12,6 +12,25 @@ extension String {
         self.init(decoding: bytes, as: UTF8.self)
     }
 
+    /// Reads a string of a record. ZooKeeper writes each half of a character above U+FFFF in three
+    /// bytes, and reads such a half as one U+FFFD. Swift would make three of them, and the string
+    /// could become too long for a snapshot.
+    @inlinable
+    package init(jute bytes: some Collection<UInt8>) {
+        guard bytes.contains(0xED) else {
+            self.init(decoding: bytes, as: UTF8.self)
+            return
+        }
+        var bytes = Array(bytes)
+        for index in bytes.indices.dropLast(2)
+        where bytes[index] == 0xED && bytes[index + 1] & 0xE0 == 0xA0
+            && bytes[index + 2] & 0xC0 == 0x80
+        {
+            (bytes[index], bytes[index + 1], bytes[index + 2]) = (0xEF, 0xBF, 0xBD)
+        }
+        self.init(decoding: bytes, as: UTF8.self)
+    }
+
     package func hasSameBytes(as other: String) -> Bool {
         utf8.count == other.utf8.count && utf8.elementsEqual(other.utf8)
     }

@@ -93,7 +93,9 @@ extension OpenedNode {
             let start = max(floor, exactAfter)
             return try keep(start, max(start, state.committed), identity)
         }
-        if state.mayHaveGap, try !digestsMatch(of: proposals, after: exactAfter, appliedTo: tree) {
+        // Even if a snapshot does not say where it ends, it has nothing of a later epoch.
+        let snapshotEnd = state.snapshot?.upperBound ?? floor
+        if state.mayHaveGap, try !digestsMatch(of: proposals, after: snapshotEnd, appliedTo: tree) {
             logger.error("the log does not fit the state before it: transactions are missing")
             try directory.noteLoss(.unknown)
             state.loss = .unknown

@@ -91,10 +91,7 @@ extension Replica {
         }
         let result = served.write { $0.apply(record) }
         counters.committed += 1
-        if result.digestMatches == false, proposal.zxid > exactAfter {
-            counters.digestMismatches += 1
-            counters.unrepairedMismatches += 1
-        }
+        if let matches = result.digestMatches { compared(matches, at: proposal.zxid, now) }
         environment.applied(result)
         if result.changes.contains(where: { $0.path == SystemPath.lineage }) { learnLineage() }
         preparer.applied(through: proposal.zxid)
@@ -103,6 +100,22 @@ extension Replica {
         appliedReads()
         snapshots.applied(proposal.payload)
         snapshotIfDue()
+    }
+
+    /// Called when the served tree was compared with the digest in a transaction.
+    private func compared(_ matches: Bool, at zxid: Zxid, _ now: Milliseconds) {
+        let isFirstOfEpoch = zxid.epoch > exchange(&comparedEpoch, with: zxid.epoch)
+        guard !matches, zxid > exactAfter else { return }
+        counters.digestMismatches += 1
+        counters.unrepairedMismatches += 1
+        // A ZooKeeper leader may send a DIFF from log files that lack an epoch (ZOOKEEPER-2846).
+        // Only the first digest of the next epoch shows this, because a new leader computes it from
+        // its whole tree. Other digests of ZooKeeper are sometimes wrong.
+        let learner = peer.status
+        guard isFirstOfEpoch, counters.unrepairedMismatches == 1, !status.isSynchronized,
+            learner.synchronizedBy != nil, !learner.isLedByAviary
+        else { return }
+        distrust("the leader's DIFF lacks transactions before \(zxid)", now: now)
     }
 
     /// Tells the protocol the name of the ensemble, from the served tree.

@@ -36,13 +36,16 @@ extension Replica {
 
     // MARK: Leading
 
-    /// The ACL of `/aviary`. Clients may only read. With more permissions, they could replace the
-    /// secret.
-    package static let rootACL = [ACL(.read, .anyone)]
+    /// The ACL of `/aviary` and of the members' addresses. Clients may only read. With more
+    /// permissions, they could replace the secret, or get the tokens of the dashboard's users.
+    package static let systemACL = [ACL(.read, .anyone)]
 
-    /// Whether all clients can change `/aviary`, because it was created under a ZooKeeper
-    /// leader.
-    package var isRootOpen: Bool { served.read { $0.acl(of: SystemPath.aviary) } == ACL.open }
+    /// The znodes that must get `systemACL`, because an earlier version has created them for all.
+    package var openSystemZnodes: [ZnodePath] {
+        served.read { tree in
+            [SystemPath.aviary, SystemPath.nodes].filter { tree.acl(of: $0) == ACL.open }
+        }
+    }
 
     /// Starts to lead, and proposes the first transactions of the new epoch.
     private func beginLeading(_ now: Milliseconds) {
@@ -56,10 +59,10 @@ extension Replica {
             tracker.track(session.id, timeoutMs: session.timeoutMs, now: now)
         }
         nextSweep = now + 60_000
-        let missing = missingSystemZnodes(rootACL: Self.rootACL)
+        let missing = missingSystemZnodes()
         if !missing.isEmpty { proposeInternally(.multi(missing), now) }
-        if isRootOpen {
-            proposeInternally(.setACL(path: SystemPath.aviary, acl: Self.rootACL, version: -1), now)
+        for path in openSystemZnodes {
+            proposeInternally(.setACL(path: path, acl: Self.systemACL, version: -1), now)
         }
         for session in orphans {
             proposeInternally(.closeSession, session: session, now)
@@ -68,17 +71,15 @@ extension Replica {
 
     /// The znodes that Aviary itself needs. The first Aviary node in an ensemble creates them.
     ///
-    /// - Parameter rootACL: The ACL of `/aviary`. A ZooKeeper leader checks the permissions of this
-    ///   node's requests, so under such a leader `/aviary` must be open to all clients.
     /// - Returns: The operations that create the znodes that do not exist yet.
-    package func missingSystemZnodes(rootACL: [ACL]) -> [Operation] {
+    package func missingSystemZnodes() -> [Operation] {
         // No client may read the secret, because session tokens are signed with it.
         let secret = (0..<ServedTree.secretBytes).map { _ in
             UInt8.random(in: .min ... .max, using: &random)
         }
         let lineage = Lineage(ensemble: .random(in: .min ... .max, using: &random))
         let znodes: [(path: ZnodePath, data: [UInt8], acl: [ACL])] = [
-            (SystemPath.aviary, [], rootACL), (SystemPath.nodes, [], ACL.open),
+            (SystemPath.aviary, [], Self.systemACL), (SystemPath.nodes, [], Self.systemACL),
             (SystemPath.secret, secret, [ACL([], .anyone)]),
             (SystemPath.lineage, lineage.data, [ACL(.read, .anyone)]),
             (SystemPath.outcomes, [], IdempotencyKey.acl),

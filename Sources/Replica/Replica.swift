@@ -61,6 +61,8 @@ package final class Replica {
     var isStagedExact = false
     /// The digest that an Aviary leader has sent with its state.
     var stagedDigest: UInt64?
+    /// The epoch of the last transaction whose digest was compared with the served tree.
+    var comparedEpoch: Epoch
     /// Whether the served state may be wrong.
     var isDistrusted = false
     /// How many bytes of the leader's state have arrived. Nil again when the state is served or
@@ -144,6 +146,7 @@ package final class Replica {
         self.peer = peer
         status = peer.status
         self.served = served
+        comparedEpoch = served.read { $0.lastApplied.epoch }
         self.options = options
         self.environment = environment
         self.random = random

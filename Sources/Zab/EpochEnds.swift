@@ -28,18 +28,18 @@ package struct EpochEnds: Equatable, Sendable {
 
     /// Adds the next transaction of the history.
     mutating func append(_ proposal: Proposal) {
-        let isKnown = proposal.zxid.counter == 1 && !Self.lacksDigest(proposal)
+        let isKnown = proposal.zxid.counter == 1 && !Self.hasOtherForms(proposal)
         let beginning = isKnown ? CRC32C.checksum(of: proposal.payload) : 0
         append(EpochEnd(last: proposal.zxid, beginning: beginning))
     }
 
     /// ZooKeeper 3.5 logs a transaction without its digest. The bytes then differ from those on
     /// other servers, so the checksums cannot be compared. Error transactions have no digest on any
-    /// server, so the result is false for them.
-    private static func lacksDigest(_ proposal: Proposal) -> Bool {
+    /// server, so the result is false for them. A failed multi has two forms too.
+    private static func hasOtherForms(_ proposal: Proposal) -> Bool {
         // Bytes that cannot be read are compared as they are.
         guard let record = try? TxnRecord(payload: proposal.payload) else { return false }
-        return record.digest == nil && record.header.type != .error
+        return (record.digest == nil && record.header.type != .error) || record.isFailedMulti
     }
 
     /// Adds a transaction whose content is not known.

@@ -3,6 +3,11 @@ import Testing
 
 /// Bytes captured from Apache ZooKeeper 3.8.0.
 @Suite struct GoldenVectorTests {
+    @Test func `an emoji that ZooKeeper has written keeps its length`() throws {
+        var reader = JuteReader(hex("00000007 61 eda0bd edb880"))
+        #expect(try reader.readString() == "a\u{FFFD}\u{FFFD}")
+    }
+
     @Test func `head of a notification`() throws {
         let config = Array(repeating: UInt8(ascii: "x"), count: 138)
         let notification = Notification(

@@ -40,6 +40,8 @@ import ZnodeTree
         (Identity(scheme: "sasl", id: "bob"), true),
         (Identity(scheme: "sasl", id: "bob/host@REALM"), true),
         (Identity(scheme: "sasl", id: "bob@host@REALM"), false),
+        (Identity(scheme: "digest", id: "böb:x"), true),
+        (Identity(scheme: "digest", id: "b🐦b:x"), false),
         (Identity(scheme: "super", id: "x"), false),
         (Identity(scheme: "nonsense", id: "x"), false),
         (Identity(scheme: "", id: ""), false),

@@ -132,6 +132,12 @@ extension Txn {
     private init(nestedFrom reader: inout JuteReader) throws(JuteError) {
         let type = OperationCode(rawValue: try reader.readInt())
         guard let range = try reader.readBufferRange() else { throw .unexpectedNull }
+        // When a ZooKeeper server applies a failed multi, it changes the type of the operations
+        // before the failed one, and keeps their bodies. It sends this form in a DIFF.
+        if type == .error, range.count > 4 {
+            self = .error(.ok)
+            return
+        }
         var body = JuteReader(reader.bytes, in: range)
         try self.init(type: type, from: &body, isNested: true)
         guard body.remaining == 0 else { throw .badValue }

@@ -27,4 +27,11 @@ package struct TxnRecord: Equatable, Sendable {
         txn = try Txn(type: header.type, from: &reader)
         digest = reader.remaining >= TxnDigest.size ? try TxnDigest(from: &reader) : nil
     }
+
+    /// Whether this is a multi that has failed. ZooKeeper servers have two forms of such a
+    /// transaction, so its bytes cannot be compared.
+    package var isFailedMulti: Bool {
+        guard case .multi(let txns) = txn else { return false }
+        return txns.contains { $0.type == .error }
+    }
 }

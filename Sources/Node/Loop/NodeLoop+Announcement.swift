@@ -14,13 +14,13 @@ extension NodeLoop {
         let previous = served.read { $0.stat(of: ownPath)?.ephemeralOwner }
         if previous == session { return }
         // The system znodes are missing if all leaders so far were ZooKeeper servers.
-        var steps = replica.missingSystemZnodes(rootACL: ACL.open).map { TransactionStep($0) }
+        var steps = replica.missingSystemZnodes().map { TransactionStep($0) }
         if previous != nil { steps.append(TransactionStep(.delete(path: ownPath, version: -1))) }
         steps.append(
             TransactionStep(
                 .create(
                     CreateOperation(
-                        path: ownPath, data: settings.announcement,
+                        path: ownPath, data: settings.announcement, acl: Replica.systemACL,
                         mode: .ephemeral(sequential: false)))))
         submitOwn(.transaction(steps)) { [bound] outcome in
             bound.value.announced(session, replacing: previous, outcome)
@@ -39,10 +39,9 @@ extension NodeLoop {
             }
             return
         }
-        // Under a ZooKeeper leader, `/aviary` had to be open to all clients until the znodes below
-        // it existed. Now it gets its final ACL.
-        if let replica, !replica.status.isLedByAviary, replica.isRootOpen {
-            submitOwn(.setACL(SystemPath.aviary, Replica.rootACL, .none))
+        // An Aviary leader does this itself.
+        for path in replica?.openSystemZnodes ?? [] {
+            submitOwn(.setACL(path, Replica.systemACL, .none))
         }
         // The old znode belonged to the session that the node had before its last start. This
         // session is not needed any more.

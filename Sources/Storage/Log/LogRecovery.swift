@@ -189,7 +189,8 @@ struct LogRecovery {
                 // A repeated transaction is not accepted at the beginning of a file, because
                 // `truncate` requires that each file begins with a new transaction.
                 if lastHere != nil, file.sidecar == nil,
-                    outcome.repeatable[record.zxid] == checksum
+                    let first = outcome.repeatable[record.zxid],
+                    first == checksum || (try? record.transaction())?.isFailedMulti == true
                 {
                     continue
                 }

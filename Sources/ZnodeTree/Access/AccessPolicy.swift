@@ -44,7 +44,7 @@ package enum AccessPolicy {
     ///   - identities: The identities of the connection.
     /// - Returns: The ACL to store.
     /// - Throws: `.invalidACL` for an empty or too large list, an unknown scheme, an id that its
-    ///   scheme does not allow, and `auth` without an authenticated identity.
+    ///   scheme does not allow or that has a character above U+FFFF, and `auth` without an authenticated identity.
     package static func resolve(
         _ acl: [ACL], for identities: [Identity]
     ) throws(ErrorCode) -> [ACL] {
@@ -66,9 +66,11 @@ package enum AccessPolicy {
             guard !authenticated.isEmpty else { throw .invalidACL }
             resolved += authenticated.map { ACL(entry.permissions, $0) }
         }
-        guard resolved.reduce(0, { $0 + $1.identity.id.utf8.count }) <= Self.mostBytes else {
-            throw .invalidACL
-        }
+        guard resolved.reduce(0, { $0 + $1.identity.id.utf8.count }) <= Self.mostBytes,
+            // ZooKeeper writes a character above U+FFFF in six bytes instead of four. It cannot read
+            // them again, and a transaction could become too long for its own log.
+            resolved.allSatisfy({ $0.identity.id.utf8.allSatisfy { $0 < 0xF0 } })
+        else { throw .invalidACL }
         return resolved
     }
 

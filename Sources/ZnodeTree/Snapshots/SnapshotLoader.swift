@@ -332,6 +332,6 @@ private struct RawReader {
 
     private mutating func string() throws(SnapshotError) -> String {
         guard let bytes = try buffer() else { throw .malformed(.unexpectedNull) }
-        return String(decoding: bytes, as: UTF8.self)
+        return String(jute: bytes)
     }
 }
