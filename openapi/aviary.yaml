@@ -1240,8 +1240,8 @@ paths:
       description: |
         What the body leaves out stays as it is. An observer can become a participant only while it
         is synchronized. With `replaces`, another member is removed in the same step, and this
-        member gets its role. A member with a new address must be restarted with its new line
-        `server.N`.
+        member becomes a participant if that one was. A member with a new address ends, and must be
+        started with its new line `server.N`.
       security: [{}, {admin: []}]
       parameters:
         - $ref: '#/components/parameters/ifMembers'
@@ -1338,6 +1338,7 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}

@@ -38,7 +38,7 @@ package struct ClientFailure: Error, CustomStringConvertible {
     var status: Status
     package var description: String
     /// The code of the node's problem document; nil if no node has answered.
-    var code: String?
+    package var code: String?
     /// Whether nothing was changed, and the same request may succeed later.
     var isTemporary = false
     /// Whether a node has accepted the connection.
@@ -50,6 +50,9 @@ package struct ClientFailure: Error, CustomStringConvertible {
         self.status = status
         self.description = description
     }
+
+    /// Whether a request may succeed later without any help.
+    package var mayPass: Bool { status == .unavailable || code == "would-lose-quorum" }
 
     /// Reads the problem document of an answer.
     init(_ answer: Answer, from endpoint: Endpoint) {

@@ -10,13 +10,13 @@ package struct MemberList: Sendable {
 
     private static let resource = "/v1/cluster/members"
 
-    /// Asks the ensemble at `endpoints`.
+    /// Asks the ensemble at `endpoints`. This also works without a quorum.
     package init(
         at endpoints: String, _ connection: ConnectionOptions
     ) async throws(ClientFailure) {
         var connection = connection
         connection.endpoints = endpoints
-        try await self.init(readFrom: connection.client())
+        try await self.init(readFrom: connection.client(), isLocal: true)
     }
 
     init(readFrom client: EnsembleClient, isLocal: Bool = false) async throws(ClientFailure) {
@@ -46,12 +46,14 @@ package struct MemberList: Sendable {
             json.member("quorumPort", address.quorumPort)
             json.member("electionPort", address.electionPort)
         }
-        return try await send(request) { members in
+        func isListed(in members: MemberList) -> Bool {
             guard let member = members[id] else { return false }
             return member["host"]?.string == address.host
                 && member["quorumPort"] == .integer(Int64(address.quorumPort))
                 && member["electionPort"] == .integer(Int64(address.electionPort))
         }
+        if isListed(in: self) { return self }
+        return try await send(request, isDone: isListed)
     }
 
     /// - Parameters:
@@ -62,12 +64,11 @@ package struct MemberList: Sendable {
     package func setRole(
         of id: PeerID, to role: String
     ) async throws(ClientFailure) -> MemberList {
-        try await send(Request(.PATCH, Self.address(id)).with { $0.member("role", role) }) { _ in
-            false
-        }
+        let request = Request(.PATCH, Self.address(id)).with { $0.member("role", role) }
+        return MemberList(client, try await client.send(request.repeatable()).json())
     }
 
-    /// Sends a change, and repeats it if its outcome is unknown. The second copy of a change is
+    /// Adds or removes a member, and repeats this if the outcome is unknown. The second copy is
     /// refused. So after a refusal, `isDone` looks whether the members are as wanted.
     func send(
         _ request: Request, isDone: (MemberList) -> Bool

@@ -100,7 +100,7 @@ struct MembersCommand: AsyncParsableCommand {
 
         func run(_ client: EnsembleClient) async throws(ClientFailure) {
             let request = Request(.POST, "/v1/cluster/leadership").with { $0.member("to", id) }
-            _ = try await client.send(request.repeatable())
+            output(line: "Node \(try await client.send(request).json()[cell: "leader"]) leads.")
         }
     }
 }
@@ -117,6 +117,7 @@ extension MemberChange {
         let known = try await MemberList(readFrom: client, isLocal: self is MembersCommand.List)
         let members = try await change(known).json
         if format.json { return output(json: members) }
+        if members[all: "members"].isEmpty { return output(line: "This node stands alone.") }
         let rows = members[all: "members"].map { member in
             [
                 member[cell: "id"], member[cell: "role"], member[cell: "host"],

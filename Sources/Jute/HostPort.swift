@@ -21,6 +21,17 @@ extension HostPort: CustomStringConvertible {
 }
 
 extension HostPort {
+    /// The same text for all spellings of a host. ZooKeeper writes an IPv6 address with all zeros.
+    package static func canonical(_ host: String) -> String {
+        guard host.contains(":") else { return host.lowercased() }
+        var groups = host.lowercased().split(separator: ":", omittingEmptySubsequences: false)
+        if let gap = groups.firstIndex(of: "") {
+            groups.removeAll(where: \.isEmpty)
+            groups.insert(contentsOf: repeatElement("0", count: max(0, 8 - groups.count)), at: gap)
+        }
+        return groups.map { $0.drop { $0 == "0" } }.joined(separator: ":")
+    }
+
     /// Whether a text can be a host: a name, an IPv4 address, or an IPv6 address without brackets.
     package static func isHost(_ text: some StringProtocol) -> Bool {
         guard !text.isEmpty, text.utf8.count <= 253 else { return false }

@@ -37,10 +37,23 @@ extension OpenedNode {
         let restoredAt = Lineage(in: tree)?.discarded.last?.base ?? .zero
         configured.version = max(configured.version, restoredAt)
         var memberships = Memberships(committed: configured, announced: saved?.announced)
+        memberships.own = settings.membership[settings.id]
         for known in [saved?.committed, Membership(in: tree)].compactMap(\.self) {
             memberships.commit(known)
         }
         return memberships
+    }
+}
+
+extension Memberships {
+    /// Why this node must not run; nil if it listens where the members expect it.
+    package var wrongAddress: String? {
+        guard let own, let other = displacing(own) else { return nil }
+        return """
+            member \(own.id) has the address \(other.addresses), and this node listens at \
+            \(own.addresses): correct its line server.\(own.id), or leave it stopped if another \
+            machine has replaced it
+            """
     }
 }
 

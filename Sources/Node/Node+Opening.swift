@@ -107,6 +107,7 @@ extension OpenedNode {
             history?.applied(result)
         }
         let memberships = memberships(settings, saved: saved, tree: tree)
+        if let problem = memberships?.wrongAddress { throw .layout(problem) }
         let ensemble = memberships?.ensemble ?? settings.ensemble
         // Only then can an operator have changed the voters between two starts.
         let hasConfiguredVoters = memberships?.hasChanged != true

@@ -1,6 +1,6 @@
 import Jute
 import Logging
-import Storage
+package import Storage
 import Zab
 import ZnodeTree
 
@@ -55,6 +55,29 @@ extension OpenedNode {
                 """)
         }
         return directory
+    }
+
+    /// Makes sure that a node can join an ensemble with this data directory. If the node has run
+    /// alone and has no znodes of clients, its data are set aside.
+    ///
+    /// - Throws: `.locked` if a node uses the directory, `.layout` if the data must be kept.
+    package static func prepareToJoin(_ settings: NodeSettings, on disk: any Disk)
+        throws(StorageError)
+    {
+        let directory = try DataDirectory(settings.directory, on: disk)
+        defer { directory.close() }
+        guard let node = directory.identity?.node else { return }
+        let path = settings.directory.dataDirectory
+        let hasRunAlone = try directory.voters() == [node]
+        if hasRunAlone, try !disk.exists(path + "/" + FileNames.members) {
+            guard try isUnused(settings.directory, by: node, on: disk) else {
+                throw .layout(
+                    "\(path) has the znodes of a node that ran alone: use an empty folder")
+            }
+            try directory.orderNewStart()
+        } else if node != settings.id {
+            throw .layout("\(path) has the data of node \(node): use an empty folder")
+        }
     }
 
     /// Whether the data contain only the znodes that every node creates itself, and no znodes of

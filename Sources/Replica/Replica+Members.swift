@@ -13,6 +13,7 @@ extension Replica {
         switch operation {
         case .reconfig(let request):
             guard let known = peer.state.memberships else { throw .reconfigDisabled }
+            // ZooKeeper reports this before a wrong version.
             guard known.logged == nil else { throw .reconfigInProgress }
             guard request.expected ?? known.committed.version == known.committed.version else {
                 throw .badVersion
@@ -28,8 +29,8 @@ extension Replica {
         }
     }
 
-    /// Writes this server's members into the tree, if the tree does not have them. A transaction
-    /// has them only if it has changed them, and a leader's state has the leader's members.
+    /// Writes the members that this server knows into `/zookeeper/config`, unless a transaction has
+    /// written the same or newer ones there.
     func setConfig(in tree: inout DataTree) {
         let version = peer.state.memberships?.committed.version ?? .zero
         if version > .zero, Membership(in: tree)?.version ?? .zero >= version { return }

@@ -281,6 +281,11 @@ package struct Peer: Sendable {
 
     /// Begins an election.
     mutating func look() {
+        // Another server has this server's number now. The driver ends the process.
+        if let known = state.memberships, known.own.flatMap(known.displacing) != nil {
+            role = .draining
+            return report()
+        }
         logicalClock = min(logicalClock + 1, Notification.highestRound)
         emptinessPoll = nil
         if state.integrity == .empty, state.isVoter {

@@ -72,15 +72,15 @@ struct CertificatesCommand: ParsableCommand {
                 // The loopback names are for nodes that listen on loopback or on all addresses.
                 let hosts = [node] + ["localhost", "127.0.0.1", "::1"].filter { $0 != node }
                 try issue(node, for: .member(hosts: hosts), by: authority, disk)
-                if try isNewEnsemble || disk.exists(path("\(node).cfg")) {
-                    try write("\(node).cfg", disk) { Array(configuration(of: node).utf8) }
-                } else {
-                    print(
-                        """
-                        no configuration for \(node), because \(directory) belongs to another ensemble: \
-                        use an empty folder for a new one, or add a member as docs/members.md says
-                        """)
-                }
+                let joins = try !isNewEnsemble && !disk.exists(path("\(node).cfg"))
+                try write("\(node).cfg", disk) { Array(configuration(of: node, joins: joins).utf8) }
+                guard joins else { continue }
+                print(
+                    """
+                    \(node) can join the ensemble of this folder (docs/members.md):
+                      aviary join URL --address \(node) --config \(path(node)).cfg \
+                    --cacert \(path("ca.pem")) --cert \(path("admin.pem"))
+                    """)
             }
             // Later runs must not bring back an administrator whose certificate was revoked.
             let needsAdmin = isNewAuthority && !clientNames.contains("admin")
@@ -141,14 +141,16 @@ struct CertificatesCommand: ParsableCommand {
         print("wrote \(path(name))")
     }
 
-    private func configuration(of node: String) -> String {
+    /// A node that joins gets its number and the members from the ensemble.
+    private func configuration(of node: String, joins: Bool) -> String {
         let servers = zip(1..., nodeNames).map { id, host in
             "server.\(id)=\(HostPort(host: host, port: 2888)):3888\n"
         }
+        let members = "myid=\((nodeNames.firstIndex(of: node) ?? 0) + 1)\n" + servers.joined()
         return """
             # Paths are relative to the folder in which the node is started (the service: /etc/aviary).
-            myid=\((nodeNames.firstIndex(of: node) ?? 0) + 1)
-            \(servers.joined())http.address=\(node)
+            reconfigEnabled=true
+            \(joins ? "" : members)http.address=\(node)
             \(CertificatesCommand.settings(of: node, in: directory))
             """
     }

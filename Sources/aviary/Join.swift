@@ -10,14 +10,14 @@ import Zab
 /// Adds a new node to a running ensemble, and runs it.
 ///
 /// The node is first added as an observer, so that the other members accept its connections. It
-/// becomes a voter only when it has the whole state. So a node that cannot start does no harm.
+/// becomes a voter only when it has the whole state. So no quorum needs a node that cannot start.
 struct Join: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Add a new node to a running ensemble, and run it.",
         discussion: """
             The ensemble needs reconfigEnabled=true. The new node needs no lines server.N: it keeps \
             its number and the members in its data directory. Later, start it with `aviary serve` \
-            and the same settings.
+            and the same settings. The URL comes first, and replaces --endpoints.
 
               aviary join https://a:7181 --address d --config aviary.cfg --cacert ca.pem --cert admin.pem
               aviary join 127.0.0.1:7181 --address 127.0.0.1:2891:3891 --data-dir n4 --http-port 7184
@@ -61,25 +61,60 @@ struct Join: AsyncParsableCommand {
     private func addObserver() async throws -> (PeerID, MemberList) {
         let known = try await MemberList(at: url, connection)
         guard let present = Membership(ifValid: known.text) else {
-            throw Security.Failure(
-                description: "\(url) stands alone: it needs a line server.1 and reconfigEnabled")
+            throw Refusal("\(url) stands alone: it needs a line server.1 and reconfigEnabled")
         }
         var draft = try Draft(
             file: config, environment: ProcessInfo.processInfo.environment, arguments: settings)
-        // If this command has run before, the node may be a member already.
-        let listed = present.servers.first { $0.hasAddresses(of: server($0.id)) }
-        let id = try draft.givenIdentity() ?? listed?.id ?? (present.servers.last?.id ?? 0) + 1
-        // Everything that can be wrong is checked before the members change.
+        let given = try draft.givenIdentity()
+        let id = try number(given, among: present)
         let joined = present[id] == nil ? try present.changed(joining: [server(id)]) : present
         let configuration = try draft.finished(joining: joined, as: id)
-        _ = try Security(configuration)
-        let disk = PosixDisk()
-        try disk.makeDirectory(configuration.dataDirectory)
-        let members = try await known.add(id, at: address)
-        try disk.replaceContent(
-            of: configuration.dataDirectory + "/" + FileNames.myID, with: Array("\(id)\n".utf8))
-        try SavedMembers(committed: members.text).save(in: configuration.dataDirectory, on: disk)
+        if let problem = try Security(configuration).problemOfOwnCertificate {
+            throw Refusal(problem)
+        }
+        try OpenedNode.prepareToJoin(NodeSettings(configuration), on: PosixDisk())
+        let members: MemberList
+        do {
+            members = try await known.add(id, at: address)
+        } catch {
+            guard given == nil, error.code == "member-exists" else { throw error }
+            // Another node has just got this number.
+            try await Task.sleep(for: .milliseconds(200))
+            return try await addObserver()
+        }
+        try save(id, members, in: configuration.dataDirectory)
+        writeLine(
+            """
+            aviary: this node is member \(id). If it does not start, run this command again, or \
+            `aviary members remove \(id)`
+            """, to: STDERR_FILENO)
         return (id, members)
+    }
+
+    /// This node's number: the one from the key or file `myid`, or else a new one.
+    private func number(_ given: PeerID?, among members: Membership) throws -> PeerID {
+        if let given, let listed = members[given], !listed.hasAddresses(of: server(given)) {
+            throw Refusal("myid is \(given), but member \(given) is at \(listed.addresses)")
+        }
+        let listed = members.servers.first { $0.hasAddresses(of: server($0.id)) }
+        if let listed, listed.id != given {
+            throw Refusal(
+                """
+                member \(listed.id) has the address \(listed.addresses): use another one, or \
+                --myid \(listed.id) if this node is that member
+                """)
+        }
+        return given ?? (members.servers.last?.id ?? 0) + 1
+    }
+
+    private func save(_ id: PeerID, _ members: MemberList, in directory: String) throws {
+        let disk = PosixDisk()
+        try disk.replaceContent(of: directory + "/" + FileNames.myID, with: Array("\(id)\n".utf8))
+        // A damaged file is replaced.
+        let saved = try? SavedMembers(in: directory, on: disk)
+        let versions = [saved?.committed, members.text].map { Membership(ifValid: $0)?.version }
+        if let old = versions[0], let new = versions[1], old >= new { return }
+        try SavedMembers(committed: members.text).save(in: directory, on: disk)
     }
 
     private func server(_ id: PeerID) -> Server {
@@ -91,18 +126,23 @@ struct Join: AsyncParsableCommand {
     /// Makes this node a voter as soon as it is synchronized.
     private func promote(_ id: PeerID, in members: MemberList, _ node: Node, _ logger: Logger) async
     {
-        var lastProblem: String?
-        while (try? await Task.sleep(for: .milliseconds(lastProblem == nil ? 50 : 1_000))) != nil {
+        var pause = Duration.milliseconds(50)
+        while (try? await Task.sleep(for: pause)) != nil {
             guard node.status.isSynchronized else { continue }
             do {
                 _ = try await members.setRole(of: id, to: "participant")
                 return logger.notice("this node has joined as voter \(id)")
             } catch {
-                if "\(error)" != lastProblem {
-                    logger.warning("this node is no voter yet: \(error)")
-                }
-                lastProblem = "\(error)"
+                guard error.mayPass else { return logger.error("this node is no voter: \(error)") }
+                if pause < .seconds(1) { logger.warning("this node is no voter yet: \(error)") }
+                pause = .seconds(1)
             }
         }
+    }
+
+    private struct Refusal: Error, CustomStringConvertible {
+        let description: String
+
+        init(_ description: String) { self.description = description }
     }
 }

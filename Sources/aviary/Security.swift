@@ -89,15 +89,20 @@ final class Security: Sendable {
         contexts.compactMap { use, context in context.certificate.map { (use, $0.expiry) } }
     }
 
-    /// Warns if the other members will refuse this member's certificate.
-    func checkOwnCertificate(logger: Logger) {
-        guard let members, let ownHost else { return }
+    /// Why the other members will refuse this member's certificate; nil if they will accept it.
+    var problemOfOwnCertificate: String? {
+        guard let members, let ownHost else { return nil }
         let check = PeerCheck.server(hosts: members.hosts == nil ? nil : [ownHost])
         do {
             try TLSProfile(members.context, check).checkOwnCertificate()
+            return nil
         } catch {
-            logger.warning("ssl.quorum.keyStore: other members will refuse this node: \(error)")
+            return "ssl.quorum.keyStore: other members will refuse this node: \(error)"
         }
+    }
+
+    func checkOwnCertificate(logger: Logger) {
+        if let problem = problemOfOwnCertificate { logger.warning("\(problem)") }
     }
 
     /// Reads all files again. If a changed file cannot be used, its earlier content stays in use.

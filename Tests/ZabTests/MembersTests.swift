@@ -85,6 +85,12 @@ private func change(to members: Membership) -> Proposal {
         #expect((known?.committed == new) == isBelieved)
     }
 
+    @Test(arguments: [("::1", "0:0:0:0:0:0:0:1"), ("FE80::02", "fe80:0:0:0:0:0:0:2"), ("A", "a")])
+    func `a host has several spellings`(one: String, other: String) {
+        #expect(HostPort.canonical(one) == HostPort.canonical(other))
+        #expect(HostPort.canonical(one) != HostPort.canonical("1::"))
+    }
+
     @Test func `a text is read as ZooKeeper writes it`() throws {
         let text =
             "server.2=b:1:2:observer;0.0.0.0:3\nserver.1=a:1:2:participant\nversion=100000002"

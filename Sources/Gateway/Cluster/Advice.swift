@@ -57,7 +57,10 @@ extension ClusterView {
     private func advice(for member: ClusterMember) -> [Advice] {
         let node = "Node \(member.id)"
         var found = member.alarms.compactMap(Alarm.init).map { $0.advice(node) }
-        if member.role == "down", member.isUp, member.failure == nil {
+        if member.isRemoved {
+            found.append(
+                Advice(problem: "\(node) was removed, but still runs.", action: "Stop it."))
+        } else if member.role == "down", member.isUp, member.failure == nil {
             found.append(
                 Advice(
                     problem: "\(node) is running, but has not reported its state yet.",
@@ -85,7 +88,9 @@ extension PeerFailure? {
         case .gone:
             Advice(
                 problem: "\(node) is not running.",
-                action: "Start it. It gets the writes that it has missed by itself.")
+                action:
+                    "Start it. It gets the writes that it has missed by itself. If it is gone for good, see docs/members.md."
+            )
         case .silent, nil:
             Advice(
                 problem: "\(node) does not answer.",

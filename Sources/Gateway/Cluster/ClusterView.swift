@@ -101,6 +101,8 @@ extension ClusterMember {
 struct ClusterMember: Equatable, Sendable {
     let id: PeerID
     let isVoter: Bool
+    /// Whether the node runs, although it is no longer a member.
+    var isRemoved = false
     var role = "down"
     var phase: String?
     var zxid: Zxid?

@@ -79,6 +79,7 @@ extension Gateway {
             let entry = status.membership[id]
             var member = ClusterMember(
                 id: id, isVoter: status.quorum.voters.contains(id))
+            member.isRemoved = status.allowsChanges && entry == nil
             member.quorumAddress = entry?.quorumAddress.description
             member.electionAddress = entry?.electionAddress.description
             member.httpAddress = announcements[id].map { self.members.reachable($0.http, id) }

@@ -43,7 +43,13 @@ extension Gateway {
         }
         return try changeMembers(call) { members throws(Problem) in
             var server = try members.server(call.member)
-            if let replaced { server.role = try members.server(replaced).role }
+            if let replaced, try members.server(replaced).role == .participant {
+                server.role = .participant
+            } else if let replaced, server.role == .participant {
+                throw Problem(
+                    .badMembers,
+                    "Voter \(server.id) cannot replace observer \(replaced). Are the two swapped?")
+            }
             return ([try server.changed(by: body)], replaced.map { [$0] } ?? [])
         }
     }
@@ -90,6 +96,11 @@ extension Gateway {
             throw Problem(
                 .badMembers, "A member on another machine needs sslQuorum or quorum.insecure.")
         }
+        if let own = old[node.id],
+            joining.contains(where: { $0.id == own.id && !$0.hasAddresses(of: own) })
+        {
+            throw Problem(.badMembers, "This node would end before it answers. Ask another one.")
+        }
         do throws(MembershipError) {
             return try old.changed(joining: joining, leaving: leaving)
         } catch {
@@ -102,10 +113,14 @@ extension Gateway {
         let form = #"The body must be like {"to":2}."#
         let body = try JSONObject(call.request.body, ["to"], else: form)
         guard let successor = try body.serverID("to") else { throw Problem(.badRequest, form) }
+        if successor != node.id { _ = try node.status.membership.server(successor) }
         administer(.handOver(to: successor), call) { zxid throws(Problem) in
             let status = self.node.status.protocolStatus
             guard status.leader == successor else {
-                var problem = Problem(.cannotLead, "Server \(successor) has not become the leader.")
+                var problem = Problem(
+                    .cannotLead,
+                    "The leader has given up its role, but \(successor) has not taken over. "
+                        + (status.leader.map { "Node \($0) leads now." } ?? "An election follows."))
                 problem.outcome = .unknown
                 throw problem
             }
@@ -118,7 +133,8 @@ extension Gateway {
     }
 
     /// Sends a write that changes the members or the leader. After its commit, waits until a quorum
-    /// follows a leader again. That quorum knows the change, so a removed member can be stopped.
+    /// follows a leader again, or until the request's time is over. So usually a quorum knows the
+    /// change before a removed member is stopped.
     private func administer(
         _ write: Write, _ call: Call,
         answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
@@ -138,10 +154,20 @@ extension Gateway {
     private func problem(_ outcome: WriteOutcome, of write: Write, _ call: Call) -> Problem {
         guard case .refused(let refusal) = outcome else { return problem(outcome, nil, call) }
         switch (refusal.reason, write) {
-        case (.code(.newConfigNoQuorum), .handOver): return Problem(.cannotLead)
+        case (.code(.newConfigNoQuorum), _):
+            var problem = Problem(.wouldLoseQuorum)
+            if case .handOver = write { problem = Problem(.cannotLead) }
+            let roles = clusterState().view.members.map { "\($0.id) \($0.role)" }
+            problem.detail += " The nodes are: \(roles.joined(separator: ", "))."
+            return problem
+        case (.code(.reconfigDisabled), _):
+            return Problem(
+                .staticMembers,
+                "Another member lacks reconfigEnabled=true. Ask each node: its changeable is false."
+            )
         case (.code(.badArguments), _):
             return Problem(
-                .badMembers, "The leader refuses them. See its log, and standaloneEnabled.")
+                .badMembers, "The ZooKeeper server that leads refuses them. Its log says why.")
         case (.conditionFailed, _):
             return Problem(
                 call.headers.contains("If-Match") ? .preconditionFailed : .changeInProgress)

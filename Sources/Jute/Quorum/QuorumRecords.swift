@@ -5,9 +5,9 @@ package struct LearnerInfo: Equatable, Sendable {
     package var protocolVersion: Int32
     /// The version of the learner's configuration; 0 if dynamic reconfiguration is off.
     package var configVersion: Int64
-    /// Whether the learner is an Aviary server that follows changes of the members. Such a server
-    /// adds one byte, which ZooKeeper does not read.
-    package var followsChanges = false
+    /// The learner's own line `server.N`. Only an Aviary server that follows changes of the members
+    /// sends it. ZooKeeper does not read it.
+    package var line: String?
 
     /// ZooKeeper has used this version since 3.4.
     package static let currentProtocolVersion: Int32 = 0x10000
@@ -32,7 +32,7 @@ package struct LearnerInfo: Equatable, Sendable {
             id: try reader.readLong(),
             protocolVersion: reader.remaining >= 4 ? try reader.readInt() : 1,
             configVersion: reader.remaining >= 8 ? try reader.readLong() : 0)
-        followsChanges = reader.remaining > 0
+        if reader.remaining > 0 { line = try reader.readString() }
     }
 
     package var data: [UInt8] {
@@ -40,7 +40,7 @@ package struct LearnerInfo: Equatable, Sendable {
         writer.write(long: id ?? -1)
         writer.write(int: protocolVersion)
         writer.write(long: configVersion)
-        if followsChanges { writer.write(bool: true) }
+        if let line { writer.write(string: line) }
         return writer.bytes
     }
 }

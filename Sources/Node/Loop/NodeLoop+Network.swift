@@ -171,9 +171,17 @@ extension NodeLoop {
             try storage.directory.save(committed: committed, announced: announced)
         }
         step(.wasBusy(for: now - start))
-        let voters = Set(committed.voters).listed
-        let remark = committed[settings.id] == nil ? "; this node is no member, and can stop" : ""
-        logger.notice("members of version \(committed.version): the voters are \(voters)\(remark)")
+        let observers = Set(committed.servers.map(\.id)).subtracting(committed.voters)
+        logger.notice(
+            """
+            the members are now: voters \(Set(committed.voters).listed); observers \
+            \(observers.isEmpty ? "none" : observers.listed)\
+            \(committed[settings.id] == nil ? "; this node is no member, so stop it" : "")
+            """)
+        guard let problem = replica?.peer.state.memberships?.wrongAddress else { return }
+        logger.critical("\(problem)")
+        // In this second, the node can name its successor, and answer the administrator.
+        eventLoop.scheduleTask(in: .seconds(1)) { exitProcess(problem) }
     }
 
     private func saveEpoch(

@@ -100,7 +100,9 @@ extension Leader {
             sendProposal(proposal, checksum, connection, &state)
         }
         state.append(proposal)
-        if proposal.isReconfig, !state.mayLead(state.id) { handOver(to: nil, state) }
+        guard proposal.isReconfig else { return }
+        closeDisplacedLearners(&state)
+        if !state.mayLead(state.id) { handOver(to: nil, state) }
     }
 
     mutating func logged(_ state: inout PeerState) throws(RoleEnded) {
@@ -125,8 +127,10 @@ extension Leader {
             answerOrderedSyncs(behind: next.zxid, &state)
             state.deliverNext()
             if handover != nil, !state.history.hasUncommitted { name(successor: designated, state) }
+            guard next.isReconfig else { continue }
+            closeDisplacedLearners(&state)
             // The later transactions need only a quorum of the new members.
-            if next.isReconfig { return commit(&state) }
+            return commit(&state)
         }
     }
 

@@ -24,7 +24,7 @@ extension Leader {
         let version = Zxid(rawValue: info.configVersion)
         guard
             version <= state.memberships?.newest.version ?? .zero
-                || (info.followsChanges && version.beginsEpoch)
+                || (info.line != nil && version.beginsEpoch)
         else {
             return close(connection, "its configuration is newer", &state)
         }
@@ -39,13 +39,18 @@ extension Leader {
         guard id != state.id else {
             return close(connection, "it has the id of this leader", &state)
         }
+        // A line that cannot be read counts as none.
+        let server = info.line.flatMap { try? Server(id: id, parsing: $0) }
+        if let server, let other = state.memberships?.displacing(server) {
+            return close(connection, "server \(id) is at \(other.addresses) now", &state)
+        }
         if let older = connections.first(where: { followers[$0]?.id == id }) {
             noteSilence(of: older, &state)
             close(older, "server \(id) connected again", &state)
         }
         followers[connection]?.id = id
         followers[connection]?.observes = packet.kind == .observerInfo
-        followers[connection]?.followsChanges = info.followsChanges
+        followers[connection]?.server = server
         followers[connection]?.stage = .introduced
         // If the members can change, every follower can become a voter.
         guard state.ensemble.voters.contains(id) || state.memberships != nil,
@@ -61,6 +66,16 @@ extension Leader {
         // gives up its role. After a new election, the epoch is higher.
         guard accepted <= epoch else {
             throw RoleEnded("server \(id) has promised epoch \(accepted)")
+        }
+    }
+
+    /// Called when the members have changed. See `Memberships.displacing`.
+    mutating func closeDisplacedLearners(_ state: inout PeerState) {
+        for connection in connections {
+            guard let server = followers[connection]?.server,
+                let other = state.memberships?.displacing(server)
+            else { continue }
+            close(connection, "server \(server.id) is at \(other.addresses) now", &state)
         }
     }
 
@@ -83,7 +98,7 @@ extension Leader {
         } catch {
             return close(connection, "malformed ACKEPOCH", &state)
         }
-        let isStatic = !told.isOriginals && followers[connection]?.followsChanges == false
+        let isStatic = !told.isOriginals && followers[connection]?.server == nil
         guard !isStatic || state.memberships?.hasChanged != true else {
             return close(connection, "the members have changed: it needs reconfigEnabled", &state)
         }

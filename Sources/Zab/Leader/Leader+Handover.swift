@@ -21,16 +21,16 @@ extension Leader {
         handover = Handover(wanted: wanted, deadline: state.now + state.timing.tickTime)
     }
 
-    /// The server that leads after this transaction: this server, or its successor. Nil if the
-    /// commit must wait.
+    /// The server that the commit of a transaction names: the successor after the last transaction,
+    /// and otherwise this server. If no successor was found in time, it is this server too, and an
+    /// election follows. Nil if the commit must wait for the successor.
     func designatedLeader(after zxid: Zxid, _ state: PeerState) -> PeerID? {
         guard let handover, zxid == state.history.lastLogged else { return state.id }
         let complete = followers.values
             .filter { $0.stage == .active && !$0.observes && $0.acknowledged >= zxid }
             .compactMap(\.id).filter(state.mayLead)
-        guard let wanted = handover.wanted, !complete.contains(wanted) else {
-            return handover.wanted ?? complete.max() ?? state.id
-        }
+        guard let wanted = handover.wanted else { return complete.max() ?? state.id }
+        if complete.contains(wanted) { return wanted }
         return state.now < handover.deadline ? nil : state.id
     }
 
@@ -73,6 +73,12 @@ extension Leader {
 extension PeerState {
     /// Whether a server can lead when all pending changes of the members are committed.
     func mayLead(_ server: PeerID) -> Bool {
+        // A server whose address changes has to restart.
+        if let new = memberships?.newest[server], let old = memberships?.committed[server],
+            !new.hasAddresses(of: old)
+        {
+            return false
+        }
         let quorum = memberships?.newest.quorum ?? ensemble.quorum
         return quorum.voters.contains(server) && quorum.weight(of: server) != 0
     }

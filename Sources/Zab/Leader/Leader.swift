@@ -42,8 +42,8 @@ struct Leader: Sendable {
         var observes = false
         /// Whether the learner is a ZooKeeper server.
         var isOriginal = false
-        /// See `LearnerInfo.followsChanges`.
-        var followsChanges = false
+        /// Where the learner listens, see `LearnerInfo.line`.
+        var server: Server?
         /// Whether the learner is known to be an Aviary server with static members.
         var isStatic = false
         var stage = Stage.connected
@@ -305,6 +305,7 @@ struct Leader: Sendable {
             members.commit(members.newest)
             members.forgetRumors()
         }
+        closeDisplacedLearners(&state)
         activateFollowers(&state)
         // This server was elected only because it has a change that removes it, or because it has
         // the newest history. The followers need a moment to receive UPTODATE.

@@ -126,7 +126,7 @@ struct Learner: Sendable {
         heard(state)
         let version = state.memberships?.committed.version
         var info = LearnerInfo(id: state.id, configVersion: version?.rawValue ?? 0)
-        info.followsChanges = version != nil
+        info.line = state.memberships?.own?.description
         state.perform(
             .sendToLeader(
                 QuorumPacket(

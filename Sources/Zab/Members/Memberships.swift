@@ -7,6 +7,8 @@ import Jute
 ///
 /// - Source: docs/internals/zab.md, "Changes of the members".
 package struct Memberships: Equatable, Sendable {
+    /// This server's own line in its configuration, which says where it listens.
+    package var own: Server?
     /// The newest membership that is known to be committed. It may be newer than this server's log.
     package private(set) var committed: Membership
     /// The change in this server's log that is not known to be committed.
@@ -52,6 +54,14 @@ package struct Memberships: Equatable, Sendable {
         let joint = QuorumVerifier.joint(
             ([committed] + pending).map(\.quorum), guests: Set(rumored.flatMap(\.voters)))
         return Ensemble(quorum: isSettled ? committed.quorum : joint, configText: committed.text)
+    }
+
+    /// The member that has the number of this server and other addresses; nil if there is none. A
+    /// removed machine may come back after another one has got its number. It must not count as
+    /// that member, because it lacks what that member has acknowledged.
+    package func displacing(_ server: Server) -> Server? {
+        let listed = ([committed] + pending).compactMap { $0[server.id] }
+        return hasChanged && !listed.contains(where: server.hasAddresses) ? listed.first : nil
     }
 
     /// Records that a membership is committed. An older one is ignored.

@@ -70,14 +70,20 @@ extension Peer {
             withReadOnlyLeader({ $0.hasStaticLearner }) == false
         else { throw .reconfigDisabled }
         guard known.pending.isEmpty else { throw .reconfigInProgress }
-        // A server with a new address has to restart. A former observer must be ready to vote.
-        let present = withReadOnlyLeader { $0.responsive(state, now: now) } ?? []
-        let staying = present.filter { id in
-            known.committed[id].flatMap { membership[id]?.hasAddresses(of: $0) } ?? true
-        }
+        // A server that does not listen at its new address has to restart. A former observer must be
+        // ready to vote.
+        let staying =
+            withReadOnlyLeader { leader in
+                leader.responsive(state, now: now).filter { id in
+                    let told = leader.followers.values.first { $0.id == id }?.server
+                    let present = (id == state.id ? known.own : told) ?? known.committed[id]
+                    return present.flatMap { membership[id]?.hasAddresses(of: $0) } ?? true
+                }
+            } ?? []
         let promoted = membership.voters.filter { known.committed[$0]?.role == .observer }
         let connected = learners.filter(\.isActive).map(\.id)
-        guard membership.quorum.isQuorum(staying), promoted.allSatisfy(connected.contains) else {
+        guard membership.quorum.isQuorum(Set(staying)), promoted.allSatisfy(connected.contains)
+        else {
             throw .newConfigNoQuorum
         }
     }

@@ -37,9 +37,13 @@ package struct Server: Equatable, Sendable {
     package var quorumAddress: HostPort { HostPort(host: host, port: quorumPort) }
     package var electionAddress: HostPort { HostPort(host: host, port: electionPort) }
 
+    /// `host:quorumPort:electionPort`.
+    package var addresses: String { "\(quorumAddress):\(electionPort)" }
+
     /// Whether the other members reach both servers in the same way.
     package func hasAddresses(of other: Server) -> Bool {
-        quorumAddress == other.quorumAddress && electionPort == other.electionPort
+        (quorumPort, electionPort) == (other.quorumPort, other.electionPort)
+            && HostPort.canonical(host) == HostPort.canonical(other.host)
     }
 }
 
@@ -47,7 +51,7 @@ extension Server: CustomStringConvertible {
     /// The text after `server.N=`, always with the role, and with the client address if there is
     /// one.
     package var description: String {
-        let address = "\(quorumAddress):\(electionPort):\(role.rawValue)"
+        let address = "\(addresses):\(role.rawValue)"
         return clientAddress.map { "\(address);\($0)" } ?? address
     }
 

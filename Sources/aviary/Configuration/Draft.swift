@@ -92,6 +92,11 @@ extension Draft {
             if !configuration.ensemble.allowsChanges { return }
             throw error("reconfigEnabled", "needs a line server.N, even for a single node")
         }
+        if configuration.ensemble.allowsChanges, ["0.0.0.0", "::"].contains(me.host) {
+            throw error(
+                "server.\(me.id)",
+                "must name the host as the other members do; see quorumListenOnAllIPs")
+        }
         if let peerType = configuration.peerType, peerType != me.role {
             throw error(
                 "peerType",

@@ -130,7 +130,7 @@ class TestRefusals:
             alive.http.delete(f"{MEMBERS}/{alive.id}"),
             alive.http.delete(f"{MEMBERS}/{leader.id}"),
             _patch(alive, alive.id, {"role": "observer"}),
-            _patch(alive, alive.id, {"quorumPort": Seat.take(9).quorum}),
+            _patch(leader, alive.id, {"quorumPort": Seat.take(9).quorum}),
             alive.http.post(MEMBERS, _body(Seat.take(4), role="participant")),
         ):
             answer.problem(409, "would-lose-quorum", outcome="not-applied")
@@ -142,7 +142,9 @@ class TestRefusals:
         three[1].http.post(MEMBERS, _body(Seat.take(4))).expect(201)
         _patch(three[1], 4, {"role": "participant"}).problem(409, "would-lose-quorum")
         _patch(three[1], 4, {"replaces": 3}).problem(409, "would-lose-quorum")
+        _patch(three[1], 3, {"replaces": 4}).problem(409, "bad-members")
         three[1].http.post(LEADERSHIP, {"to": 4}).problem(409, "cannot-lead")
+        three[1].http.post(LEADERSHIP, {"to": 5}).problem(404, "no-member")
 
     def test_conditions_and_mistakes(self, three):
         http, seat = three.followers()[0].http, Seat.take(4)
@@ -171,6 +173,10 @@ class TestRefusals:
         member = newcomer(three, 4, {"http.address": "192.0.2.1"})
         ended = aviary.run(*join_arguments(member, three[1]))
         assert ended.returncode == 1 and "http.tls.certificate" in ended.stderr
+        member = newcomer(three, 4)
+        taken = f"127.0.0.1:{three[2].seat.quorum}:{three[2].seat.election}"
+        ended = aviary.run(*join_arguments(member, three[1])[:-1], taken)
+        assert ended.returncode == 1 and "--myid 2 if this node is that member" in ended.stderr
         assert roles(three[1]).keys() == {1, 2, 3}
 
 
@@ -210,13 +216,55 @@ class TestRestarts:
 
     def test_a_member_gets_a_new_address(self, three):
         member, seat = three.leader(), Seat.take(9)
-        _patch(member, member.id, {"quorumPort": seat.quorum}).expect(200)
-        member.stop()
+        _patch(member, member.id, {"quorumPort": seat.quorum}).problem(409, "bad-members")
+        _patch(three.followers()[0], member.id, {"quorumPort": seat.quorum}).expect(200)
+        assert member.process.wait(30) == 1
+        ended = aviary.run("serve", "--config", member.config)
+        assert ended.returncode == 1 and f"correct its line server.{member.id}" in ended.stderr
         text = member.config.read_text()
         member.config.write_text(text.replace(f":{member.seat.quorum}:", f":{seat.quorum}:"))
         member.start().wait_ready()
         members_command(member, "lead", member.id)
         member.http.put(znode("/after")).expect(201)
+
+    @pytest.mark.parametrize("is_dead", [True, False], ids=["dead", "running"])
+    def test_a_removed_machine_does_not_count_for_the_one_that_has_its_number(self, three, is_dead):
+        old = three[3]
+        try:
+            if is_dead:
+                old.kill()
+            members_command(three[1], "remove", 3)
+            if not is_dead:
+                eventually(lambda: "Node 3 was removed" in str(three[1].cluster()), "it is shown")
+            join(newcomer(three, 3), three[1])
+            if is_dead:
+                old.start()
+            assert old.process.wait(30) == 1
+        finally:
+            old.kill()
+        assert "leave it stopped if another machine has replaced it" in old.process.output()
+        three[1].kill()
+        three[3].http.put(znode("/after")).expect(201)
+
+    def test_a_join_is_repeated_although_the_quorum_needs_the_node(self, make_ensemble):
+        ensemble = make_ensemble(["aviary"], CHANGEABLE)
+        member = join(newcomer(ensemble, 2), ensemble[1])
+        member.stop()
+        join(member, ensemble[1]).http.put(znode("/after")).expect(201)
+
+    @pytest.mark.parametrize("is_used", [False, True], ids=["unused", "used"])
+    def test_a_node_that_ran_alone_joins_unless_it_has_znodes(self, three, is_used):
+        member = newcomer(three, 4).start().wait_ready()
+        assert "another process" in aviary.run(*join_arguments(member, three[1])).stderr
+        if is_used:
+            member.http.put(znode("/own")).expect(201)
+        member.stop()
+        if not is_used:
+            assert voters(join(member, three[1])) == {1, 2, 3, 4}
+            return
+        assert "ran alone" in aviary.run(*join_arguments(member, three[1])).stderr
+        assert roles(three[1]).keys() == {1, 2, 3}
+        member.start().wait_ready().http.get(znode("/own")).expect(200)
 
     def test_restored_data_have_the_members_of_the_configuration(self, three, tmp_path):
         join(newcomer(three, 4), three[1])

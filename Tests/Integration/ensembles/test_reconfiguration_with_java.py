@@ -1,12 +1,14 @@
 """Aviary and ZooKeeper servers change their members together."""
 
+import contextlib
+
 import pytest
 from harness.client import znode
 from harness.ensemble import Seat
 from harness.joining import CHANGEABLE, MEMBERS, join, members_command, newcomer, voters
 from harness.waiting import eventually
 from harness.zookeeper import SUPER_USER, JavaServer
-from kazoo.exceptions import BadVersionError, NoAuthError
+from kazoo.exceptions import BadVersionError, ConnectionLoss, NoAuthError
 
 pytestmark = pytest.mark.usefixtures("java")
 
@@ -89,7 +91,9 @@ def test_a_zookeeper_client_changes_the_members(make_ensemble, leader):
             client.reconfig(joining=None, leaving="4", new_members=None, from_config=1)
         config = znode("/zookeeper/config", consistency="linearizable")
         assert ensemble[2].http.get(config).json["text"].encode() == text
-        client.reconfig(joining=None, leaving="3,4", new_members=None, from_config=stat.mzxid)
+        # A ZooKeeper server disconnects its clients when it gets another leader.
+        with contextlib.suppress(ConnectionLoss):
+            client.reconfig(joining=None, leaving="3,4", new_members=None, from_config=stat.mzxid)
     finally:
         client.stop()
         client.close()

@@ -58,7 +58,7 @@ def test_a_second_run_adds_files_and_keeps_the_others(tmp_path):
     before = contents(authority.folder)
     for _ in range(2):
         authority.run("--nodes", "node1,node2,node3,node4", "--clients", "billing")
-        assert changed(authority.folder, before) == {"node4.pem", "billing.pem", "tokens"}
+        assert changed(authority.folder, before) == {"node4.pem", "node4.cfg", "billing.pem", "tokens"}
         assert roles(authority) == ["admin admin CN=admin", "billing write CN=billing"]
     tls.tool("openssl", "verify", "-CAfile", authority.ca, authority.pem("node4"))
 
