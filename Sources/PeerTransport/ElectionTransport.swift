@@ -14,7 +14,7 @@ internal import TLS
 /// A newer message to a peer replaces a message that has not been sent yet. The last message is
 /// sent again on every new connection, so receivers see duplicates and old messages. A server
 /// connects only if it has something to send or was asked to call back, and only to configured
-/// addresses.
+/// addresses, unless `trustsHello` is set.
 ///
 /// Belongs to one event loop: it must be created, called and released there. Callbacks run there
 /// too. No method of this class calls a callback directly. After `stop` there are no more
@@ -30,6 +30,9 @@ package final class ElectionTransport {
         package var advertisedAddress: PeerAddress?
         /// The election addresses of the ensemble. This server's own address is ignored.
         package var peers: [PeerID: PeerAddress]
+        /// Whether to call a server back at the address in its hello. If the members can change, it
+        /// may be a new member, or have a new address, without this server's knowledge.
+        package var trustsHello = false
         package var connectTimeout = Duration.seconds(5)
         /// How long the other side may take to send its hello on an accepted connection: `tickTime`
         /// times `syncLimit`.
@@ -171,10 +174,10 @@ extension ElectionTransport {
 
     /// Dials a configured peer. Does nothing if there is already a connection or an attempt, or if
     /// the peer was just asked to call back.
-    private func dial(_ peer: PeerID) {
-        guard !isStopped, peer != configuration.myID, let address = configuration.peers[peer] else {
-            return
-        }
+    private func dial(_ peer: PeerID, at told: PeerAddress? = nil) {
+        guard !isStopped, peer != configuration.myID,
+            let address = told ?? configuration.peers[peer]
+        else { return }
         let link = links[peer, default: Link()]
         guard link.connection == nil, link.dial == nil else { return }
         if let announcedAt = link.announcedAt,
@@ -290,7 +293,7 @@ extension ElectionTransport {
             // The sender has the smaller id, and asks this server to call back.
             connection.close()
             drop(sender)
-            dial(sender)
+            dial(sender, at: configuration.trustsHello ? hello.addresses.first : nil)
         }
     }
 

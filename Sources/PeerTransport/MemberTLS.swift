@@ -6,7 +6,10 @@ package import TLS
 package struct MemberTLS: Sendable {
     package var context: TLSContext
     /// The hosts of all members; nil if the names in certificates are not checked.
-    package var hosts: AcceptedHosts?
+    package var hosts: [String]?
+    /// Whether members may have other hosts than `hosts`, because the members can change. A member
+    /// that has missed a change must accept the new members, to learn of them.
+    package var acceptsNewHosts = false
     /// Whether this member uses TLS when it connects (`sslQuorum`).
     package var dialsWithTLS = true
     /// Whether this member also accepts connections without TLS (`portUnification`).
@@ -14,16 +17,13 @@ package struct MemberTLS: Sendable {
 
     package init(context: TLSContext, hosts: [String]?) {
         self.context = context
-        self.hosts = hosts.map { AcceptedHosts($0) }
+        self.hosts = hosts
     }
 
-    package var hostNames: [String] { hosts?.names ?? [] }
-
-    /// Replaces the hosts of the members, in all copies of this value.
-    package func accept(hosts names: [String]) { hosts?.names = Set(names).sorted() }
-
     /// For connections that may come from any member.
-    package var anyMember: TLSProfile { TLSProfile(context, .server(hosts: hosts)) }
+    package var anyMember: TLSProfile {
+        TLSProfile(context, .server(hosts: acceptsNewHosts ? nil : hosts))
+    }
 
     /// For a connection to the election or quorum port at an address; nil for one without TLS.
     func profile(dialing address: PeerAddress) -> TLSProfile? {

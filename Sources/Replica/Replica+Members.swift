@@ -42,6 +42,8 @@ extension Replica {
 extension Membership {
     /// The members in `/zookeeper/config`; nil if it has none.
     package init?(in tree: DataTree) {
+        // With another version, a client has overwritten the data. That changes no members.
+        guard tree.stat(of: SystemPath.config)?.version == -1 else { return nil }
         self.init(ifValid: tree.find(SystemPath.config).flatMap { tree.data(of: $0) })
     }
 

@@ -1,24 +1,4 @@
 internal import CGnuTLS
-import Synchronization
-
-/// The hosts that a certificate may be for. They can change while they are in use, because the
-/// members of an ensemble can.
-package final class AcceptedHosts: Equatable, Sendable, ExpressibleByArrayLiteral {
-    private let state: Mutex<[String]>
-
-    package init(_ names: [String]) { state = Mutex(names) }
-
-    package convenience init(arrayLiteral names: String...) { self.init(names) }
-
-    package var names: [String] {
-        get { state.withLock { $0 } }
-        set { state.withLock { $0 = newValue } }
-    }
-
-    package static func == (left: AcceptedHosts, right: AcceptedHosts) -> Bool {
-        left.names == right.names
-    }
-}
 
 /// What one side of a connection demands of the other side's certificate.
 package enum PeerCheck: Equatable, Sendable {
@@ -30,7 +10,7 @@ package enum PeerCheck: Equatable, Sendable {
     /// A server certificate that a trusted authority has signed for one of these hosts; nil for any
     /// host. Members have such certificates, and use them on both sides of a connection. Names are
     /// never looked up in the DNS, because an attacker may control its answers.
-    case server(hosts: AcceptedHosts?)
+    case server(hosts: [String]?)
 
     /// How a server asks for the client's certificate.
     var request: gnutls_certificate_request_t {
@@ -58,8 +38,8 @@ package enum PeerCheck: Equatable, Sendable {
         try verifyChain(
             of: certificate, session,
             purpose: isServer ? GNUTLS_KP_TLS_WWW_SERVER : GNUTLS_KP_TLS_WWW_CLIENT)
-        if case .server(let hosts?) = self, !isValid(chain.pointee, forOneOf: hosts.names) {
-            let names = hosts.names.joined(separator: " or ")
+        if case .server(let hosts?) = self, !isValid(chain.pointee, forOneOf: hosts) {
+            let names = hosts.joined(separator: " or ")
             throw TLSError("the certificate of \(certificate.subject) is not valid for \(names)")
         }
         return certificate

@@ -110,6 +110,10 @@ extension Peer {
             // while it looks for a leader. If servers answered every message, they would also
             // answer each other's answers, forever.
             if notification.state == .looking { answer(sender) }
+            // A restored server may not know the leader of the ensemble that it claims to replace.
+            if let name = notification.ensemble, isLooking, isLiveOriginal(notification) {
+                hold(.otherEnsemble(name))
+            }
             return
         }
         let belongs = belongs(notification, from: sender)

@@ -67,10 +67,16 @@ extension Peer {
         // because they ignore names.
         let isOutnumbered =
             state.replacedEnsembles.contains(name)
-            ? notification.state == .leading && state.isUntriedRestoration(state.end)
+            ? isLiveOriginal(notification)
             : state.ensemble.quorum.isQuorum(others)
         if isOutnumbered || notification.replaced.contains(own) { hold(.otherEnsemble(name)) }
         return false
+    }
+
+    /// Whether the sender leads an ensemble that this server's unused, restored data replace.
+    func isLiveOriginal(_ notification: Notification) -> Bool {
+        notification.ensemble.map(state.replacedEnsembles.contains) == true
+            && notification.state == .leading && state.isUntriedRestoration(state.end)
     }
 
     /// Stops relying on this server's history, because it may come from another ensemble.

@@ -110,6 +110,7 @@ package struct Peer: Sendable {
         withElection { election, state in election.tick(state.now) }
         withLearner { learner, state throws(RoleEnded) in try learner.tick(&state) }
         withLeader { leader, state throws(RoleEnded) in try leader.tick(&state) }
+        callAbsentMembers()
     }
 
     package var status: Status {
@@ -379,7 +380,7 @@ package struct Peer: Sendable {
             ensemble: state.isNameCommitted ? state.ensembleID : nil,
             replaced: tellsReplaced ? state.replacedEnsembles : [],
             emptiness: emptiness(for: peer), standing: state.standing)
-        notification.proposedConfig = state.memberships?.pending.last?.text
+        tellMembers(in: &notification)
         state.perform(.notify(notification, peer))
     }
 

@@ -90,6 +90,8 @@ package struct PeerState: Sendable {
     var lastLeadershipEnd: Milliseconds?
     /// Since this time, a quorum takes part in the present election; nil if none does.
     var undecidedSince: Milliseconds?
+    /// See `Peer.callAbsentMembers`.
+    var nextCall = Milliseconds.min
     var reachability = Reachability()
     /// The time between a learner's last report and its disconnection, see `Peer.takeSilence`.
     var silence: Milliseconds = 0

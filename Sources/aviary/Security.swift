@@ -57,6 +57,7 @@ final class Security: Sendable {
         let hosts = Set(configuration.members.servers.map(\.host)).sorted()
         var members = MemberTLS(
             context: try TLSContext(settings), hosts: tls.checksHosts ? hosts : nil)
+        members.acceptsNewHosts = configuration.ensemble.allowsChanges
         members.dialsWithTLS = tls.isOn
         members.acceptsPlain = tls.acceptsBoth
         return members

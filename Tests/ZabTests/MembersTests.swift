@@ -85,6 +85,27 @@ private func change(to members: Membership) -> Proposal {
         #expect((known?.committed == new) == isBelieved)
     }
 
+    @Test func `a server without data does not spread the members that it has saved`() throws {
+        let saved = try members([1, 2, 3], version: zxid(7, 1))
+        let empty = PeerHarness(integrity: .empty, members: saved)
+        let told = try #require(empty.effects.notifications(to: 2).last)
+        #expect(Membership(ifValid: told.config)?.version == .zero)
+    }
+
+    @Test mutating func `restored data are held if a leader that they do not know still runs`()
+        throws
+    {
+        let restored = zxid(1 << 20, 0)
+        server = PeerHarness(
+            floor: restored, accepted: restored.epoch, current: restored.epoch,
+            members: try members([1, 2, 3], version: restored))
+        #expect(
+            Membership(ifValid: server.effects.notifications(to: 2).last?.config)?.version == .zero)
+        server.step { peer, _ in peer.know(8, replacing: [7], restoredAt: restored) }
+        server.hear(.leading, for: 4, epoch: 2, from: 4, 7)
+        #expect(server.status.hold == .otherEnsemble(7))
+    }
+
     @Test(arguments: [("::1", "0:0:0:0:0:0:0:1"), ("FE80::02", "fe80:0:0:0:0:0:0:2"), ("A", "a")])
     func `a host has several spellings`(one: String, other: String) {
         #expect(HostPort.canonical(one) == HostPort.canonical(other))

@@ -80,9 +80,14 @@ extension Gateway {
                 let new = try self.apply(plan, to: old)
                 if new.lines == old.lines { return self.answer(old, call, zxid: self.servedZxid) }
                 self.administer(.changeMembers(to: new, expected: old.version), call) { zxid in
-                    var committed = new
-                    committed.version = zxid
-                    return self.answer(committed, call, status: status, zxid: zxid)
+                    // After this read, a quorum knows of the commit, so a removed member can be
+                    // stopped. The change is applied even if the read fails.
+                    self.node.linearize(timeout: call.timeLeft) { _ in
+                        var committed = new
+                        committed.version = zxid
+                        let answer = self.answer(committed, call, status: status, zxid: zxid)
+                        self.complete(call) { answer }
+                    }
                 }
                 return nil
             }
@@ -114,40 +119,46 @@ extension Gateway {
         let body = try JSONObject(call.request.body, ["to"], else: form)
         guard let successor = try body.serverID("to") else { throw Problem(.badRequest, form) }
         if successor != node.id { _ = try node.status.membership.server(successor) }
-        administer(.handOver(to: successor), call) { zxid throws(Problem) in
-            let status = self.node.status.protocolStatus
-            guard status.leader == successor else {
-                var problem = Problem(
-                    .cannotLead,
-                    "The leader has given up its role, but \(successor) has not taken over. "
-                        + (status.leader.map { "Node \($0) leads now." } ?? "An election follows."))
-                problem.outcome = .unknown
-                throw problem
-            }
-            return self.json(call, zxid: zxid) { json in
-                json.member("leader", successor)
-                json.member("epoch", status.epoch)
+        administer(.handOver(to: successor), call) { zxid in
+            self.when(call) {
+                let status = self.node.status.protocolStatus
+                return status.isSynchronized
+                    && (status.leader == successor || status.epoch > zxid.epoch)
+            } proceed: { () throws(Problem) in
+                try self.answerHandover(to: successor, call, zxid: zxid)
             }
         }
         return nil
     }
 
-    /// Sends a write that changes the members or the leader. After its commit, waits until a quorum
-    /// follows a leader again, or until the request's time is over. So usually a quorum knows the
-    /// change before a removed member is stopped.
+    private func answerHandover(
+        to successor: PeerID, _ call: Call, zxid: Zxid
+    ) throws(Problem) -> HTTPResponse {
+        let status = node.status.protocolStatus
+        guard status.leader == successor else {
+            let instead = status.leader.map { "Node \($0) leads now." } ?? "An election follows."
+            var problem = Problem(
+                .cannotLead,
+                "The leader has given up its role, but \(successor) has not taken over. \(instead)")
+            problem.outcome = .unknown
+            throw problem
+        }
+        return json(call, zxid: zxid) { json in
+            json.member("leader", successor)
+            json.member("epoch", status.epoch)
+        }
+    }
+
+    /// Sends a write that changes the members or the leader. If it is committed, `proceed` gets its
+    /// zxid, and must answer the request.
     private func administer(
-        _ write: Write, _ call: Call,
-        answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
+        _ write: Write, _ call: Call, proceed: @escaping @Sendable (Zxid) -> Void
     ) {
         node.submit(write, call.administrator, timeout: call.timeLeft) { outcome in
             guard case .committed(let committed) = outcome else {
                 return self.fail(call, self.problem(outcome, of: write, call))
             }
-            let zxid = committed.zxid
-            // The change is applied even if no quorum confirms it in time.
-            self.node.linearize(timeout: call.timeLeft) { _ in
-                self.complete(call) { () throws(Problem) in try answer(zxid) }
-            }
+            proceed(committed.zxid)
         }
     }
 

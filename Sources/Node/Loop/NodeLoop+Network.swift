@@ -218,8 +218,8 @@ extension NodeLoop: ReplicaEnvironment {
                 """
                 server \(server) has the data of another ensemble, \
                 \(Lineage(ensemble: ensemble).name): its messages are ignored. If both servers must \
-                be in one ensemble, decide whose data to keep, and move the folder version-2 of the \
-                other server to another place (docs/members.md)
+                be in one ensemble, decide whose data to keep, and move the folder version-2 and the \
+                file aviary.members of the other server to another place (docs/members.md)
                 """
             )
         case .awaitsEmptyVoters(let voters):

@@ -42,8 +42,6 @@ final class NodeLoop {
     var leaderConnection: LeaderConnection?
     var quorumAddresses: [PeerID: PeerAddress]
 
-    private var endOfFormerHosts: Scheduled<Void>?
-
     private var isBatchOpen = false
     var timer: Scheduled<Void>?
     private var timerAt = Milliseconds.max
@@ -140,25 +138,10 @@ final class NodeLoop {
             let byID = Dictionary(uniqueKeysWithValues: servers.map { ($0.id, $0) })
             election?.peers = byID.mapValues { PeerAddress($0.electionAddress) }
             quorumAddresses = byID.mapValues { PeerAddress($0.quorumAddress) }
-            acceptCertificates(for: servers.map(\.host))
         }
         spaceGuard.quorum = quorum
         writeQueue.voters = quorum.voters.count
         publishStatus(now)
-    }
-
-    /// Replaces the hosts that certificates of members may be for. The host of a removed member is
-    /// accepted for another `initLimit`, so that this member can answer its last requests.
-    private func acceptCertificates(for hosts: [String]) {
-        guard let tls = settings.election?.tls else { return }
-        // At the start, `tls` has the hosts of the configuration, which may be out of date.
-        let former = endOfFormerHosts == nil ? [] : tls.hostNames
-        tls.accept(hosts: hosts + former)
-        endOfFormerHosts?.cancel()
-        let time = settings.timing.tickTime * settings.timing.initLimit
-        endOfFormerHosts = eventLoop.scheduleTask(in: .milliseconds(time)) {
-            tls.accept(hosts: hosts)
-        }
     }
 
     /// The quorum of the committed members.

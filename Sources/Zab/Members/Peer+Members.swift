@@ -24,6 +24,32 @@ extension Peer {
         state.updateMembers { $0.commit(membership) }
     }
 
+    /// On a leader, once a tick: sends its vote to the members that do not follow it. If such a
+    /// member has missed changes, it may know none of the present members, and cannot ask them.
+    mutating func callAbsentMembers() {
+        guard let known = state.memberships, known.hasChanged, state.now >= state.nextCall,
+            status.role == .leading, status.isSynchronized
+        else { return }
+        state.nextCall = state.now + state.timing.tickTime
+        let present = learners.map(\.id) + [state.id]
+        for server in known.committed.servers where !present.contains(server.id) {
+            answer(server.id)
+        }
+    }
+
+    /// Adds what this server knows about the members to a notification.
+    func tellMembers(in notification: inout Notification) {
+        guard let known = state.memberships else { return }
+        // A server without data may still have the members of another ensemble, and restored data
+        // may be a mistake. ZooKeeper servers would believe both. They ignore the version 0.
+        guard state.history.lastLogged > .zero, !state.isUntriedRestoration(state.end) else {
+            var doubtful = known.committed
+            doubtful.version = .zero
+            return notification.config = doubtful.text
+        }
+        notification.proposedConfig = known.pending.last?.text
+    }
+
     /// Learns what another server knows about the members.
     mutating func hearMembers(_ notification: Notification, from sender: PeerID) {
         guard state.memberships != nil, let theirs = Membership(ifValid: notification.config),
@@ -44,8 +70,8 @@ extension Peer {
         }
     }
 
-    /// Whether the sender can be believed. ZooKeeper servers and empty servers send no name. They
-    /// are believed if this server knows them, or if they know this server.
+    /// Whether the sender can be believed. ZooKeeper servers send no name. They are
+    /// believed if this server knows them, or if they know this server.
     private func isOfThisEnsemble(
         _ notification: Notification, _ theirs: Membership, from sender: PeerID
     ) -> Bool {

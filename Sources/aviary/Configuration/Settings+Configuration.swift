@@ -63,6 +63,7 @@ extension NodeSettings {
         }
         election?.advertisedAddress = me.map { PeerAddress($0.electionAddress) }
         election?.tls = tls
+        election?.trustsHello = allowsChanges
         election?.connectTimeout = configuration.timing.electionConnectTimeout
         election?.helloTimeout = configuration.timing.syncTimeout
         election?.bindAttempts = configuration.ensemble.bindAttempts ?? .max

@@ -181,17 +181,27 @@ class TestRefusals:
 
 
 class TestRestarts:
-    def test_a_member_that_missed_two_changes_learns_them(self, three):
+    def test_a_member_that_knows_none_of_the_present_members_learns_them(self, three):
         three[1].kill()
         for old, new in ((2, 4), (3, 5)):
             join(newcomer(three, new), three[old])
             members_command(three[new], "remove", old)
         three[2].stop()
-        three[1].start().wait_ready()
         three[3].stop()
+        three[1].start().wait_ready()
         assert voters(three[1]) == {1, 4, 5}
         three[4].kill()
         three[1].http.put(znode("/after")).expect(201)
+
+    def test_a_member_that_missed_a_change_calls_back_a_new_member(self, three):
+        """Of two members, the one with the higher number opens the connection."""
+        three[3].kill()
+        join(newcomer(three, 0), three[1], "--observer", "--myid", 0)
+        members_command(three[0], "replace", 1, 0)
+        three[1].kill()
+        three[2].kill()
+        three[3].start().wait_ready()
+        assert voters(three[3]) == {0, 2, 3}
 
     def test_the_first_node_does_not_begin_anew_when_its_data_are_gone(self, make_ensemble):
         """Its configuration still lists only itself."""

@@ -101,6 +101,26 @@ def test_a_zookeeper_client_changes_the_members(make_ensemble, leader):
     _agree(ensemble, {1, 2})
 
 
+def test_overwriting_the_config_znode_changes_no_members(make_ensemble):
+    ensemble = _start(make_ensemble, ["java", "aviary", "java"], leader=3)
+    client, node = ensemble[1].kazoo(), ensemble[2]
+    client.add_auth("digest", SUPER_USER)
+    client.set("/zookeeper/config", f"{node.seat.server_line(False)}\nversion=ff00000001".encode())
+    client.stop()
+    client.close()
+    _agree(ensemble, {1, 2, 3})
+    node.stop()
+    node.start()
+    _agree(ensemble, {1, 2, 3})
+
+
+def test_a_handover_is_reported_although_java_still_follows_the_old_leader(make_ensemble):
+    ensemble = _start(make_ensemble, ["java", "aviary", "aviary"], leader=3)
+    for old, new in [(3, 2), (2, 3)] * 3:
+        ensemble[old].http.post("/v1/cluster/leadership", {"to": new}).expect(200)
+        _agree(ensemble, {1, 2, 3})
+
+
 def test_aviary_takes_the_place_of_a_server_whose_members_have_changed(make_ensemble):
     """It reads the data and the `dynamicConfigFile` that the server has left."""
     ensemble = _start(make_ensemble, ["java", "aviary", "java"], leader=3)

@@ -337,21 +337,15 @@ def test_the_authority_is_replaced_under_load_without_a_restart(make_ensemble, t
     check_everywhere(ensemble, load)
 
 
-def test_a_new_member_is_accepted_under_its_own_host_and_a_removed_one_is_not(
-    make_ensemble, authority
-):
-    ensemble = make_ensemble(settings={**CHANGEABLE, "initLimit": 2}, start=False)
+def test_a_member_that_missed_a_change_accepts_the_host_of_the_new_member(make_ensemble, authority):
+    ensemble = make_ensemble(settings=CHANGEABLE, start=False)
     tls.secure(ensemble, quorum=authority).start().wait_ready()
+    ensemble[3].kill()
     authority.issue("node4", "extendedKeyUsage=clientAuth,serverAuth", "subjectAltName=IP:127.0.0.4")
     member = newcomer(ensemble, 4, {"sslQuorum": "true", **tls.store_settings(authority, "node4")})
-    join(member, ensemble[1], host="127.0.0.4")
-    members_command(member, "lead", 4)
-    members_command(member, "remove", 4)
-    member.http.put(znode("/last")).expect(201)
-
-    def is_refused():
-        members_command(ensemble[1], "lead", ensemble.followers()[0].id)
-        return "is not valid for 127.0.0.1" in ensemble.tails(200)
-
-    eventually(is_refused, "its next connections are refused")
-    ensemble[1].http.put(znode("/after")).expect(201)
+    join(member, ensemble[1], "--observer", host="127.0.0.4")
+    members_command(member, "replace", 1, 4)
+    ensemble[1].kill()
+    ensemble[2].kill()
+    ensemble[3].start().wait_ready()
+    ensemble[3].http.put(znode("/after")).expect(201)
