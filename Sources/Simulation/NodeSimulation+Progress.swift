@@ -100,7 +100,10 @@ extension NodeSimulation {
         note("all come back")
         try demandProgress(of: Set(ids))
         try demandRepair()
-        if memberChanges != nil, random.oneIn(3) { try demandSmoothChanges() }
+        // With a short history in memory, a SNAP can follow a handover, and hide an outcome.
+        if memberChanges != nil, faults.recentTransactions > 1_000, random.oneIn(2) {
+            try demandSmoothChanges()
+        }
         if random.oneIn(4) { try demandSessionOutlivesPause() }
         for node in nodes where node.id != stranger { try checkEnd(of: node) }
         if let stranger { try demandHold(of: self[stranger]) }

@@ -19,12 +19,13 @@ enum Handshakes {
     private static let last = Zxid(epoch: 2, counter: 3)
 
     /// A server that has the transactions 1 to 3 of the epochs 1 and 2.
-    private static func server(voters: Set<PeerID>) -> Peer {
+    private static func server(voters: Set<PeerID>, memberships: Memberships? = nil) -> Peer {
         let log = [1, 2].flatMap { epoch in
             (1...3).map { Proposal(zxid: Zxid(epoch: epoch, counter: $0), payload: [1]) }
         }
         var peer = Peer(
-            id: 1, ensemble: Ensemble(quorum: .majority(voters: voters)), timing: Timing(),
+            id: 1, ensemble: Ensemble(quorum: .majority(voters: voters)), memberships: memberships,
+            timing: Timing(),
             history: History(floor: .zero, proposals: log, lastCommitted: last), acceptedEpoch: 2,
             currentEpoch: 2, now: 0)
         peer.step(.start(heldFor: nil), now: 0)
@@ -40,6 +41,22 @@ enum Handshakes {
         leader.step(.fromLearner(info, 1), now: 0)
         leader.step(.fromLearner(QuorumPacket(.ackEpoch, zxid: last, data: ackEpoch), 1), now: 0)
         leader.step(.learnerReady(1), now: 0)
+    }
+
+    /// A server that looks for a leader hears of these members: as uncommitted, then as committed.
+    static func hear(members text: [UInt8]) {
+        let own = Array("server.1=a:1:2,server.2=b:1:2".utf8)
+        guard let members = Membership(ifValid: own) else { preconditionFailure("they are valid") }
+        var memberships = Memberships(committed: members)
+        memberships.own = members[1]
+        var peer = server(voters: [1, 2], memberships: memberships)
+        var vote = Notification(
+            state: .looking, leader: 1, zxid: last, electionEpoch: 9, peerEpoch: 2, config: own)
+        vote.proposedConfig = text
+        peer.step(.notification(vote, from: 2), now: 0)
+        vote.config = text
+        peer.step(.notification(vote, from: 2), now: 0)
+        peer.step(.tick, now: 1_000)
     }
 
     /// A follower receives a SNAP with this data, and installs the state.

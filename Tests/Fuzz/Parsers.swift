@@ -19,7 +19,7 @@ struct Parsers {
     private static let names = [
         "operation", "transaction", "from a leader", "from a learner", "notification", "hello",
         "touches", "learner", "forwarded", "ackepoch", "epoch ends", "report", "announcement",
-        "snapshot",
+        "members", "snapshot",
     ]
 
     private static let operations: [Operation] = [
@@ -38,6 +38,7 @@ struct Parsers {
                 mode: .persistent(sequential: false))),
         .setACL(path: "/a", acl: ACL.open, version: -1),
         .delete(path: "/a", version: -1),
+        .reconfig(ReconfigOperation(members: Array("server.1=a:1:2".utf8))), .handOver(to: 1),
         .multi([.check(path: "/a", version: 0), .delete(path: "/a/b", version: -1)]),
     ]
 
@@ -102,6 +103,9 @@ struct Parsers {
         case "ackepoch": return Handshakes.ackEpoch
         case "epoch ends": return Handshakes.epochEnds
         case "report": return Array(Parsers.report.utf8)
+        case "members":
+            let servers = "server.1=a:1:2;3\nserver.2=[::1]:1:2\nserver.3=c:1:2:observer;d:4\n"
+            return Array((servers + "group.1=1:2\nweight.1=2\nversion=300000001").utf8)
         case "announcement": return Array(#"{"http":"[::1]:7181","version":"1"}"#.utf8)
         default:
             var serializer = SnapshotSerializer(view: tree)
@@ -136,6 +140,7 @@ struct Parsers {
                 perform(Operation.decode(code: request.code, body: request.body))
             case "ackepoch": Handshakes.lead(receiving: bytes)
             case "epoch ends": Handshakes.follow(receiving: bytes)
+            case "members": Handshakes.hear(members: bytes)
             case "report": _ = PeerReport(bytes, of: 2)
             case "announcement": _ = NodeAnnouncement(bytes)
             default:
