@@ -52,6 +52,8 @@ struct Chronicle {
 
     var last: Zxid { entries.last?.zxid ?? .zero }
 
+    func contains(_ zxid: Zxid) -> Bool { places[zxid] != nil }
+
     // MARK: What nodes do
 
     mutating func logged(_ zxid: Zxid, _ payload: [UInt8], at now: Int64) throws(BrokenPromise) {

@@ -106,6 +106,9 @@ extension NodeSimulation {
         }
         if random.oneIn(4) { try demandSessionOutlivesPause() }
         for node in nodes where node.id != stranger { try checkEnd(of: node) }
+        if let version = committedMembers.keys.sorted().first(where: { !chronicle.contains($0) }) {
+            throw BrokenPromise("the members of \(version) were used, but never committed")
+        }
         if let stranger { try demandHold(of: self[stranger]) }
     }
 
