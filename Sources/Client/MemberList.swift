@@ -32,6 +32,12 @@ package struct MemberList: Sendable {
     /// The lines `server.N` and `version`.
     package var text: [UInt8] { Array((json["text"]?.string ?? "").utf8) }
 
+    /// The numbers of the members, and of removed members that still run.
+    package func numbersInUse() async throws(ClientFailure) -> [PeerID] {
+        let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
+        return (json[all: "members"] + cluster[all: "members"]).compactMap { $0["id"]?.integer }
+    }
+
     subscript(id: PeerID) -> JSONValue? { json[all: "members"].first { $0["id"]?.integer == id } }
 
     static func address(_ id: PeerID) -> String { "\(resource)/\(id)" }

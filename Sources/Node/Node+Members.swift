@@ -21,9 +21,12 @@ extension OpenedNode {
             logger.error("\(path) is damaged: the members are taken from the log")
             return nil
         }
-        return Membership(ifValid: saved?.committed).map {
-            Memberships(committed: $0, announced: Membership(ifValid: saved?.announced))
-        }
+        guard let saved, let committed = Membership(ifValid: saved.committed) else { return nil }
+        var memberships = Memberships(
+            committed: committed, announced: Membership(ifValid: saved.announced))
+        // A line that cannot be read counts as none.
+        memberships.own = try? Server(id: settings.id, parsing: saved.own)
+        return memberships
     }
 
     /// The members at the start: the newest of those in the configuration, in `aviary.members` and
@@ -37,9 +40,13 @@ extension OpenedNode {
         let restoredAt = Lineage(in: tree)?.discarded.last?.base ?? .zero
         configured.version = max(configured.version, restoredAt)
         var memberships = Memberships(committed: configured, announced: saved?.announced)
-        memberships.own = settings.membership[settings.id]
         for known in [saved?.committed, Membership(in: tree)].compactMap(\.self) {
             memberships.commit(known)
+        }
+        let own = settings.own ?? settings.membership[settings.id]
+        memberships.own = own
+        if let former = saved?.own, own?.hasAddresses(of: former) == false {
+            memberships.ownChangedAt = memberships.committed.version
         }
         return memberships
     }
@@ -48,10 +55,10 @@ extension OpenedNode {
 extension Memberships {
     /// Why this node must not run; nil if it listens where the members expect it.
     package var wrongAddress: String? {
-        guard let own, let other = displacing(own) else { return nil }
+        guard let own, let other = replacement else { return nil }
         return """
             member \(own.id) has the address \(other.addresses), and this node listens at \
-            \(own.addresses): correct its line server.\(own.id), or leave it stopped if another \
+            \(own.addresses): correct its line server.\(own.id) or run aviary join, or leave it stopped if another \
             machine has replaced it
             """
     }
@@ -60,9 +67,12 @@ extension Memberships {
 extension DataDirectory {
     /// Performs the effect `saveMembers`.
     package func save(
-        committed: Membership, announced: Membership?
+        committed: Membership, announced: Membership?, own: Server?
     ) throws(StorageError) {
-        try save(SavedMembers(committed: committed.text, announced: announced?.text ?? []))
+        try save(
+            SavedMembers(
+                committed: committed.text, announced: announced?.text ?? [],
+                own: own?.addresses ?? ""))
         // If `aviary.members` is ever lost, these voters keep the node from starting alone.
         if committed.voters.count > 1 { try setVoters(Set(committed.voters)) }
     }

@@ -23,6 +23,8 @@ package struct OpenedNode: ~Copyable {
     package var hold: Hold?
     /// What the transactions changed; nil if no history is kept.
     package var history: ChangeHistory?
+    /// Whether `aviary.members` has older members than the protocol, for example after a restore.
+    package var hasOutdatedMembers: Bool
 }
 
 extension OpenedNode {
@@ -108,6 +110,11 @@ extension OpenedNode {
         }
         let memberships = memberships(settings, saved: saved, tree: tree)
         if let problem = memberships?.wrongAddress { throw .layout(problem) }
+        if let own = memberships?.own, let other = memberships?.displacing(own) {
+            logger.warning(
+                "this node was at \(other.addresses): it can join only if the members have its new address"
+            )
+        }
         let ensemble = memberships?.ensemble ?? settings.ensemble
         // Only then can an operator have changed the voters between two starts.
         let hasConfiguredVoters = memberships?.hasChanged != true
@@ -117,7 +124,7 @@ extension OpenedNode {
         let isAlone = ensemble.voters == [settings.id]
         if isAlone, hasConfiguredVoters, state.lastLogged > .zero,
             let voters = try directory.voters(),
-            voters.count > 2, voters.contains(settings.id)
+            voters.contains(settings.id) ? voters.count > 2 : settings.membership.servers.isEmpty
         {
             // As the only voter, this node would elect itself, although it may lack acknowledged
             // writes. Its epoch would then be higher than the epochs of the other members. So it
@@ -191,7 +198,9 @@ extension OpenedNode {
                 startNumber: .random(in: .min ... .max), now: now),
             tree: tree, directory: directory,
             log: directory.openLog(after: state), epochs: epochs,
-            exactAfter: exactAfter, sinceSnapshot: sinceSnapshot, hold: hold, history: history)
+            exactAfter: exactAfter, sinceSnapshot: sinceSnapshot, hold: hold, history: history,
+            hasOutdatedMembers: saved.map { $0.committed.version != memberships?.committed.version }
+                ?? false)
     }
 
     private static func record(of proposal: Proposal) throws(StorageError) -> TxnRecord {

@@ -11,6 +11,8 @@ package struct NodeSettings: Sendable {
     package var ensemble: Ensemble
     /// The configured members.
     package var membership = Membership()
+    /// Where this node listens; nil if `membership` says it.
+    package var own: Server?
     /// Whether the members can change (`reconfigEnabled`). After the first change, the data have
     /// newer members than the configuration.
     package var allowsChanges = false

@@ -21,7 +21,7 @@ struct Keepalives {
         let complete: @Sendable (Bool?) -> Void
     }
 
-    /// Renewals whose leader is gone. A leader has them too.
+    /// Renewals that must begin again, mostly because their leader is gone. A leader has them too.
     var interrupted: [Renewal] = []
     private var waiters: [SessionID: [Waiter]] = [:]
 

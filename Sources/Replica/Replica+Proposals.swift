@@ -42,8 +42,14 @@ extension Replica {
                 try checked(operation, zxid: zxid, now)
             }
         }
-        let record = served.read { tree in
+        var record = served.read { tree in
             preparer.prepare(input, zxid: zxid, time: environment.wallClock, tree: tree)
+        }
+        // A multi that fails frees no room, and its record can have megabytes.
+        if refusesGrowth, record.payload.count > 512, record.isFailedMulti {
+            var header = record.header
+            header.type = .error
+            record = TxnRecord(header: header, txn: .error(.noSpace), digest: nil)
         }
         if case .createSession(let timeoutMs) = record.txn {
             tracker.track(input.session, timeoutMs: timeoutMs, now: now)

@@ -120,6 +120,10 @@ extension Replica {
             complete(outcome)
         case .keepalive(let renewal, let epoch, let lives):
             guard outcome == .ready, status.epoch == epoch else { return interrupt(renewal) }
+            // The end of the session may not be committed yet, and the next leader may not have it.
+            if !lives, served.read({ $0.timeout(of: renewal.session) }) != nil {
+                return keepalives.interrupted.append(renewal)
+            }
             renewal.complete(lives)
         case .write(var write):
             guard outcome == .ready, !isStopping else {

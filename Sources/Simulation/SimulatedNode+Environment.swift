@@ -64,7 +64,8 @@ extension SimulatedNode: ReplicaEnvironment {
         case .saveMembers(let committed, let announced):
             world.committed(committed, at: self)
             storing { () throws(StorageError) in
-                try directory?.save(committed: committed, announced: announced)
+                try directory?.save(
+                    committed: committed, announced: announced, own: world.configuredMembers[id])
             }
         case .trustHistory:
             trustHistory()

@@ -25,6 +25,7 @@ extension Peer {
             receive(notification, from: sender)
         case .lost(let server):
             state.absent.insert(server)
+            state.toldVersions[server] = nil
             state.reachability.lost(server)
             withElection { election, _ in election.lost(server, now: now) }
 

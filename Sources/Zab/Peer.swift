@@ -283,7 +283,7 @@ package struct Peer: Sendable {
     /// Begins an election.
     mutating func look() {
         // Another server has this server's number now. The driver ends the process.
-        if let known = state.memberships, known.own.flatMap(known.displacing) != nil {
+        if state.memberships?.replacement != nil {
             role = .draining
             return report()
         }

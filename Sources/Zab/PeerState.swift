@@ -92,6 +92,10 @@ package struct PeerState: Sendable {
     var undecidedSince: Milliseconds?
     /// See `Peer.callAbsentMembers`.
     var nextCall = Milliseconds.min
+    /// The version of the members that each connected server has told last.
+    var toldVersions: [PeerID: Zxid] = [:]
+    /// When a leader last closed the connection instead of sending its epoch.
+    var refusedAt: Milliseconds?
     var reachability = Reachability()
     /// The time between a learner's last report and its disconnection, see `Peer.takeSilence`.
     var silence: Milliseconds = 0

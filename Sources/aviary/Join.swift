@@ -66,7 +66,9 @@ struct Join: AsyncParsableCommand {
         var draft = try Draft(
             file: config, environment: ProcessInfo.processInfo.environment, arguments: settings)
         let given = try draft.givenIdentity()
-        let id = try number(given, among: present)
+        try checkNumber(given, among: present)
+        let used = try await known.numbersInUse()
+        let id = given ?? (used.max() ?? 0) + 1
         let joined = present[id] == nil ? try present.changed(joining: [server(id)]) : present
         let configuration = try draft.finished(joining: joined, as: id)
         if let problem = try Security(configuration).problemOfOwnCertificate {
@@ -91,8 +93,8 @@ struct Join: AsyncParsableCommand {
         return (id, members)
     }
 
-    /// This node's number: the one from the key or file `myid`, or else a new one.
-    private func number(_ given: PeerID?, among members: Membership) throws -> PeerID {
+    /// Checks that the number from the key or file `myid` fits this node's address.
+    private func checkNumber(_ given: PeerID?, among members: Membership) throws {
         if let given, let listed = members[given], !listed.hasAddresses(of: server(given)) {
             throw Refusal("myid is \(given), but member \(given) is at \(listed.addresses)")
         }
@@ -104,7 +106,6 @@ struct Join: AsyncParsableCommand {
                 --myid \(listed.id) if this node is that member
                 """)
         }
-        return given ?? (members.servers.last?.id ?? 0) + 1
     }
 
     private func save(_ id: PeerID, _ members: MemberList, in directory: String) throws {
@@ -112,9 +113,12 @@ struct Join: AsyncParsableCommand {
         try disk.replaceContent(of: directory + "/" + FileNames.myID, with: Array("\(id)\n".utf8))
         // A damaged file is replaced.
         let saved = try? SavedMembers(in: directory, on: disk)
-        let versions = [saved?.committed, members.text].map { Membership(ifValid: $0)?.version }
-        if let old = versions[0], let new = versions[1], old >= new { return }
-        try SavedMembers(committed: members.text).save(in: directory, on: disk)
+        var new = SavedMembers(committed: members.text, own: server(id).addresses)
+        let versions = [saved, new].map { Membership(ifValid: $0?.committed)?.version ?? .zero }
+        if let saved, versions[0] >= versions[1] {
+            (new.committed, new.announced) = (saved.committed, saved.announced)
+        }
+        try new.save(in: directory, on: disk)
     }
 
     private func server(_ id: PeerID) -> Server {

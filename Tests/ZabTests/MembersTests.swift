@@ -106,6 +106,33 @@ private func change(to members: Membership) -> Proposal {
         #expect(server.status.hold == .otherEnsemble(7))
     }
 
+    @Test mutating func `a leader calls an absent member until it has the present members`() throws
+    {
+        let changed = try members([1, 2, 3], version: zxid(1, 1))
+        server = PeerHarness(log: [proposal(1, 1)], accepted: 1, current: 1, members: changed)
+        _ = server.lead(with: [2])
+        #expect(!server.pass(2_000).notifications(to: 3).isEmpty)
+        let vote = Notification(
+            state: .looking, leader: 3, zxid: .zero, electionEpoch: 1, peerEpoch: 1,
+            config: changed.text)
+        server.step(.notification(vote, from: 3))
+        #expect(server.pass(4_000).notifications(to: 3).isEmpty)
+    }
+
+    @Test mutating func `a refused server pauses, and tells no version of a restore`() throws {
+        server = PeerHarness(members: try members([1, 2, 3], version: zxid(1 << 20, 0)))
+        for isFirst in [true, false] {
+            server.joinQuorum(of: 3)
+            let sent = server.connect().compactMap { effect -> [UInt8]? in
+                if case .sendToLeader(let packet) = effect { packet.data } else { nil }
+            }
+            #expect(try LearnerInfo(data: sent.first).configVersion == 0)
+            #expect(server.disconnect().endsRole == isFirst)
+            server.drain()
+        }
+        #expect(server.pass(500).endsRole)
+    }
+
     @Test(arguments: [("::1", "0:0:0:0:0:0:0:1"), ("FE80::02", "fe80:0:0:0:0:0:0:2"), ("A", "a")])
     func `a host has several spellings`(one: String, other: String) {
         #expect(HostPort.canonical(one) == HostPort.canonical(other))

@@ -187,6 +187,10 @@ const isLoopback = url => /^(127\.[\d.]+|localhost|\[::1\])$/.test(new URL(url).
 const isSafe = url => (!isLoopback(url) || isLoopback(home)) && (url.startsWith('https:') || home.startsWith('http:'))
 
 function take(cluster) {
+  // Another machine may get the address of a removed member.
+  for (const id of urls.keys()) {
+    if (!cluster.members.some(member => member.id === id)) urls.delete(id)
+  }
   for (const { id, addresses } of cluster.members) {
     if (addresses.url && isSafe(addresses.url) && urls.get(id) !== home) urls.set(id, addresses.url)
   }

@@ -17,8 +17,9 @@ package final class OriginCheck: Sendable {
     /// A node without TLS also accepts `https` in its own origin, because a proxy may have TLS.
     private let hasTLS: Bool
     /// The last known URL of each member. The URL of a member that has failed stays, because the
-    /// dashboard that it has served continues with the other members.
-    private let memberURLs = Mutex<[PeerID: String]>([:])
+    /// dashboard that it has served continues with the other members. The URL goes when the member
+    /// is removed, or its number gets another address.
+    private let memberURLs = Mutex<[PeerID: (url: String, quorumAddress: String?)]>([:])
 
     /// The hosts in the lines `server.N` of the present members.
     private let memberHosts = Mutex<[String]>([])
@@ -30,17 +31,23 @@ package final class OriginCheck: Sendable {
     }
 
     func note(members: [ClusterMember]) {
-        memberURLs.withLock { urls in
-            for member in members { urls[member.id] = member.url?.lowercased() ?? urls[member.id] }
+        var urls: [PeerID: (url: String, quorumAddress: String?)] = [:]
+        for member in members {
+            urls[member.id] = member.url.map { ($0.lowercased(), member.quorumAddress) }
         }
+        memberURLs.withLock { $0 = urls }
     }
 
     func note(hosts: [String]) { memberHosts.withLock { $0 = hosts.map { $0.lowercased() } } }
 
-    func lastURL(of id: PeerID) -> String? { memberURLs.withLock { $0[id] } }
+    func lastURL(of member: ClusterMember) -> String? {
+        memberURLs.withLock { $0[member.id] }.flatMap {
+            $0.quorumAddress == member.quorumAddress ? $0.url : nil
+        }
+    }
 
     /// The URLs of the members, in the order of their ids.
-    var members: [String] { memberURLs.withLock { $0.sorted { $0.key < $1.key }.map(\.value) } }
+    var members: [String] { memberURLs.withLock { $0.sorted { $0.key < $1.key }.map(\.value.url) } }
 
     /// Whether web pages of this origin may use this server. A member at `127.0.0.1` also counts as
     /// `localhost`.

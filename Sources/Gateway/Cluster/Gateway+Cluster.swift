@@ -84,7 +84,7 @@ extension Gateway {
             member.electionAddress = entry?.electionAddress.description
             member.httpAddress = announcements[id].map { self.members.reachable($0.http, id) }
             member.url =
-                announcements[id].map { self.members.url(of: id, $0) } ?? gate.lastURL(of: id)
+                announcements[id].map { self.members.url(of: id, $0) } ?? gate.lastURL(of: member)
             member.version = announcements[id]?.version
             if id == status.id {
                 member.role = status.role.rawValue

@@ -168,7 +168,9 @@ extension NodeLoop {
     private func saveMembers(_ committed: Membership, _ announced: Membership?) {
         let start = now
         store("the members cannot be saved") { () throws(StorageError) in
-            try storage.directory.save(committed: committed, announced: announced)
+            try storage.directory.save(
+                committed: committed, announced: announced,
+                own: replica?.peer.state.memberships?.own)
         }
         step(.wasBusy(for: now - start))
         let observers = Set(committed.servers.map(\.id)).subtracting(committed.voters)
@@ -372,6 +374,12 @@ extension NodeLoop: ReplicaEnvironment {
             line += ", synchronized by \(way.rawValue.uppercased())"
         }
         logger.info("\(line)")
+        // This waits for a leader, because until then a restore may be a mistake.
+        if status.isSynchronized, !hasLeft, exchange(&hasOutdatedMembers, with: false),
+            let known = replica?.peer.state.memberships
+        {
+            saveMembers(known.committed, known.announced)
+        }
         if let hold = status.hold {
             logger.critical("held: \(hold.explanation)")
             if let history = replica?.peer.state.history {

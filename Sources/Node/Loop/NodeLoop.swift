@@ -22,6 +22,8 @@ final class NodeLoop {
     let digests: DigestLog
     /// Why the node is held when it starts; nil if it is not held.
     private let initialHold: Hold?
+    /// See `OpenedNode.hasOutdatedMembers`.
+    var hasOutdatedMembers: Bool
     var spaceGuard: SpaceGuard
     /// The time when this node became unfit to lead, or when it last gave up the leadership because
     /// it was unfit. See `leaveLeadershipIfUnfit`.
@@ -104,6 +106,7 @@ final class NodeLoop {
         self.desk = desk
         digests = DigestLog(exactAfter: opened.exactAfter)
         initialHold = opened.hold
+        hasOutdatedMembers = opened.hasOutdatedMembers
         spaceGuard = SpaceGuard(
             settings.id, of: settings.ensemble.quorum, room: opened.directory.room,
             memoryBytes: memoryBytes)

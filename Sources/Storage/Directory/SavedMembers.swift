@@ -10,10 +10,13 @@ package struct SavedMembers: Equatable, Sendable {
     package var committed: [UInt8]
     /// The text of a newer membership that a leader has announced; empty if there is none.
     package var announced: [UInt8]
+    /// The text after `server.N=` with which this node has run. The members may have another one.
+    package var own: String
 
-    package init(committed: [UInt8], announced: [UInt8] = []) {
+    package init(committed: [UInt8], announced: [UInt8] = [], own: String) {
         self.committed = committed
         self.announced = announced
+        self.own = own
     }
 
     /// Reads the file; nil if it does not exist. Its lines have commas instead of newlines.
@@ -26,7 +29,8 @@ package struct SavedMembers: Equatable, Sendable {
             throw .damagedFile(path: path, problem: "it is damaged: run aviary join again")
         }
         self.init(
-            committed: Array(committed.utf8), announced: Array((text["announced"] ?? "").utf8))
+            committed: Array(committed.utf8), announced: Array((text["announced"] ?? "").utf8),
+            own: text["own"] ?? "")
     }
 
     /// Replaces the file. Durable on return.
@@ -37,7 +41,7 @@ package struct SavedMembers: Equatable, Sendable {
             String(decoding: text.map { $0 == 0x0A ? UInt8(ascii: ",") : $0 }, as: UTF8.self)
         }
         try disk.write(
-            values: ["committed": oneLine(committed), "announced": oneLine(announced)],
+            values: ["committed": oneLine(committed), "announced": oneLine(announced), "own": own],
             as: FileNames.members, in: dataDirectory)
     }
 }

@@ -20,12 +20,7 @@ extension Leader {
         if let id = info.id, state.strangers[id] != nil {
             return close(connection, "it has the data of another ensemble", &state)
         }
-        // A version with the counter 0 is not a change. Aviary servers have it after a restore.
-        let version = Zxid(rawValue: info.configVersion)
-        guard
-            version <= state.memberships?.newest.version ?? .zero
-                || (info.line != nil && version.beginsEpoch)
-        else {
+        guard info.configVersion <= state.memberships?.newest.version.rawValue ?? 0 else {
             return close(connection, "its configuration is newer", &state)
         }
         let accepted = packet.zxid.epoch

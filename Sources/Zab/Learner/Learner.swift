@@ -124,8 +124,10 @@ struct Learner: Sendable {
         guard case .connecting = phase else { throw RoleEnded("connected twice") }
         phase = .discovery
         heard(state)
-        let version = state.memberships?.committed.version
-        var info = LearnerInfo(id: state.id, configVersion: version?.rawValue ?? 0)
+        // A version with the counter 0 is no change. After a restore, it may be above the leader's.
+        let version = state.memberships?.committed.version ?? .zero
+        var info = LearnerInfo(
+            id: state.id, configVersion: version.beginsEpoch ? 0 : version.rawValue)
         info.line = state.memberships?.own?.description
         state.perform(
             .sendToLeader(
@@ -136,6 +138,15 @@ struct Learner: Sendable {
     }
 
     mutating func disconnected(_ state: inout PeerState) throws(RoleEnded) {
+        // If the two servers disagree about the members, each attempt is refused at once.
+        if state.memberships != nil, phase == .discovery || phase == epoch.map(Phase.choosing),
+            let earlier = exchange(&state.refusedAt, with: state.now), state.now - earlier < 1_000
+        {
+            refusal = RoleEnded("leader \(leader) refuses this server; its log says why")
+            phase = .connecting(retryAt: nil)
+            deadline = state.now + 500
+            return
+        }
         guard case .connecting = phase, state.now < connectUntil else {
             throw RoleEnded("lost the connection to leader \(leader)")
         }

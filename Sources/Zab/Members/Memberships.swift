@@ -1,4 +1,4 @@
-import Jute
+package import Jute
 
 /// What a server knows about the members, if they can change (`reconfigEnabled`).
 ///
@@ -9,6 +9,9 @@ import Jute
 package struct Memberships: Equatable, Sendable {
     /// This server's own line in its configuration, which says where it listens.
     package var own: Server?
+    /// If the operator has changed `own`: the version that was committed then. This server may have
+    /// missed the change of its address, so only a later version can show that `own` is wrong.
+    package var ownChangedAt: Zxid?
     /// The newest membership that is known to be committed. It may be newer than this server's log.
     package private(set) var committed: Membership
     /// The change in this server's log that is not known to be committed.
@@ -62,6 +65,11 @@ package struct Memberships: Equatable, Sendable {
     package func displacing(_ server: Server) -> Server? {
         let listed = ([committed] + pending).compactMap { $0[server.id] }
         return hasChanged && !listed.contains(where: server.hasAddresses) ? listed.first : nil
+    }
+
+    /// The member that has displaced this server; nil if there is none.
+    package var replacement: Server? {
+        committed.version == ownChangedAt ? nil : own.flatMap(displacing)
     }
 
     /// Records that a membership is committed. An older one is ignored.

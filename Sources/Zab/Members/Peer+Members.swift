@@ -31,7 +31,10 @@ extension Peer {
             status.role == .leading, status.isSynchronized
         else { return }
         state.nextCall = state.now + state.timing.tickTime
-        let present = learners.map(\.id) + [state.id]
+        // A ZooKeeper server repeats its vote only while it receives none. So a member that has the
+        // present version is not called.
+        let informed = state.toldVersions.filter { $0.value >= known.committed.version }.keys
+        let present = learners.map(\.id) + [state.id] + informed
         for server in known.committed.servers where !present.contains(server.id) {
             answer(server.id)
         }
@@ -55,6 +58,7 @@ extension Peer {
         guard state.memberships != nil, let theirs = Membership(ifValid: notification.config),
             isOfThisEnsemble(notification, theirs, from: sender)
         else { return }
+        if Server.ids.contains(sender) { state.toldVersions[sender] = theirs.version }
         let isLooking = isLooking
         let quorum = state.ensemble.quorum
         state.updateMembers { members in

@@ -22,6 +22,9 @@ struct Configuration: Sendable {
     var timing = Timing()
     var sessions = Sessions()
     var members = Membership()
+    /// For a node without lines `server.N`: where it has listened so far. Another machine may have
+    /// its number now, so this does not come from the saved members.
+    var savedLine: Server?
     var ensemble = Ensemble()
     var http = HTTP()
     var quorumTLS = QuorumTLS()
@@ -41,7 +44,7 @@ struct Configuration: Sendable {
     var clientPort: Int?
 
     /// This member's entry in the ensemble; nil for a single node.
-    var me: Server? { members[myID] }
+    var me: Server? { savedLine ?? members[myID] }
 }
 
 extension Configuration {

@@ -76,7 +76,7 @@ extension Draft {
     }
 
     private mutating func finishEnsemble() throws(ConfigurationError) {
-        try readMembersFiles()
+        let savedLine = try readMembersFiles()
         do throws(MembershipError) {
             if !lines.isEmpty { configuration.members = try lines.membership() }
         } catch {
@@ -88,6 +88,10 @@ extension Draft {
                 "\(voters) participants survive no more failures than \(voters - 1) would")
         }
         configuration.myID = try identity()
+        // If the line cannot be read, the saved members say where this node listens.
+        configuration.savedLine = savedLine.flatMap {
+            try? Server(id: configuration.myID, parsing: $0)
+        }
         guard let me = configuration.me else {
             if !configuration.ensemble.allowsChanges { return }
             throw error("reconfigEnabled", "needs a line server.N, even for a single node")
@@ -106,7 +110,9 @@ extension Draft {
 
     /// Reads `dynamicConfigFile`. If there are no server lines at all, takes those that the node has
     /// saved.
-    private mutating func readMembersFiles() throws(ConfigurationError) {
+    ///
+    /// - Returns: The node's own saved line, if the saved lines are used.
+    private mutating func readMembersFiles() throws(ConfigurationError) -> String? {
         if let path = configuration.ensemble.membersFile {
             let text = try reading(path) { try String(contentsOfFile: path, encoding: .utf8) }
             let used = text.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("#") }
@@ -114,12 +120,20 @@ extension Draft {
             // Static members always have the version 0.
             if !configuration.ensemble.allowsChanges { lines.version = .zero }
         }
-        // If the file cannot be read, the node reports this when it opens its data.
-        guard let saved = try? SavedMembers(in: configuration.dataDirectory, on: PosixDisk())
-        else { return }
+        let saved: SavedMembers?
+        do throws(StorageError) {
+            saved = try SavedMembers(in: configuration.dataDirectory, on: PosixDisk())
+        } catch {
+            // The node reports all other problems when it opens its data.
+            guard case .damagedFile = error, lines.isEmpty else { return nil }
+            throw ConfigurationError(problem: "\(error)")
+        }
+        guard let saved else { return nil }
         let path = configuration.dataDirectory + "/" + FileNames.members
         try allowChanges(because: path)
-        if lines.isEmpty { try readLines(saved.committed, from: path) }
+        guard lines.isEmpty else { return nil }
+        try readLines(saved.committed, from: path)
+        return saved.own
     }
 
     private mutating func readLines(_ text: [UInt8], from origin: String) throws(ConfigurationError)

@@ -246,7 +246,7 @@ class TestRestarts:
             members_command(three[1], "remove", 3)
             if not is_dead:
                 eventually(lambda: "Node 3 was removed" in str(three[1].cluster()), "it is shown")
-            join(newcomer(three, 3), three[1])
+            join(newcomer(three, 3), three[1], "--myid", 3)
             if is_dead:
                 old.start()
             assert old.process.wait(30) == 1
@@ -255,6 +255,40 @@ class TestRestarts:
         assert "leave it stopped if another machine has replaced it" in old.process.output()
         three[1].kill()
         three[3].http.put(znode("/after")).expect(201)
+
+    def test_a_replaced_machine_without_lines_does_not_take_the_line_of_its_successor(self, three):
+        old = join(newcomer(three, 4, {"quorumListenOnAllIPs": "true", "quorum.insecure": "true"}), three[1])
+        old.kill()
+        members_command(three[1], "remove", 4)
+        join(newcomer(three, 4), three[1], "--myid", 4).stop()
+        for _ in range(2):
+            assert old.start().process.wait(30) == 1
+            assert "another machine has replaced it" in old.process.tail(1)
+
+    def test_a_member_gets_a_new_address_while_it_is_down(self, three):
+        member, seat = three[3], Seat.take(9)
+        members_command(member, "add", 4, "127.0.0.1:1:2")
+        member.stop()
+        _patch(three[1], 3, {"electionPort": seat.election}).expect(200)
+        text = member.config.read_text()
+        member.config.write_text(text.replace(f":{member.seat.election}:", f":{seat.election}:"))
+        member.start().wait_ready()
+
+    def test_an_observer_that_has_lost_its_members_does_not_start_alone(self, three):
+        member = join(newcomer(three, 4), three[1], "--observer")
+        member.stop()
+        (member.data / "aviary.members").unlink()
+        ended = aviary.run("serve", "--config", member.config)
+        assert ended.returncode == 1 and "belong to an ensemble" in ended.stderr
+
+    def test_a_removed_member_keeps_its_number_while_it_runs_and_its_origin_no_longer(self, three):
+        origin = {"Origin": f"http://127.0.0.1:{three[3].seat.http}"}
+        eventually(lambda: three[1].http.put(znode("/a"), **origin).status < 300, "it is trusted")
+        members_command(three[1], "remove", 3)
+        join(newcomer(three, 4), three[1])
+        assert voters(three[3]) == {1, 2, 4}
+        three[3].stop()
+        eventually(lambda: three[1].http.put(znode("/a"), **origin).status == 403, "it is not")
 
     def test_a_join_is_repeated_although_the_quorum_needs_the_node(self, make_ensemble):
         ensemble = make_ensemble(["aviary"], CHANGEABLE)
@@ -290,4 +324,5 @@ class TestRestarts:
         three.start(1, 2, 3).wait_ready()
         assert roles(three[3]) == dict.fromkeys((1, 2, 3), "participant")
         three[3].http.get(znode("/kept")).expect(200)
+        assert "server.4" not in (three[1].data / "aviary.members").read_text()
         three[3].http.delete(f"{MEMBERS}/2").expect(200)

@@ -1,0 +1,41 @@
+import Jute
+import Replica
+import Synchronization
+import Testing
+import ZnodeTree
+
+@Suite struct `Writes that fail or are not committed yet` {
+    private let leader = LoneLeader()
+
+    @Test func `a large multi that fails uses little room on a full disk`() {
+        _ = leader.send(.create("/x", data: [], Creation()))
+        leader.sync()
+        leader.replica.refusesGrowth = true
+        let delete = TransactionStep(.delete(path: "/x", version: -1))
+        let number = leader.send(.transaction(Array(repeating: delete, count: 1_000)))
+        leader.sync()
+        #expect(leader.log.last?.payload.count == 36)
+        guard case .refused(let refusal)? = leader.outcome(of: number) else {
+            Issue.record("the write is not refused")
+            return
+        }
+        #expect(refusal.reason == .noSpace)
+    }
+
+    @Test func `a session is reported as ended only when its end is committed`() {
+        let session = leader.replica.newSessionID()
+        let caller = Caller(identities: [], session: session)
+        _ = leader.send(.createSession(timeoutMs: 10_000), as: caller)
+        leader.sync()
+        _ = leader.send(.closeSession(session), as: caller)
+        let answers = Mutex<[Bool?]>([])
+        leader.replica.keepAlive(session, deadline: 5_000, now: 0) { lives in
+            answers.withLock { $0.append(lives) }
+        }
+        leader.wait(500)
+        #expect(answers.withLock { $0 } == [])
+        leader.sync()
+        leader.wait(500)
+        #expect(answers.withLock { $0 } == [false])
+    }
+}
