@@ -99,11 +99,11 @@ def test_every_operation_is_there_and_none_is_missing(contract, http):
     allowed, listed = {}, {}
     for path, item in contract.document["paths"].items():
         target = path.replace("{id}", "0000000000000001").replace("{code}", "no-node")
-        target = target.replace("{zxid}", "0000000000000001")
+        target = target.replace("{zxid}", "0000000000000001").replace("{member}", "1")
         target = target.replace("{path}", "x").replace("{token}", "y__lock__0000000000")
         methods = http.request("OPTIONS", target).expect(204).headers["Allow"].split(", ")
         allowed[path] = set(methods) - {"HEAD", "OPTIONS"}
-        listed[path] = {name.upper() for name in item if name in ("get", "put", "post", "delete")}
+        listed[path] = {name.upper() for name in item if name != "parameters"}
     assert listed == allowed
 
 

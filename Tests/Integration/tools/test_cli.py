@@ -146,7 +146,7 @@ def test_help_names_every_command_and_the_keys():
         assert flag in text
     lines = {line.split()[0]: line for line in text.splitlines() if line.strip()}
     assert "not served yet" in lines["--client-port"]
-    assert "not supported yet" in lines["--dynamic-config-file"]
+    assert "not supported yet" in lines["--oracle-path"]
     assert "only yes is supported" in lines["--force-sync"]
 
 
