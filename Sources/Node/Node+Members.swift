@@ -45,7 +45,7 @@ extension OpenedNode {
         }
         let own = settings.own ?? settings.membership[settings.id]
         memberships.own = own
-        if let former = saved?.own, own?.hasAddresses(of: former) == false {
+        if saved?.own.flatMap({ own?.hasAddresses(of: $0) }) != true {
             memberships.ownChangedAt = memberships.committed.version
         }
         return memberships
@@ -58,8 +58,9 @@ extension Memberships {
         guard let own, let other = replacement else { return nil }
         return """
             member \(own.id) has the address \(other.addresses), and this node listens at \
-            \(own.addresses): correct its line server.\(own.id) or run aviary join, or leave it stopped if another \
-            machine has replaced it
+            \(own.addresses): leave it stopped if another machine has replaced it. Otherwise correct \
+            its line server.\(own.id), or run aviary join. If the line is right, delete \
+            \(FileNames.members)
             """
     }
 }

@@ -23,7 +23,7 @@ package struct OpenedNode: ~Copyable {
     package var hold: Hold?
     /// What the transactions changed; nil if no history is kept.
     package var history: ChangeHistory?
-    /// Whether `aviary.members` has older members than the protocol, for example after a restore.
+    /// Whether `aviary.members` differs from the members in use, for example after a restore.
     package var hasOutdatedMembers: Bool
 }
 
@@ -199,8 +199,9 @@ extension OpenedNode {
             tree: tree, directory: directory,
             log: directory.openLog(after: state), epochs: epochs,
             exactAfter: exactAfter, sinceSnapshot: sinceSnapshot, hold: hold, history: history,
-            hasOutdatedMembers: saved.map { $0.committed.version != memberships?.committed.version }
-                ?? false)
+            hasOutdatedMembers: saved?.committed.version ?? .zero != memberships?.committed.version
+                ?? .zero
+                || (memberships?.ownChangedAt != nil && !hasConfiguredVoters))
     }
 
     private static func record(of proposal: Proposal) throws(StorageError) -> TxnRecord {

@@ -11,7 +11,7 @@ package struct NodeSettings: Sendable {
     package var ensemble: Ensemble
     /// The configured members.
     package var membership = Membership()
-    /// Where this node listens; nil if `membership` says it.
+    /// Where this node listens, if its configuration has no lines `server.N`.
     package var own: Server?
     /// Whether the members can change (`reconfigEnabled`). After the first change, the data have
     /// newer members than the configuration.

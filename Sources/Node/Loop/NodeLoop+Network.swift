@@ -168,9 +168,14 @@ extension NodeLoop {
     private func saveMembers(_ committed: Membership, _ announced: Membership?) {
         let start = now
         store("the members cannot be saved") { () throws(StorageError) in
-            try storage.directory.save(
-                committed: committed, announced: announced,
-                own: replica?.peer.state.memberships?.own)
+            // Members that no transaction has set come from the configuration. If they were saved,
+            // they would later replace it. A node without lines keeps its file.
+            guard committed.version.beginsEpoch, announced?.version.beginsEpoch ?? true else {
+                return try storage.directory.save(
+                    committed: committed, announced: announced,
+                    own: replica?.peer.state.memberships?.own)
+            }
+            if settings.own == nil { try storage.directory.removeMembers() }
         }
         step(.wasBusy(for: now - start))
         let observers = Set(committed.servers.map(\.id)).subtracting(committed.voters)
@@ -180,10 +185,19 @@ extension NodeLoop {
             \(observers.isEmpty ? "none" : observers.listed)\
             \(committed[settings.id] == nil ? "; this node is no member, so stop it" : "")
             """)
-        guard let problem = replica?.peer.state.memberships?.wrongAddress else { return }
-        logger.critical("\(problem)")
-        // In this second, the node can name its successor, and answer the administrator.
-        eventLoop.scheduleTask(in: .seconds(1)) { exitProcess(problem) }
+        guard replica?.peer.state.memberships?.wrongAddress != nil else { return }
+        // In this second, the node can name its successor, or learn of newer members.
+        eventLoop.scheduleTask(in: .seconds(1)) { [bound] in bound.value.endIfDisplaced() }
+    }
+
+    private func endIfDisplaced() {
+        guard let replica else { return }
+        if let problem = replica.peer.state.memberships?.wrongAddress {
+            logger.critical("\(problem)")
+            exitProcess(problem)
+        }
+        // The protocol has stopped looking for a leader meanwhile.
+        if !replica.status.isSynchronized { restart(because: "the members have its address again") }
     }
 
     private func saveEpoch(

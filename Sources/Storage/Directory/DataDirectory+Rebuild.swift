@@ -11,10 +11,7 @@ extension DataDirectory {
     ///   belong to another ensemble.
     /// - Throws: `.disk`.
     package func orderRebuild(keepingPromises keepsPromises: Bool) throws(StorageError) {
-        if !keepsPromises {
-            try disk.removeIfPresent(dataDirectory + "/" + FileNames.members)
-            try disk.syncDirectory(dataDirectory)
-        }
+        if !keepsPromises { try removeMembers() }
         try order(keepsPromises ? "quorum" : "quorum-without-promises")
     }
 

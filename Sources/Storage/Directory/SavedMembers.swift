@@ -47,6 +47,14 @@ package struct SavedMembers: Equatable, Sendable {
 }
 
 extension DataDirectory {
+    /// Removes `aviary.members` if it exists. Durable on return.
+    ///
+    /// - Throws: `.disk`.
+    package func removeMembers() throws(StorageError) {
+        try disk.removeIfPresent(dataDirectory + "/" + FileNames.members)
+        try disk.syncDirectory(dataDirectory)
+    }
+
     /// Saves the members. Durable on return.
     ///
     /// - Throws: `.disk`.

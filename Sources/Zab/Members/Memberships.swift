@@ -9,7 +9,7 @@ package import Jute
 package struct Memberships: Equatable, Sendable {
     /// This server's own line in its configuration, which says where it listens.
     package var own: Server?
-    /// If the operator has changed `own`: the version that was committed then. This server may have
+    /// If `own` is not what this server has saved: the version that was committed at its start. This server may have
     /// missed the change of its address, so only a later version can show that `own` is wrong.
     package var ownChangedAt: Zxid?
     /// The newest membership that is known to be committed. It may be newer than this server's log.

@@ -33,7 +33,7 @@ extension NodeSettings {
                 dataDirectory: configuration.dataDirectory,
                 logDirectory: configuration.separateLogDirectory))
         membership = configuration.members
-        own = me
+        own = configuration.savedLine
         allowsChanges = configuration.ensemble.allowsChanges
         directory.preallocationBytes = configuration.log.preallocationBytes
         directory.reserveBytes = configuration.log.reserveBytes

@@ -274,6 +274,16 @@ class TestRestarts:
         member.config.write_text(text.replace(f":{member.seat.election}:", f":{seat.election}:"))
         member.start().wait_ready()
 
+    def test_a_change_of_address_is_taken_back(self, three):
+        member = three.followers()[0]
+        leader = three.leader()
+        _patch(leader, member.id, {"quorumPort": Seat.take(9).quorum}).expect(200)
+        assert member.process.wait(30) == 1
+        assert "delete aviary.members" in member.process.tail(1)
+        _patch(leader, member.id, {"quorumPort": member.seat.quorum}).expect(200)
+        (member.data / "aviary.members").unlink()
+        member.start().wait_ready()
+
     def test_an_observer_that_has_lost_its_members_does_not_start_alone(self, three):
         member = join(newcomer(three, 4), three[1], "--observer")
         member.stop()
@@ -324,5 +334,6 @@ class TestRestarts:
         three.start(1, 2, 3).wait_ready()
         assert roles(three[3]) == dict.fromkeys((1, 2, 3), "participant")
         three[3].http.get(znode("/kept")).expect(200)
-        assert "server.4" not in (three[1].data / "aviary.members").read_text()
+        # These members would replace later changes of the lines.
+        assert not any((three[number].data / "aviary.members").exists() for number in (1, 2, 3))
         three[3].http.delete(f"{MEMBERS}/2").expect(200)
