@@ -122,9 +122,13 @@ extension OpenedNode {
             logger.info("the members have changed: of the lines server.N, only the own one is used")
         }
         let isAlone = ensemble.voters == [settings.id]
+        // An observer may continue alone, but not because its `aviary.members` is lost.
+        let hasLostMembers =
+            settings.membership.servers.isEmpty
+            && Membership(in: tree)?.version.beginsEpoch == false
         if isAlone, hasConfiguredVoters, state.lastLogged > .zero,
             let voters = try directory.voters(),
-            voters.contains(settings.id) ? voters.count > 2 : settings.membership.servers.isEmpty
+            voters.contains(settings.id) ? voters.count > 2 : hasLostMembers
         {
             // As the only voter, this node would elect itself, although it may lack acknowledged
             // writes. Its epoch would then be higher than the epochs of the other members. So it
