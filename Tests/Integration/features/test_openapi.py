@@ -103,7 +103,7 @@ def test_every_operation_is_there_and_none_is_missing(contract, http):
         target = target.replace("{path}", "x").replace("{token}", "y__lock__0000000000")
         methods = http.request("OPTIONS", target).expect(204).headers["Allow"].split(", ")
         allowed[path] = set(methods) - {"HEAD", "OPTIONS"}
-        listed[path] = {name.upper() for name in item if name != "parameters"}
+        listed[path] = {name.upper() for name in item if name not in ("parameters", "head")}
     assert listed == allowed
 
 
