@@ -74,6 +74,15 @@ import ZnodeTree
         try Self.kill(MemoryDisk(), .trusted, isAlone: true)
     }
 
+    @Test func `logs that were moved to a disk that is not mounted count as lost`() throws {
+        let disk = try Self.separated().disk
+        try Self.move(Self.logs, to: "unmounted", on: disk)
+        #expect(try Self.open(disk).peer.state.integrity == Self.lost)
+        disk.restart()
+        try Self.move("unmounted", to: Self.logs, on: disk)
+        #expect(try Self.open(disk).peer.state.integrity == .trusted)
+    }
+
     @Test func `a first start with restored data that is killed has lost nothing`() throws {
         let disk = try Self.separated().disk
         _ = try Self.open(disk)

@@ -324,9 +324,7 @@ import Testing
         #expect(try !member.open().hasInitializeMarker)
     }
 
-    @Test func `rot below the snapshot is reported, and shortens what learners can be sent`()
-        throws
-    {
+    @Test func `rot below the snapshot does no harm to later transactions`() throws {
         let member = Member()
         let first = try member.recover()
         try first.directory.snapshots.write(exact: .zero)
@@ -339,16 +337,14 @@ import Testing
 
         let found = try member.recover()
         #expect(found.state.lastLogged == zxid(1, 8))
-        #expect(found.state.damage.count == 1)
-        // The snapshot has it all.
-        #expect(found.state.loss == nil)
-        #expect(found.state.contiguousFrom == zxid(1, 8))
+        #expect(found.state.damage == [] && found.state.loss == nil)
         var next = found.log()
         try next.write(records(2, 1...2))
         member.disk.restart()
         let again = try member.recover()
         #expect(again.zxids == zxids(2, 1...2))
-        #expect(again.state.contiguousFrom == zxid(1, 8))
         #expect(again.state.damage == [] && again.state.loss == nil)
+        var reader = try LogReader(again.directory, after: zxid(1, 8), through: zxid(2, 2))
+        #expect(try reader.next()?.zxid == zxid(2, 1))
     }
 }

@@ -45,6 +45,30 @@ import Testing
         #expect(found.records[8].payload.count == 99)
     }
 
+    @Test(arguments: [false, true])
+    func `a cut at a snapshot does not depend on the log before it`(isMissing: Bool) throws {
+        let (member, directory, _) = try TruncationTests.member()
+        try directory.snapshots.write(exact: zxid(1, 8))
+        let older = Member.folder + "/log.100000005"
+        if isMissing {
+            try member.disk.remove(older)
+        } else {
+            member.disk.flip(bit: 0, at: 16 + 73 + 20, of: older)
+        }
+        member.disk.restart()
+        let found = try member.recover()
+        var log = found.log()
+        #expect(
+            try found.directory.truncate(to: zxid(1, 8), &log)
+                == .truncated(last: zxid(1, 8), reload: false))
+        try log.write(records(2, 1...2))
+        try log.flushWatermark()
+        // A start from the older snapshot must notice that it cannot reach the new epoch.
+        try member.disk.remove(Member.folder + "/snapshot.100000008")
+        member.disk.restart()
+        #expect(try member.recover().state.loss != nil)
+    }
+
     @Test func `a cut at a missing transaction removes everything after it`() throws {
         let member = Member()
         let first = try member.recover()

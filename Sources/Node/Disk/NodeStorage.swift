@@ -237,7 +237,9 @@ final class NodeStorage {
         readingQueue.async { [readers] in readers.removeAll() }
         flushAppends()
         let (directory, log) = (directory, log)
-        snapshots.queue.async {
+        snapshots.queue.async { [snapshots] in
+            // The node leaves now, and comes back when there is room.
+            if reception.lacksSpace { snapshots.makeRoomForState() }
             log.perform(
                 { open throws(StorageError) in
                     guard let writer = try reception.finish() else { return }
@@ -283,6 +285,8 @@ private final class Reception: Sendable {
     private let state = Mutex(State())
     /// The number of received bytes that are not written yet.
     let waiting = Atomic(0)
+
+    var lacksSpace: Bool { state.withLock { $0.failure?.isLackOfSpace ?? false } }
 
     /// Performs an action on the file, unless an earlier action has failed.
     func write(_ action: (inout SnapshotWriter?) throws(StorageError) -> Void) {

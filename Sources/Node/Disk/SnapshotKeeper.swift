@@ -115,6 +115,17 @@ final class SnapshotKeeper: Sendable {
         }
     }
 
+    /// Removes the files of earlier repairs. Unless purging is off, also removes all snapshots except
+    /// the newest. Called on `queue` when a leader's state did not fit on the disk.
+    func makeRoomForState() {
+        do throws(StorageError) {
+            try directory.removeEarlierCopies()
+        } catch {
+            logger.error("the files that repairs have set aside cannot be removed: \(error)")
+        }
+        if retention.interval != nil { purge(retention.withoutPast(keeping: 1), awaited: nil) }
+    }
+
     private func purge(_ policy: RetentionPolicy, awaited: Zxid?) {
         do throws(StorageError) {
             let removed = try directory.purge(policy, awaited: awaited, now: WallClock.now)

@@ -48,6 +48,14 @@ extension DataDirectory {
         // it at this moment.
         try disk.removeCopies(in: folders) { $0 == .truncation }
     }
+
+    /// Like `removeCopies`, but also during a repair, if a leader's state does not fit otherwise.
+    /// The newest damaged files stay, because they may belong to this repair.
+    ///
+    /// - Throws: `.disk`.
+    package func removeEarlierCopies() throws(StorageError) {
+        try disk.removeCopies(in: folders) { $0 != .receivedState }
+    }
 }
 
 extension Disk {

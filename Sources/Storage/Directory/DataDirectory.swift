@@ -139,7 +139,10 @@ package final class DataDirectory: Sendable {
         // `aviary.logdir` is written last. If this file is missing, the folder of the logs may have
         // no identity yet: the first start was interrupted, or the logs were moved.
         let hadLogFolder = try disk.exists(snapshotPath + "/" + FileNames.logFolder)
-        let isComplete = saved == savedWithLogs || (savedWithLogs == nil && !hadLogFolder)
+        var isComplete = saved == savedWithLogs
+        if !isComplete, savedWithLogs == nil, !hadLogFolder {
+            isComplete = try !disk.lacksMovedLogs(in: logPath, of: snapshotPath)
+        }
         isOurs = saved != nil || savedWithLogs != nil
         identity = isComplete ? known : nil
         historyID = known?.history
@@ -346,5 +349,20 @@ extension Disk {
                 try remove(folder + "/" + name)
             }
         }
+    }
+}
+
+extension Disk {
+    /// Whether the logs were moved away, and are not in their new folder. Perhaps its disk is not
+    /// mounted. Only a member that has never entered an epoch, or has restored data, has no logs.
+    fileprivate func lacksMovedLogs(
+        in logPath: String, of snapshotPath: String
+    ) throws(StorageError) -> Bool {
+        let names = try names(in: logPath)
+        if names.contains(where: FileNames.belongsToLogs) || names.contains(FileNames.restored) {
+            return false
+        }
+        let epoch = try content(of: snapshotPath + "/" + FileNames.currentEpoch)
+        return epoch != nil && epoch != Array("0".utf8)
     }
 }

@@ -84,6 +84,21 @@ struct LogFileScanner {
         bufferStart = offset
     }
 
+    /// Skips the synced records up to `zxid` without reading them, so that damage in them does no
+    /// harm. Skips nothing without a sidecar. Must be called before `next`.
+    ///
+    /// - Returns: The last record that was skipped; nil if none was.
+    mutating func skip(through zxid: Zxid) -> Zxid? {
+        guard end == nil, let sidecar, let synced = sidecar.watermark?.offset,
+            let last = sidecar.records.last(where: { $0.zxid <= zxid && $0.offset < synced }),
+            // ZooKeeper may have cut the file.
+            last.offset + last.length + LogFormat.recordOverhead <= fileSize
+        else { return nil }
+        offset = last.offset + last.length + LogFormat.recordOverhead
+        (bufferStart, chain) = (offset, last.chain)
+        return last.zxid
+    }
+
     /// Empties the buffer, because the file may have changed after the buffer was filled.
     mutating func refresh() throws(StorageError) {
         buffer = []

@@ -90,5 +90,6 @@ package struct LogReader {
         let sidecar = try disk.sidecar(of: name, in: directory)
         precedingFile = sidecar?.previous ?? .zero
         scanner = try LogFileScanner(name, in: directory, sidecar: sidecar, on: disk)
+        if scanner?.skip(through: last) != nil { precedingFile = last }
     }
 }

@@ -180,7 +180,7 @@ struct LogRecovery {
     ) throws(StorageError) -> Bool {
         var scanner = try LogFileScanner(file.name, in: directory, sidecar: file.sidecar, on: disk)
         let path = scanner.path
-        var lastHere: Zxid?
+        var lastHere = scanner.skip(through: base)
         while let record = try scanner.next() {
             defer { lastHere = record.zxid }
             if record.zxid <= base { continue }

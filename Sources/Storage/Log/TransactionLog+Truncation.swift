@@ -17,7 +17,11 @@ extension TransactionLog {
         try roll()
         guard zxid < lastAppended else { return lastAppended }
         return try untilFirstError { log throws(StorageError) in
-            let last = try log.disk.truncateLogs(to: zxid, in: log.directory) ?? min(log.base, zxid)
+            let base = min(log.base, zxid)
+            let kept = try log.disk.truncateLogs(to: zxid, after: base, in: log.directory) ?? base
+            // An old log may be missing. If the next file named the end of a still older one as its
+            // predecessor, nothing would show this gap.
+            let last = log.base <= zxid ? max(kept, base) : kept
             log.lastAppended = last
             log.lastSynced = last
             return last
@@ -27,9 +31,11 @@ extension TransactionLog {
 
 /// Removes the newest transactions from the log files and their sidecars.
 extension Disk {
+    /// Does not depend on the records up to the snapshot `base`, because no start checks them.
+    ///
     /// - Returns: The last transaction that is left; nil if the log files do not show it.
     fileprivate func truncateLogs(
-        to zxid: Zxid, in directory: String
+        to zxid: Zxid, after base: Zxid, in directory: String
     ) throws(StorageError) -> Zxid? {
         let logs = try logs(in: directory)
         guard let index = logs.lastIndex(where: { $0 <= zxid }) else {
@@ -38,7 +44,9 @@ extension Disk {
             return nil
         }
         let name = logs[index]
-        let kept = try part(ofLog: name, in: directory, upTo: zxid)
+        let kept: (last: Zxid?, end: Int?) =
+            logs.contains(base.next) && zxid == base
+            ? (nil, nil) : try part(ofLog: name, in: directory, after: base, upTo: zxid)
         try expectLog(name, in: directory)
         try removeLogs(logs[(index + 1)...], in: directory)
         if let end = kept.end {
@@ -91,11 +99,11 @@ extension Disk {
     ///   if neither is known. `end` is the offset of the first record after `zxid`; nil if there is
     ///   no such record.
     private func part(
-        ofLog name: Zxid, in directory: String, upTo zxid: Zxid
+        ofLog name: Zxid, in directory: String, after base: Zxid, upTo zxid: Zxid
     ) throws(StorageError) -> (last: Zxid?, end: Int?) {
         let sidecar = try sidecar(of: name, in: directory)
         var scanner = try LogFileScanner(name, in: directory, sidecar: sidecar, on: self)
-        var last = sidecar?.previous
+        var last = scanner.skip(through: base) ?? sidecar?.previous
         while let record = try scanner.next() {
             if record.zxid > zxid { return (last, record.position.offset) }
             last = record.zxid

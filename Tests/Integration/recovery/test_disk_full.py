@@ -416,3 +416,31 @@ def _as_unavailable(answer):
     if answer.status == 507:
         answer.status = 503
     return answer
+
+
+def test_old_snapshots_make_room_for_a_leaders_state(make_ensemble):
+    ensemble = make_ensemble(settings=SETTINGS, start=False)
+    node = ensemble[1]
+    disk = disks.SmallDisk(node.data, "200m")
+    try:
+        (node.data / "myid").write_text("1\n")
+        leader = ensemble.start().wait_ready().leader()
+        if leader is node:
+            node.stop()
+            leader = ensemble.leader()
+            node.start().wait_ready()
+        for number in range(40):
+            leader.http.put(znode(f"/{number}"), bytes(1_000_000)).expect(201)
+        for _ in range(3):
+            leader.http.put(znode("/small")).expect(200, 201)
+            ensemble.wait_equal()
+            eventually(lambda: node.http.post("/v1/snapshots").status < 300, "it takes a snapshot")
+        node.stop()
+        disk.fill(leaving=25 << 20)
+        for number in range(20):
+            leader.http.put(znode(f"/{number}"), bytes(1_000_000)).expect(200)
+        assert node.start().wait_ready(60).synchronizations()[-1] == "SNAP"
+        assert "the leader's state cannot be written" in node.process.output()
+    finally:
+        ensemble.kill()
+        disk.unmount()
