@@ -87,6 +87,9 @@ extension Replica {
             reads.gather(.init(deadline: write.deadline, completion: .write(write)))
             return beginReads(now)
         }
+        guard takeTime(toList: write.write, in: compiler.tree) else {
+            return end(write, .unavailable(.busy))
+        }
         let compiled: RequestCompiler.Compiled
         do throws(RequestCompiler.Refusal) {
             compiled = try compiler.compile(write.write).fenced(by: write.caller.fence)
@@ -134,6 +137,22 @@ extension Replica {
         return pending.values.reduce(0) { $0 + $1.expandedBytes } < Replica.mostExpandedBytes
     }
 
+    /// Limits the time for listing the subtrees of recursive deletes. One transaction can make the
+    /// subtree of thousands of waiting deletes large, and all of them are then compiled again.
+    ///
+    /// - Returns: False if the write needs much time, and none is left.
+    private func takeTime(toList write: Write, in tree: DataTree) -> Bool {
+        guard case .delete(let path, _, recursive: true) = write else { return true }
+        let isUsedUp = listedBytes >= Replica.mostListedBytes
+        let bytes = tree.pathBytes(
+            below: path, extra: RequestCompiler.deleteBytes,
+            limit: isUsedUp ? Replica.uncountedBytes : juteMaximumLength)
+        guard bytes > Replica.uncountedBytes else { return true }
+        listedBytes += bytes
+        return !isUsedUp
+    }
+
+    private static let mostListedBytes = 6 << 20
     private static let uncountedBytes = 4 << 10
     private static let mostExpandedBytes = 16 << 20
 

@@ -73,6 +73,8 @@ package final class Replica {
     // `parked` cannot be sent yet.
     var pending: [RequestKey: PendingWrite] = [:]
     var parked: [PendingWrite] = []
+    /// The size of the large subtrees that recursive deletes have listed since the last housekeeping.
+    var listedBytes = 0
     var numbers: RequestNumbers
     var gateway = GatewaySession.none
     var sessionIDs: SessionIDGenerator
@@ -179,6 +181,7 @@ package final class Replica {
         useAnswers(now)
         if now >= nextHousekeeping {
             nextHousekeeping = now + Int64(options.tickMs) / 8
+            listedBytes = 0
             keepSessions(now)
             openGateway(now)
             expireRequests(now)

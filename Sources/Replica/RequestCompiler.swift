@@ -304,7 +304,7 @@ package struct RequestCompiler: Sendable {
     }
 
     /// The size of a delete in a multi, without its path.
-    private static let deleteBytes = 17
+    static let deleteBytes = 17
 
     private func setACL(
         _ path: ZnodePath, _ acl: [ACL], _ condition: Condition

@@ -133,6 +133,30 @@ extension DataTree {
         }
     }
 
+    /// The total length of the paths below a znode, with `extra` bytes for each. Counting ends when
+    /// the sum exceeds `limit`.
+    package func pathBytes(below path: ZnodePath, extra: Int, limit: Int) -> Int {
+        var open = find(path).map { [(znode: $0, length: path.bytes.count)] } ?? []
+        var sum = 0
+        while sum <= limit, let parent = open.popLast() {
+            forEachChild(of: parent.znode) { child in
+                let length = parent.length + 1 + withName(of: child) { $0.count }
+                open.append((child, length))
+                sum += length + extra
+                return sum <= limit
+            }
+        }
+        return sum
+    }
+
+    /// The number of znodes below a znode. Each of them is visited, except for the root.
+    package func descendantCount(of znode: ZnodeID) -> Int {
+        if znode.number == ZnodeStore.root { return nodeCount - 1 }
+        var count = -1
+        forEachDescendant(of: znode.number) { _ in count += 1 }
+        return count
+    }
+
     /// The parent of a znode; nil for the root.
     package func parent(of znode: ZnodeID) -> ZnodeID? {
         znode.number == ZnodeStore.root ? nil : ZnodeID(number: store[znode.number].parent)
@@ -165,6 +189,21 @@ extension DataTree {
         sessionTable.ephemerals(of: session, in: store).map {
             ZnodePath(bytes: store.path(of: $0))
         }
+    }
+
+    /// The ephemerals of a session that are children of `parent`, in any order. No path is built,
+    /// and only the shorter of the two lists is searched, because each can be very long.
+    package func ephemerals(of session: SessionID, below parent: ZnodeID) -> [ZnodeID] {
+        guard store[parent.number].childCount < ephemeralCount(of: session) else {
+            return sessionTable.ephemerals(of: session, in: store)
+                .filter { store[$0].parent == parent.number }.map(ZnodeID.init(number:))
+        }
+        var found: [ZnodeID] = []
+        forEachChild(of: parent) { child in
+            if store[child.number].stat.ephemeralOwner == session.rawValue { found.append(child) }
+            return true
+        }
+        return found
     }
 
     package func ephemeralCount(of session: SessionID) -> Int {

@@ -34,6 +34,20 @@ import ZnodeTree
         .put(path, data: [2], condition, parents ? Creation(parents: true) : nil)
     }
 
+    @Test func `deletes whose subtree has grown are not all compiled again at once`() {
+        let leader = LoneLeader()
+        let parent = ZnodePath("/" + String(repeating: "p", count: 10_000))
+        _ = leader.send(Self.put(parent))
+        leader.sync()
+        let children = (0..<150).map { parent.appending("\($0)".utf8) }
+        _ = leader.send(.transaction(children.map { .init(.create(CreateOperation(path: $0))) }))
+        let deletes = (0..<9).map { _ in leader.send(.delete(parent, .none, recursive: true)) }
+        leader.sync()
+        guard case .committed? = leader.outcome(of: deletes[0]),
+            case .unavailable(.busy)? = leader.outcome(of: deletes[8])
+        else { return #expect(Bool(false), "\(deletes.map(leader.outcome))") }
+    }
+
     /// Before each: `/a` with `/a/child`.
     private static let races: [Race] = [
         Race(put("/a"), .changed),

@@ -102,6 +102,18 @@ import ZnodeTree
         }
     }
 
+    @Test(arguments: [false, true])
+    func `only its own changes break the condition of an ephemeral`(isApplied: Bool) {
+        var leader = Self.leader()
+        leader.perform(.create(CreateOperation(path: "/e", mode: .ephemeral(sequential: false))))
+        let condition = Operation.multi([Self.condition("unchanged", leader.zxid, "/e")])
+        leader.prepare(.success(.set("/a", "1")))
+        #expect(leader.code(condition) == .ok)
+        leader.prepare(.success(.setACL(path: "/e", acl: ACL.open, version: -1)))
+        if isApplied { leader.applyQueued() }
+        #expect(leader.code(condition) == .badVersion)
+    }
+
     @Test func `the end of a session changes where its ephemerals were`() {
         var leader = Self.leader()
         leader.perform(

@@ -252,4 +252,24 @@ import ZnodeTree
         let next = leader.create("/p/n-", mode: .persistent(sequential: true))
         #expect(next.results[0].path == "/p/n-0000000100")
     }
+
+    @Test func `long searches for free numbers get only a part of the time`() {
+        var leader = Leader()
+        leader.create("/p")
+        // Each prefix has its own run of taken numbers, which begins at the parent's counter.
+        let prefixes = (0..<1_100).map { "/p/\($0)-" }
+        let first = 20 * prefixes.count
+        for prefix in prefixes {
+            let taken = (first..<first + 20).map { ZnodePath(prefix + "00000\($0)") }
+            leader.perform(.multi(taken.map { .create(CreateOperation(path: $0)) }))
+        }
+        let codes = repeatElement(prefixes, count: 10).joined().map { prefix in
+            leader.time -= 1
+            let create = CreateOperation(
+                path: ZnodePath(prefix), mode: .persistent(sequential: true))
+            return leader.code(.multi([.create(create), .check(path: "/missing", version: -1)]))
+        }
+        #expect(codes.first == .noNode && codes.contains(.throttledOp))
+        #expect(leader.create("/p/n-", mode: .persistent(sequential: true)).error == .ok)
+    }
 }

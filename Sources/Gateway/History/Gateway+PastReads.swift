@@ -70,9 +70,11 @@ extension Gateway {
                 found.page = ChildrenNames(names: Array(found.page.names[..<end]))
             }
             guard request.includesAnything else { return found }
+            let closed = [ACL([], .anyone)]
             let children = try reader.children(
                 found.page.names, of: path, at: moment.zxid, now: moment.present,
-                through: moment.now, dataLimit: request.dataLimit)
+                through: moment.now, dataLimit: request.dataLimit
+            ) { self.mayRead($0, call) ? ACL.open : closed }
             if children.count < found.page.names.count { found.page.hasMore = true }
             found.page.names = children.map(\.name)
             found.children = children.map { name, past in

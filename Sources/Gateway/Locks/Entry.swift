@@ -242,10 +242,33 @@ struct Entry: Sendable {
     /// Several requests can use the entry, even requests to other nodes. Two version numbers of the
     /// entry's znode count these requests: each `join` increases `version`, and each `withdraw`
     /// increases `aversion`. The last `withdraw` deletes the entry.
+    ///
+    /// A node sends the writes for one entry one after the other. If it sent a thousand at once,
+    /// only one would succeed in each round.
     private func withdraw(_ name: [UInt8]) {
+        let isFirst = gateway.withdrawals.withLock { counts in
+            counts[path.appending(name), default: 0] += 1
+            return counts[path.appending(name)] == 1
+        }
+        if isFirst { sendWithdrawal(name) }
+    }
+
+    /// Ends the present withdrawal, and begins the next one of the same entry. If the entry is gone,
+    /// ends all of them.
+    private func endWithdrawal(_ name: [UInt8], isEntryGone: Bool = false) {
+        let entry = path.appending(name)
+        let hasMore = gateway.withdrawals.withLock { counts in
+            let remaining = isEntryGone ? 0 : counts[entry, default: 1] - 1
+            counts[entry] = remaining > 0 ? remaining : nil
+            return remaining > 0
+        }
+        if hasMore { sendWithdrawal(name) }
+    }
+
+    private func sendWithdrawal(_ name: [UInt8]) {
         let entry = path.appending(name)
         let (stat, acl) = gateway.node.served.read { ($0.stat(of: entry), $0.acl(of: entry)) }
-        guard let stat, let acl else { return }
+        guard let stat, let acl else { return endWithdrawal(name, isEntryGone: true) }
         let isLast = stat.version == stat.aversion
         let write =
             isLast
@@ -253,17 +276,18 @@ struct Entry: Sendable {
             : Write.setACL(entry, acl, .version(stat.aversion))
         let ended: @Sendable (WriteOutcome) -> Void = { outcome in
             switch outcome {
-            case .committed, .unavailable(.stopping): break
+            case .committed: endWithdrawal(name)
+            case .unavailable(.stopping): break
             case .refused(let refusal):
                 switch refusal.reason {
                 // After `stat` was read, another request has changed the entry, perhaps through
                 // another node.
                 case .conditionFailed, .contended, .sessionMoved:
-                    withdraw(name)
+                    sendWithdrawal(name)
                 case .noSpace: afterwards { withdrawLater(name) }
                 // There is nothing left to do: the entry no longer exists, or its ACL does not
                 // allow the write.
-                default: break
+                default: endWithdrawal(name)
                 }
             case .unavailable: withdrawLater(name)
             case .unknown:
@@ -286,18 +310,20 @@ struct Entry: Sendable {
         }
     }
 
-    /// Waits until there is a quorum, then calls `withdraw` again. Does nothing if the entry no
+    /// Waits until there is a quorum, then sends a withdrawal again. Does nothing if the entry no
     /// longer exists, or if `isOpen` returns false for its stat.
     private func withdrawLater(
         _ name: [UInt8], if isOpen: @escaping @Sendable (Stat) -> Bool = { _ in true }
     ) {
         gateway.node.linearize(timeout: .seconds(60)) { outcome in
             let entry = path.appending(name)
-            guard let stat = gateway.node.served.read({ $0.stat(of: entry) }) else { return }
+            guard let stat = gateway.node.served.read({ $0.stat(of: entry) }) else {
+                return endWithdrawal(name, isEntryGone: true)
+            }
             guard outcome == .ready else {
                 return afterwards { withdrawLater(name, if: isOpen) }
             }
-            if isOpen(stat) { withdraw(name) }
+            if isOpen(stat) { sendWithdrawal(name) } else { endWithdrawal(name) }
         }
     }
 
@@ -319,6 +345,10 @@ struct Entry: Sendable {
         let next: @Sendable () -> [Interest] = {
             [entry, blocker.withLock { $0 }].compactMap { $0 }.map { Interest($0, .node, .deleted) }
         }
+        // When `blocker` is gone, an attempt looks at all children of the lock.
+        let isShort: @Sendable () -> Bool = {
+            blocker.withLock { $0 }.map(gateway.exists) == true || !gateway.isCrowded(path)
+        }
         let attempt: Attempt = { occasion throws(Problem) -> Found? in
             let known = blocker.withLock { $0 }
             let (isThere, isBlocked) = gateway.node.served.read { tree in
@@ -339,8 +369,8 @@ struct Entry: Sendable {
             return .maker { () throws(Problem) in answer(own, blockers, hasWaited: known != nil) }
         }
         do throws(Problem) {
-            return try gateway.hold(
-                call, kind.rawValue, [], .init(next: next, onLeave: dequeue), attempt)
+            let manner = LongPoll.Manner(isShort: isShort, next: next, onLeave: dequeue)
+            return try gateway.hold(call, kind.rawValue, [], manner, attempt)
         } catch {
             // The client gets an error, for example `busy`, and does not know that it has an entry.
             // So it must not keep the entry.

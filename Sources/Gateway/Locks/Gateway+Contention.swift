@@ -293,23 +293,13 @@ extension Contention.Contender {
     /// session has several such entries, finds the oldest one.
     init?(of session: SessionID, isShared: Bool, at path: ZnodePath, in tree: DataTree) {
         guard let parent = tree.find(path) else { return nil }
-        var own: [ZnodeID] = []
-        // Search the shorter of two lists: the children of the lock, and the session's ephemerals.
-        // A session can have 100,000 ephemerals.
-        if tree.stat(of: parent).numChildren < tree.ephemeralCount(of: session) {
-            tree.forEachChild(of: parent) { child in
-                if tree.stat(of: child).ephemeralOwner == session { own.append(child) }
-                return true
+        let first = tree.ephemerals(of: session, below: parent)
+            .filter { tree.withName(of: $0, { EntryName.isShared($0) }) == isShared }
+            .min { one, other in
+                let (earlier, later) = (tree.stat(of: one).czxid, tree.stat(of: other).czxid)
+                return earlier == later
+                    ? tree.name(of: one).precede(tree.name(of: other)) : earlier < later
             }
-        } else {
-            own = tree.ephemerals(of: session).filter { $0.parent == path }
-                .compactMap { tree.find($0) }
-        }
-        own.removeAll { tree.withName(of: $0, { EntryName.isShared($0) }) != isShared }
-        let first = own.min {
-            (tree.stat(of: $0).czxid, tree.path(of: $0))
-                < (tree.stat(of: $1).czxid, tree.path(of: $1))
-        }
         guard let first else { return nil }
         self.init(named: tree.name(of: first), at: path, in: tree)
     }

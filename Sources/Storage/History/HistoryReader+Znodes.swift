@@ -68,11 +68,13 @@ extension HistoryReader {
     ///   - dataLimit: After this many bytes of data, no further child is returned, so that large
     ///     values do not fill the memory. If this is nil, all children are returned, without their
     ///     data.
+    ///   - shorten: Gets each ACL from the history, and returns the ACL to keep instead. Each
+    ///     transaction has its own copy of an ACL, and thousands of large ones would fill the memory.
     /// - Returns: The children; only the first children if `dataLimit` was reached.
     /// - Throws: An error if the history does not reach back to `zxid`.
     package func children(
         _ names: [[UInt8]], of path: ZnodePath, at zxid: Zxid, now tree: DataTree,
-        through now: Zxid, dataLimit: Int?
+        through now: Zxid, dataLimit: Int?, shorten: ([ACL]) -> [ACL] = { $0 }
     ) throws(HistoryGone) -> [(name: [UInt8], znode: PastZnode)] {
         let wanted = Set(names)
         var earlier: [[UInt8]: ZnodeAttributes?] = [:]
@@ -91,7 +93,11 @@ extension HistoryReader {
                 guard let name = child.map({ Array($0.name) }), wanted.contains(name),
                     earlier[name] == nil
                 else { continue }
-                earlier[name] = .some(isOwn ? change.znodeBefore : change.parentBefore)
+                let before = isOwn ? change.znodeBefore : change.parentBefore
+                earlier[name] = .some(
+                    before.map {
+                        ZnodeAttributes(stat: $0.stat, mode: $0.mode, acl: shorten($0.acl))
+                    })
             }
             return earlier.count < wanted.count
         }

@@ -63,15 +63,15 @@ struct Guard: Equatable {
     /// Evaluates the condition.
     ///
     /// - Parameters:
-    ///   - stat: The stat of the znode after all outstanding changes.
+    ///   - znode: The znode after all outstanding changes.
     ///   - outstanding: The recent changes.
     /// - Returns: Whether the condition is true. False if the zxid is so old that this is unknown.
-    func holds(for stat: StoredStat, _ outstanding: OutstandingChanges) -> Bool {
+    func holds(for znode: SpeculativeZnode, _ outstanding: OutstandingChanges) -> Bool {
         switch field {
-        case .mzxid: stat.mzxid == zxid.rawValue
-        case .czxid: stat.czxid == zxid.rawValue
-        case .pzxid: stat.pzxid == zxid.rawValue
-        case .unchanged: outstanding.isUnchanged(path, since: zxid)
+        case .mzxid: znode.stat.mzxid == zxid.rawValue
+        case .czxid: znode.stat.czxid == zxid.rawValue
+        case .pzxid: znode.stat.pzxid == zxid.rawValue
+        case .unchanged: outstanding.isUnchanged(path, since: zxid, isLeaf: znode.isEphemeral)
         }
     }
 }

@@ -126,12 +126,18 @@ struct OutstandingChanges: Sendable {
     /// Whether nothing at or below a path was created, changed or deleted after `zxid`. Outstanding
     /// changes count too. The result is also false if `zxid` is so old that the answer is unknown.
     /// If `path` is `/`, changes at or below `/aviary` and `/zookeeper` are ignored.
-    func isUnchanged(_ path: ZnodePath, since zxid: Zxid) -> Bool {
+    ///
+    /// `isLeaf` says that the znode has no children now, and has had none since its own last change.
+    /// This is true of an ephemeral. The outstanding changes, which may be very many, are then not
+    /// searched.
+    func isUnchanged(_ path: ZnodePath, since zxid: Zxid, isLeaf: Bool) -> Bool {
         guard let historyBase, historyBase <= zxid else { return false }
         let top = ZnodePath(bytes: Array(Self.canonical(path.bytes[...])))
-        for step in history.reversed() {
+        let own = BytesKey(top.bytes[...])
+        if isLeaf, let node = znodes[own], node.zxid > zxid { return false }
+        for step in history[..<(isLeaf ? forgotten : history.count)].reversed() {
             if step.zxid <= zxid { break }
-            guard case .znode(let key) = step.subject else { continue }
+            guard case .znode(let key) = step.subject, !isLeaf || key == own else { continue }
             let changed = ZnodePath(bytes: Array(key.bytes))
             if changed.isAtOrBelow(top), !SystemPath.isHidden(changed, from: top) {
                 return false

@@ -33,6 +33,9 @@ extension RequestPreparer {
             // if the parent and its children were restored.
             let first = number
             while number < .max, outstanding.znode(at: path.bytes[...], over: tree) != nil {
+                if number - first == RequestPreparer.longestSearch {
+                    try requireTimeForSlowWork(request)
+                }
                 number += 1
                 path = operation.path
                 path.appendSequence(number)
@@ -40,6 +43,7 @@ extension RequestPreparer {
             if number - first > RequestPreparer.longestSearch {
                 if takenNumbers.count >= RequestPreparer.mostTakenNumbers { takenNumbers = [:] }
                 takenNumbers[operation.path] = (below: number, parent: parent.stat.czxid)
+                countSlowWork(steps: Int(number - first), perMillisecond: 1_500)
             }
         }
         guard path.isValid, !Guard.isReserved(path) else { throw .badArguments }
@@ -47,7 +51,11 @@ extension RequestPreparer {
         guard !parent.isEphemeral else { throw .noChildrenForEphemerals }
         try requireRoom(for: path, in: tree)
         try use(znodes: 1, bytes: operation.data?.count ?? 0, at: path, request, tree)
-        if Quotas.isCount(path) { try countQuota(request, tree) }
+        if Quotas.isCount(path) {
+            // Every member will count the znodes of the quota.
+            try requireTimeForSlowWork(request)
+            countSlowWork(steps: tree.nodeCount + outstanding.count, perMillisecond: 15_000)
+        }
         if isEphemeral {
             // Refuse the ephemeral if the session's closeSession would be too long for a record.
             let others = outstanding.ephemeralPathBytes(of: session, over: tree)
@@ -183,7 +191,7 @@ extension RequestPreparer {
         let resolved = try AccessPolicy.resolve(acl, for: request.input.identities)
         let old = try znode(at: subject.bytes[...], tree)
         try require(.admin, on: old, request)
-        if let condition, !condition.holds(for: old.stat, outstanding) { throw .badVersion }
+        if let condition, !condition.holds(for: old, outstanding) { throw .badVersion }
         var znode = old
         znode.stat.aversion = try nextVersion(after: old.stat.aversion, expected: version)
         znode.acl = resolved
@@ -207,7 +215,7 @@ extension RequestPreparer {
             guard condition != nil else { throw error }
             try require(.write, on: znode, request)
         }
-        if let condition, !condition.holds(for: znode.stat, outstanding) { throw .badVersion }
+        if let condition, !condition.holds(for: znode, outstanding) { throw .badVersion }
         let next = try nextVersion(after: znode.stat.version, expected: version)
         return .check(path: subject, version: next)
     }

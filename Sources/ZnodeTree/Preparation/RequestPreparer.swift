@@ -48,10 +48,9 @@ package struct RequestPreparer: Sendable {
     /// Remembers which ACLs give permissions to the client of the current request. The request is
     /// identified by `zxid`.
     private var accessOf: (zxid: Zxid, access: RememberedAccess)?
-    /// A time that limits how often znodes are counted for new quotas. Each count moves it forward
-    /// by ten times the estimated duration of the count. While it is more than a second in the
-    /// future, new quotas are refused.
-    private var countingPaidUntil: Int64 = 0
+    /// A time that limits slow work. Each such work moves it forward by ten times its estimated
+    /// duration. While it is more than a second in the future, further slow work is refused.
+    private var slowWorkPaidUntil = 0.0
 
     /// Where the search for the number of a new sequential znode begins. The key is the path
     /// without the number. `below` is the first number that was free at the last search, and
@@ -188,22 +187,19 @@ package struct RequestPreparer: Sendable {
         return .multi(txns)
     }
 
-    /// Refuses a new quota if counting has used too much time. When a `zookeeper_stats` is created,
-    /// every member counts the znodes in the subtree of the quota, maybe millions. A member may
-    /// spend at most a tenth of its time on this counting.
-    mutating func countQuota(_ request: Request, _ tree: DataTree) throws(ErrorCode) {
-        let now = request.time
-        // Ignore `countingPaidUntil` if it is far in the future, which means that the clock was set
-        // back.
-        let paidUntil = countingPaidUntil > now + 60_000 ? now : max(countingPaidUntil, now)
-        guard paidUntil <= now + 1_000 else { throw .throttledOp }
-        countingPaidUntil =
-            paidUntil + Int64((tree.nodeCount + outstanding.count) / Self.countedPerMillisecond)
+    /// Refuses slow work if earlier slow work has used too much time: counting the znodes of a new
+    /// quota, and searching a free sequence number. A member may spend a tenth of its time on it.
+    mutating func requireTimeForSlowWork(_ request: Request) throws(ErrorCode) {
+        let now = Double(request.time)
+        // If the time is far in the future, the clock was set back.
+        slowWorkPaidUntil = slowWorkPaidUntil > now + 60_000 ? now : max(slowWorkPaidUntil, now)
+        guard slowWorkPaidUntil <= now + 1_000 else { throw .throttledOp }
     }
 
-    /// A member counts about 15,000 znodes in a millisecond. This value is a tenth of that number,
-    /// because counting may use only a tenth of the time.
-    private static let countedPerMillisecond = 1_500
+    /// Counts slow work, after `requireTimeForSlowWork` has allowed it.
+    mutating func countSlowWork(steps: Int, perMillisecond: Int) {
+        slowWorkPaidUntil += Double(10 * steps) / Double(perMillisecond)
+    }
 
     func requireSession(_ request: Request, _ tree: DataTree) throws(ErrorCode) {
         if request.input.isLeaderInternal { return }

@@ -264,3 +264,83 @@ def test_answers_in_a_queue_do_not_keep_what_their_transactions_deleted(node):
     for _ in range(400):
         send(node, read).close()
     assert churn(15) - before < 150 * MIB
+
+
+def new_session(node):
+    return node.http.post("/v1/sessions", {"timeout": "1h"}).expect(201).json["token"]
+
+
+def test_a_request_for_a_lock_does_not_build_the_paths_of_its_sessions_ephemerals(node):
+    own, deep = {"Aviary_Session": new_session(node)}, ""
+    for _ in range(8):
+        deep += "/a" * 250
+        node.http.put(znode(deep, parents=True)).expect(201)
+    node.http.post("/v1/locks/lock", **own).expect(201)
+    create(node, *(f"/lock/{number}" for number in range(495)))
+    operations = [{"op": "create", "path": f"{deep}/{n}", "mode": "ephemeral"} for n in range(490)]
+    node.http.post("/v1/transactions", {"operations": operations}, **own).expect(200)
+    before = http_thread_seconds(node)
+    for _ in range(100):
+        node.http.post("/v1/locks/lock", **own).expect(201)
+    assert http_thread_seconds(node) - before < 0.4
+
+
+def share_an_entry(node, count):
+    """Lets many requests of one session wait for `/lock`. Returns their connections."""
+    session = new_session(node)
+    name = node.http.post("/v1/locks/lock", Aviary_Session=session).expect(202).json["token"]
+    request = message("POST", "/v1/locks/lock?wait=60s", f"Aviary-Session: {session}\r\n")
+    waiting = []
+    for number in range(1, count + 1):
+        waiting.append(send(node, request))
+        eventually(lambda: versions(node, name)[0] == number, "it has joined", pause=0.001)
+    return name, waiting
+
+
+def versions(node, name):
+    stat = node.http.get(znode(f"/lock/{name}")).json["stat"]
+    return stat["version"], stat["aversion"]
+
+
+def test_each_abandoned_wait_for_a_lock_costs_one_write(node):
+    node.http.post("/v1/locks/lock", Aviary_Session=new_session(node)).expect(201)
+    name, waiting = share_an_entry(node, 200)
+    before = int(node.http.get("/livez").zxid, 16)
+    for connection in waiting:
+        connection.close()
+    eventually(lambda: versions(node, name) == (200, 200), "all have withdrawn")
+    assert int(node.http.get("/livez").zxid, 16) - before == 200
+
+
+def test_waiters_of_a_crowded_lock_do_not_delay_other_waits(node):
+    ahead = [node.http.post("/v1/locks/lock", Aviary_Session=new_session(node)) for _ in range(2)]
+    _, waiting = share_an_entry(node, 200)
+    for start in range(0, 100_000, 25_000):
+        create(node, *(f"/lock/{number}" for number in range(start, start + 25_000)))
+    other = send(node, message("GET", "/v1/events?path=/other&wait=50s"))
+    eventually(lambda: len(node.http.get("/v1/watchers").json["watchers"]) == 201, "all wait")
+    before = node.process.cpu_seconds()
+    node.http.delete(ahead[1].headers["Location"]).expect(204)
+    create(node, "/other")
+    assert status(other) == 200
+    assert node.process.cpu_seconds() - before < 0.5
+    for connection in waiting:
+        connection.close()
+
+
+def test_earlier_children_do_not_each_keep_a_copy_of_their_acl(make_ensemble):
+    ensemble = make_ensemble(("aviary",))
+    node = ensemble[1]
+    acl = [{"scheme": "world", "id": "anyone", "perms": ["read", "write"]}]
+    acl += [{"scheme": "digest", "id": f"u{n:04}:0123456789", "perms": ["read"]} for n in range(999)]
+    create(node, "/p")
+    for start in range(0, 1_500, 50):
+        at = create(node, *(f"/p/{n}" for n in range(start, start + 50)), acl=acl).zxid
+    for number in range(1_500):
+        node.http.put(znode(f"/p/{number}"), "x").expect(200)
+    node.http.post("/v1/snapshots").expect(200, 201)
+    # After a restart, the history is only on the disk.
+    node.stop()
+    before = node.start().wait_ready().process.peak_memory_bytes()
+    node.http.get(children("/p", at=at, include="stat", limit=10_000)).expect(200)
+    assert node.process.peak_memory_bytes() - before < 70 * MIB
