@@ -24,6 +24,8 @@ extension OpenedNode {
         guard let saved, let committed = Membership(ifValid: saved.committed) else { return nil }
         var memberships = Memberships(
             committed: committed, announced: Membership(ifValid: saved.announced))
+        // The node has got lines since it saved this file, see `DataDirectory.save`.
+        if settings.own == nil, !memberships.hasChanged { return nil }
         // A line that cannot be read counts as none.
         memberships.own = try? Server(id: settings.id, parsing: saved.own)
         return memberships
@@ -36,9 +38,11 @@ extension OpenedNode {
     ) -> Memberships? {
         guard settings.allowsChanges || saved != nil else { return nil }
         var configured = settings.membership
-        // The members from before a restore may be gone, so the configuration replaces them.
-        let restoredAt = Lineage(in: tree)?.discarded.last?.base ?? .zero
-        configured.version = max(configured.version, restoredAt)
+        // The members from before a restore may be gone, so the lines replace them. A node without
+        // lines has read `configured` from its old file. It must learn the new members from others.
+        if settings.own == nil, let restoredAt = Lineage(in: tree)?.discarded.last?.base {
+            configured.version = max(configured.version, restoredAt)
+        }
         var memberships = Memberships(committed: configured, announced: saved?.announced)
         for known in [saved?.committed, Membership(in: tree)].compactMap(\.self) {
             memberships.commit(known)
@@ -66,10 +70,16 @@ extension Memberships {
 }
 
 extension DataDirectory {
-    /// Performs the effect `saveMembers`.
+    /// Performs the effect `saveMembers`. `hasLines` says whether the node's configuration has
+    /// lines `server.N`.
     package func save(
-        committed: Membership, announced: Membership?, own: Server?
+        committed: Membership, announced: Membership?, own: Server?, hasLines: Bool
     ) throws(StorageError) {
+        // Members that no transaction has set come from the lines, and must not replace later ones.
+        // A node without lines has only this file.
+        if hasLines, !Memberships(committed: committed, announced: announced).hasChanged {
+            return try removeMembers()
+        }
         try save(
             SavedMembers(
                 committed: committed.text, announced: announced?.text ?? [],

@@ -47,7 +47,14 @@ extension OpenedNode {
         _ settings: NodeSettings, on disk: any Disk, now: Milliseconds, logger: Logger,
         keepHistory: HistoryKeeping? = nil
     ) throws(StorageError) -> OpenedNode {
-        let saved = try savedMembers(settings, on: disk, logger: logger)
+        var saved = try savedMembers(settings, on: disk, logger: logger)
+        let isRestored = try disk.exists(
+            "\(settings.directory.dataDirectory)/\(FileNames.version)/\(FileNames.restored)")
+        if isRestored, settings.own != nil {
+            // The members from before the restore could form a second quorum beside the new ones.
+            throw .layout(
+                "restored data need the lines server.N of all members of the new ensemble")
+        }
         let directory = try openDirectory(settings, saved: saved, on: disk, logger: logger)
         if let stored = directory.myID, stored != settings.id {
             throw .layout(
@@ -108,9 +115,14 @@ extension OpenedNode {
             let result = tree.apply(try record(of: proposal))
             history?.applied(result)
         }
+        if isRestored, Lineage(in: tree) == nil, saved.take() != nil {
+            // Restored data of ZooKeeper have no lineage that would show that the file is outdated.
+            try directory.removeMembers()
+        }
         let memberships = memberships(settings, saved: saved, tree: tree)
         if let problem = memberships?.wrongAddress { throw .layout(problem) }
-        if let own = memberships?.own, let other = memberships?.displacing(own) {
+        let displacing = memberships?.own.flatMap { memberships?.displacing($0) }
+        if let other = displacing {
             logger.warning(
                 "this node was at \(other.addresses): it can join only if the members have its new address"
             )
@@ -122,13 +134,14 @@ extension OpenedNode {
             logger.info("the members have changed: of the lines server.N, only the own one is used")
         }
         let isAlone = ensemble.voters == [settings.id]
-        // An observer may continue alone, but not because its `aviary.members` is lost.
-        let hasLostMembers =
-            settings.membership.servers.isEmpty
-            && Membership(in: tree)?.version.beginsEpoch == false
+        // An observer, or one of two voters, may continue alone. But not because its `aviary.members` is lost.
+        let changed = Membership(in: tree).flatMap { $0.version.beginsEpoch ? nil : $0 }
+        let hasLostMembers = settings.membership.servers.isEmpty && changed != nil
         if isAlone, hasConfiguredVoters, state.lastLogged > .zero,
             let voters = try directory.voters(),
-            voters.contains(settings.id) ? voters.count > 2 : hasLostMembers
+            hasLostMembers
+                ? voters.union(changed?.voters ?? []) != [settings.id]
+                : voters.contains(settings.id) && voters.count > 2
         {
             // As the only voter, this node would elect itself, although it may lack acknowledged
             // writes. Its epoch would then be higher than the epochs of the other members. So it
@@ -150,6 +163,15 @@ extension OpenedNode {
             state.loss = .unknown
         }
         let hasNoState = state.snapshot == nil && state.lastLogged == .zero
+        if hasNoState, isAlone, directory.identity == nil, !directory.hasInitializeMarker,
+            settings.own != nil || !hasConfiguredVoters
+        {
+            throw .layout(
+                """
+                this node is the only voter, and has no data: use aviary data restore with the data \
+                of an observer, or create the file initialize to begin without data
+                """)
+        }
         if hasNoState, directory.identity != nil, state.loss == nil {
             // The first start writes a snapshot before the identity. The identity exists, so a
             // snapshot has disappeared. No log shows how much this snapshot contained.
@@ -205,7 +227,7 @@ extension OpenedNode {
             exactAfter: exactAfter, sinceSnapshot: sinceSnapshot, hold: hold, history: history,
             hasOutdatedMembers: saved?.committed.version ?? .zero != memberships?.committed.version
                 ?? .zero
-                || (memberships?.ownChangedAt != nil && !hasConfiguredVoters))
+                || (memberships?.ownChangedAt != nil && !hasConfiguredVoters && displacing == nil))
     }
 
     private static func record(of proposal: Proposal) throws(StorageError) -> TxnRecord {

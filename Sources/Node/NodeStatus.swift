@@ -11,6 +11,8 @@ package struct NodeStatus: Sendable {
     package var membership: Membership
     package var quorum: QuorumVerifier
     package var allowsChanges: Bool
+    /// Where this node listens, if the members can change.
+    package var own: Server?
     /// The last transaction of the served state.
     package var committed: Zxid
     package var logged: Zxid

@@ -65,7 +65,8 @@ extension SimulatedNode: ReplicaEnvironment {
             world.committed(committed, at: self)
             storing { () throws(StorageError) in
                 try directory?.save(
-                    committed: committed, announced: announced, own: world.configuredMembers[id])
+                    committed: committed, announced: announced, own: world.configuredMembers[id],
+                    hasLines: true)
             }
         case .trustHistory:
             trustHistory()

@@ -101,7 +101,7 @@ extension Gateway {
             throw Problem(
                 .badMembers, "A member on another machine needs sslQuorum or quorum.insecure.")
         }
-        if let own = old[node.id],
+        if old[node.id] != nil, let own = node.status.own,
             joining.contains(where: { $0.id == own.id && !$0.hasAddresses(of: own) })
         {
             throw Problem(.badMembers, "This node would end before it answers. Ask another one.")

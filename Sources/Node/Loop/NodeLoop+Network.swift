@@ -168,14 +168,9 @@ extension NodeLoop {
     private func saveMembers(_ committed: Membership, _ announced: Membership?) {
         let start = now
         store("the members cannot be saved") { () throws(StorageError) in
-            // Members that no transaction has set come from the configuration. If they were saved,
-            // they would later replace it. A node without lines keeps its file.
-            guard committed.version.beginsEpoch, announced?.version.beginsEpoch ?? true else {
-                return try storage.directory.save(
-                    committed: committed, announced: announced,
-                    own: replica?.peer.state.memberships?.own)
-            }
-            if settings.own == nil { try storage.directory.removeMembers() }
+            try storage.directory.save(
+                committed: committed, announced: announced,
+                own: replica?.peer.state.memberships?.own, hasLines: settings.own == nil)
         }
         step(.wasBusy(for: now - start))
         let observers = Set(committed.servers.map(\.id)).subtracting(committed.voters)

@@ -87,7 +87,7 @@ extension Draft {
             warnings.append(
                 "\(voters) participants survive no more failures than \(voters - 1) would")
         }
-        configuration.myID = try identity()
+        configuration.myID = try identity(hasSavedLine: savedLine?.isEmpty == false)
         // If the line cannot be read, the saved members say where this node listens.
         configuration.savedLine = savedLine.flatMap {
             try? Server(id: configuration.myID, parsing: $0)
@@ -101,7 +101,10 @@ extension Draft {
                 "server.\(me.id)",
                 "must name the host as the other members do; see quorumListenOnAllIPs")
         }
-        if let peerType = configuration.peerType, peerType != me.role {
+        // A saved line has no role.
+        if let peerType = configuration.peerType, configuration.savedLine == nil,
+            peerType != me.role
+        {
             throw error(
                 "peerType",
                 "is \(peerType.rawValue), but server.\(me.id) is a \(me.role.rawValue)")
@@ -164,7 +167,7 @@ extension Draft {
         return given ?? stored
     }
 
-    private func identity() throws(ConfigurationError) -> PeerID {
+    private func identity(hasSavedLine: Bool) throws(ConfigurationError) -> PeerID {
         let members = configuration.members.servers
         guard let id = try givenIdentity() else {
             guard members.isEmpty else {
@@ -174,7 +177,8 @@ extension Draft {
             }
             return 1
         }
-        guard members.isEmpty || configuration.members[id] != nil else {
+        // A removed node must be able to start: it may be the only one that knows of its removal.
+        guard members.isEmpty || configuration.members[id] != nil || hasSavedLine else {
             let known = members.map { "server.\($0.id)" }.joined(separator: ", ")
             let wasRemoved = configuration.members.version > .zero
             let problem =

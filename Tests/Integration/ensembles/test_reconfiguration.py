@@ -2,6 +2,8 @@
 
 import json
 import shutil
+import socket
+import time
 
 import pytest
 from harness import aviary
@@ -19,6 +21,7 @@ from harness.joining import (
     voters,
 )
 from harness.waiting import eventually
+from harness.zookeeper import JavaServer
 
 LEADERSHIP = "/v1/cluster/leadership"
 
@@ -35,6 +38,16 @@ def _body(seat, **more):
 
 def _patch(member, number, body):
     return member.http.request("PATCH", f"{MEMBERS}/{number}", json.dumps(body))
+
+
+def _restore(ensemble, source, output):
+    """Starts the members 1 to 3 with restored data."""
+    ended = aviary.run("data", "restore", source, "--output", output)
+    assert ended.returncode == 0, ended.stderr
+    for number in (1, 2, 3):
+        shutil.rmtree(ensemble[number].data / "version-2", ignore_errors=True)
+        shutil.copytree(output / "version-2", ensemble[number].data / "version-2")
+    ensemble.start(1, 2, 3).wait_ready()
 
 
 def _shown(member):
@@ -218,8 +231,8 @@ class TestRestarts:
         member = join(newcomer(three, 4), three[1])
         members_command(member, "remove", 4)
         member.stop()
-        ended = aviary.run("serve", "--config", member.config)
-        assert ended.returncode == 1 and "`aviary join` adds it again" in ended.stderr
+        assert voters(member.start().wait_ready()) == {1, 2, 3}
+        member.stop()
         member.process.log.write_text("")
         join(member, three[1])
         assert voters(member) == {1, 2, 3, 4}
@@ -284,12 +297,66 @@ class TestRestarts:
         (member.data / "aviary.members").unlink()
         member.start().wait_ready()
 
-    def test_an_observer_that_has_lost_its_members_does_not_start_alone(self, three):
-        member = join(newcomer(three, 4), three[1], "--observer")
+    def test_the_only_voter_gets_a_new_address(self, make_ensemble):
+        ensemble = make_ensemble(["aviary"], CHANGEABLE)
+        only = ensemble[1]
+        join(newcomer(ensemble, 2), only)
+        members_command(only, "remove", 2)
+        ensemble.stop()
+        only.config.write_text(only.config.read_text().replace("1=127.0.0.1", "1=127.0.0.2"))
+        only.start().wait_ready().stop()
+        _patch(only.start().wait_ready(), 1, {"host": "127.0.0.2"}).expect(200)
+        assert voters(join(newcomer(ensemble, 3), only.wait_ready(), "--myid", 3)) == {1, 3}
+
+    @pytest.mark.parametrize("options", [["--observer"], []], ids=["observer", "one of two"])
+    def test_a_member_that_has_lost_its_members_does_not_start_alone(self, make_ensemble, options):
+        ensemble = make_ensemble(["aviary"], CHANGEABLE)
+        member = join(newcomer(ensemble, 2), ensemble[1], *options)
         member.stop()
         (member.data / "aviary.members").unlink()
         ended = aviary.run("serve", "--config", member.config)
         assert ended.returncode == 1 and "belong to an ensemble" in ended.stderr
+
+    def test_a_node_that_was_always_the_only_voter_can_be_standalone_again(self, make_ensemble):
+        member = make_ensemble(["aviary"], CHANGEABLE)[1]
+        members_command(member, "add", 2, "127.0.0.1:1:2")
+        members_command(member, "remove", 2)
+        member.stop()
+        member._settings = {}
+        member.write_config([])
+        (member.data / "aviary.members").unlink()
+        member.start().wait_ready().http.put(znode("/alone")).expect(201)
+
+    def test_the_only_voter_does_not_begin_again_without_its_data(self, make_ensemble):
+        ensemble = make_ensemble(["aviary"], CHANGEABLE)
+        join(newcomer(ensemble, 2), ensemble[1], "--observer")
+        ensemble[1].stop()
+        shutil.rmtree(ensemble[1].data / "version-2")
+        for _ in range(2):
+            ended = aviary.run("serve", "--config", ensemble[1].config)
+            assert ended.returncode == 1 and "the only voter, and has no data" in ended.stderr
+
+    def test_a_leader_that_fails_during_its_removal_can_finish_it(self, make_ensemble):
+        ensemble = make_ensemble(["aviary"], CHANGEABLE)
+        leader = join(newcomer(ensemble, 2), ensemble[1])
+        members_command(ensemble[1], "lead", 2)
+        leader.http.put(znode("/kept")).expect(201)
+        saved = leader.data / "aviary.members"
+        before = saved.stat().st_ino
+        with socket.create_connection(("127.0.0.1", leader.seat.http)) as request:
+            request.sendall(f"DELETE {MEMBERS}/2 HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n".encode())
+            # The leader saves the members just before it sends the COMMIT.
+            deadline = time.monotonic() + 30
+            while saved.stat().st_ino == before:
+                assert time.monotonic() < deadline
+            leader.kill()
+        leader.start().wait_ready()
+        ensemble[1].wait_ready().http.get(znode("/kept")).expect(200)
+
+    def test_an_observer_joins_with_peer_type(self, three):
+        member = join(newcomer(three, 4, {"peerType": "observer"}), three[1], "--observer")
+        member.stop()
+        assert roles(member.start().wait_ready())[4] == "observer"
 
     def test_a_removed_member_keeps_its_number_while_it_runs_and_its_origin_no_longer(self, three):
         origin = {"Origin": f"http://127.0.0.1:{three[3].seat.http}"}
@@ -325,15 +392,51 @@ class TestRestarts:
         members_command(three[1], "remove", 3)
         three[1].http.put(znode("/kept")).expect(201)
         three.stop()
-        restored = tmp_path / "restored"
-        ended = aviary.run("data", "restore", three[1].data, "--output", restored)
-        assert ended.returncode == 0, ended.stderr
-        for number in (1, 2, 3):
-            shutil.rmtree(three[number].data / "version-2")
-            shutil.copytree(restored / "version-2", three[number].data / "version-2")
-        three.start(1, 2, 3).wait_ready()
+        _restore(three, three[1].data, tmp_path / "restored")
         assert roles(three[3]) == dict.fromkeys((1, 2, 3), "participant")
         three[3].http.get(znode("/kept")).expect(200)
         # These members would replace later changes of the lines.
         assert not any((three[number].data / "aviary.members").exists() for number in (1, 2, 3))
         three[3].http.delete(f"{MEMBERS}/2").expect(200)
+
+    def test_restored_data_do_not_start_without_lines(self, make_ensemble, tmp_path):
+        ensemble = make_ensemble(["aviary"], CHANGEABLE)
+        member = join(newcomer(ensemble, 2, CHANGEABLE), ensemble[1])
+        ensemble.kill()
+        assert aviary.run("data", "restore", member.data, "--output", tmp_path / "new").stdout
+        shutil.rmtree(member.data / "version-2")
+        shutil.copytree(tmp_path / "new" / "version-2", member.data / "version-2")
+        for _ in range(2):
+            ended = aviary.run("serve", "--config", member.config)
+            assert ended.returncode == 1 and "need the lines server.N" in ended.stderr
+
+    def test_members_without_lines_do_not_bring_back_those_from_before_a_restore(
+        self, three, tmp_path
+    ):
+        for old, new in (2, 4), (3, 5):
+            join(newcomer(three, new, CHANGEABLE), three[1], "--observer")
+            members_command(three[1], "replace", old, new)
+            three[old].stop()
+        three.kill()
+        _restore(three, three[1].data, tmp_path / "restored")
+        for number in 4, 5:
+            shutil.rmtree(three[number].data / "version-2")
+            saved = three[number].start().wait_ready().data / "aviary.members"
+            eventually(lambda file=saved: "server.2=" in file.read_text(), "it saves the members")
+            three[number].stop()
+
+    def test_restored_data_of_zookeeper_have_the_members_of_the_configuration(
+        self, make_ensemble, tmp_path, java
+    ):
+        server = JavaServer(Seat.take(1), tmp_path / "java", [], {}).start().wait_ready()
+        server.connect().create("/old")
+        server.stop()
+        ensemble = make_ensemble(settings=CHANGEABLE, start=False)
+        _restore(ensemble, server.data, tmp_path / "first")
+        for old, new in (2, 4), (3, 5):
+            join(newcomer(ensemble, new), ensemble[1], "--observer")
+            members_command(ensemble[1], "replace", old, new)
+            ensemble[old].stop()
+        ensemble.kill()
+        _restore(ensemble, server.data, tmp_path / "second")
+        assert voters(ensemble[1]) == {1, 2, 3}
