@@ -46,6 +46,12 @@ let package = Package(
             name: "Replica", dependencies: ["Jute", "Zab", "ZnodeTree", deque, heap],
             swiftSettings: strict),
 
+        // ZooKeeper's client protocol: packets, their order, watches, authentication.
+        .target(
+            name: "ClientProtocol",
+            dependencies: ["JSON", "Jute", "Replica", "Zab", "ZnodeTree", deque],
+            swiftSettings: strict),
+
         // MARK: Drivers: each knows one part of the world and none of the others.
 
         // Certificates and encrypted streams; the only target that touches GnuTLS.
@@ -95,7 +101,8 @@ let package = Package(
         .target(
             name: "Simulation",
             dependencies: [
-                "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "Node", heap, logging,
+                "ClientProtocol", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "Node", heap,
+                logging,
             ],
             swiftSettings: strict),
         // Runs the simulation for many seeds.
@@ -115,6 +122,14 @@ let package = Package(
                 "Node", "PeerTransport", "HTTPServer", "TLS", logging,
             ],
             swiftSettings: strict),
+        // The sockets of ZooKeeper's clients, and the four-letter words.
+        .target(
+            name: "ClientPort",
+            dependencies: [
+                "ClientProtocol", "Jute", "Node", "PeerTransport", "Replica", "Storage", "TLS",
+                "Zab", "ZnodeTree", nioCore, logging,
+            ],
+            swiftSettings: strict),
         // The commands that talk to an ensemble over HTTP.
         .target(
             name: "Client",
@@ -128,8 +143,8 @@ let package = Package(
             name: "aviary",
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
-                "Gateway", "Client", "JSON", "TLS", "CDeflate", "CJemalloc", "CProcess", arguments,
-                logging, nioCore, nioPosix,
+                "Gateway", "Client", "ClientPort", "ClientProtocol", "JSON", "TLS", "CDeflate",
+                "CJemalloc", "CProcess", arguments, logging, nioCore, nioPosix,
             ],
             swiftSettings: strict),
 
@@ -154,9 +169,9 @@ let package = Package(
         .executableTarget(
             name: "Fuzz",
             dependencies: [
-                "Gateway", "GatewayTesting", "HTTPServer", "JSON", "Jute", "Node", "PeerTransport",
-                "Replica", "Simulation", "Storage", "TLS", "TLSTesting", "Zab", "ZnodeTree",
-                arguments, logging, nioCore,
+                "ClientProtocol", "ClientTesting", "Gateway", "GatewayTesting", "HTTPServer",
+                "JSON", "Jute", "Node", "PeerTransport", "Replica", "Simulation", "Storage", "TLS",
+                "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
 
@@ -168,6 +183,15 @@ let package = Package(
                 "ZnodeTree", logging,
             ],
             path: "Tests/GatewayTesting",
+            swiftSettings: strict),
+        // For tests of ZooKeeper's client protocol: a single node, without a socket or a disk.
+        .target(
+            name: "ClientTesting",
+            dependencies: ["ClientProtocol", "Jute", "Replica", "Zab", "ZnodeTree"],
+            path: "Tests/ClientTesting", swiftSettings: strict),
+        .testTarget(
+            name: "ClientProtocolTests",
+            dependencies: ["ClientProtocol", "ClientTesting", "Jute", "Replica", "ZnodeTree"],
             swiftSettings: strict),
         // For tests with certificates.
         .target(
@@ -228,7 +252,9 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "ConfigurationTests",
-            dependencies: ["aviary", "Gateway", "Jute", "Node", "Storage", "Zab"],
+            dependencies: [
+                "aviary", "ClientProtocol", "Gateway", "Jute", "Node", "Storage", "Zab",
+            ],
             swiftSettings: strict),
         .testTarget(
             name: "LocalEnsembleTests", dependencies: ["aviary", "Client", "Jute", "Zab"],

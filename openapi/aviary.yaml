@@ -2916,7 +2916,7 @@ components:
     Port: {type: integer, minimum: 1, maximum: 65535}
     ClientAddress:
       type: [string, 'null']
-      description: '`host:port` for ZooKeeper''s clients. A ZooKeeper server listens there.'
+      description: '`host:port` for ZooKeeper''s clients. The member listens there, as far as its own settings allow.'
     Members:
       type: object
       required: [version, changeable, members, text]

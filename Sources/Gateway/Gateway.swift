@@ -44,6 +44,8 @@ package final class Gateway: HTTPHandler {
     let budget: RequestBudget
     /// How many `SubtreeRemoval`s are running.
     let removals = Atomic(0)
+    /// For each entry of a lock, how many calls of `Entry.withdraw` are not finished.
+    let withdrawals = Mutex<[ZnodePath: Int]>([:])
     let audit: AuditLog
     /// How often a changed file with certificates or tokens could not be used completely.
     let failedReloads = Atomic(0)

@@ -30,7 +30,8 @@ package struct GatewayOptions: Sendable {
     /// administrator (`recovery.maxLostTransactions`).
     package var mostLostTransactions = 100
 
-    /// `tickTime`, and the folder of the log. They are only shown, by `/commands/conf`.
+    /// `tickTime`, `clientPort` and the folder of the log. They are only shown, by `/commands/conf`.
+    package var clientPort: Int?
     package var tick = Duration.seconds(2)
     package var logDirectory = ""
 
@@ -42,6 +43,8 @@ package struct GatewayOptions: Sendable {
     package var clusterID: String?
     /// Returns when each of this node's certificates expires, in seconds since 1970.
     package var certificateExpiries: @Sendable () -> [(use: String, time: Int)] = { [] }
+    /// Returns the numbers of the port for ZooKeeper's clients; nil without such a port.
+    package var clientPortCounts: @Sendable () -> ClientPortCounts? = { nil }
     package var version = "0"
     /// The versions of the libraries that this program uses.
     package var libraryVersions: [(name: String, version: String)] = []

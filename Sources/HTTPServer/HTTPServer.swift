@@ -14,9 +14,14 @@ package final class HTTPServer: Sendable {
         self.configuration = configuration
         self.handler = handler
         let limit = max(1, configuration.connectionLimit)
-        let surplus = HTTPServer.otherDescriptors + limit / 16
+        let surplus = HTTPServer.descriptors(for: limit) - limit
         let descriptors = raiseDescriptorLimit(to: limit + surplus)
         counters = Counters(connectionLimit: min(limit, max(16, descriptors - surplus)))
+    }
+
+    /// How many descriptors a process needs if its server has this many connections.
+    package static func descriptors(for connections: Int) -> Int {
+        connections + connections / 16 + otherDescriptors
     }
 
     /// How many descriptors are reserved for the log, the connections to other members and the rest

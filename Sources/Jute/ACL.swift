@@ -66,7 +66,10 @@ package struct ACL: Hashable, Sendable {
 
     package init(from reader: inout JuteReader) throws(JuteError) {
         permissions = Permissions(rawValue: try reader.readInt())
-        identity = try Identity(from: &reader)
+        // kazoo writes an empty string as null, for example the id of the scheme `auth`.
+        identity = Identity(
+            scheme: String(jute: try reader.readBuffer() ?? []),
+            id: String(jute: try reader.readBuffer() ?? []))
     }
 
     package func write(to writer: inout JuteWriter) {

@@ -57,6 +57,19 @@ package struct JuteWriter: Sendable {
         }
     }
 
+    /// Replaces an integer that was written earlier, at this index of `bytes`.
+    package mutating func replace(intAt index: Int, with int: Int32) {
+        precondition(index >= 0 && index + 4 <= bytes.count)
+        bytes.withUnsafeMutableBytes {
+            $0.storeBytes(of: int.bigEndian, toByteOffset: index, as: Int32.self)
+        }
+    }
+
+    /// Removes everything after the first `count` bytes.
+    package mutating func cut(to count: Int) {
+        bytes.removeLast(bytes.count - count)
+    }
+
     /// Writes bytes without a length.
     package mutating func write(raw: [UInt8]) {
         bytes.append(contentsOf: raw)

@@ -39,6 +39,8 @@ final class DigestLog: Sendable {
         state.withLock { $0 = State(exactAfter: .zero) }
     }
 
+    var recent: [(zxid: Zxid, digest: UInt64)] { state.withLock { $0.digests } }
+
     func digests(with present: (zxid: Zxid, digest: UInt64)) -> [Zxid: UInt64] {
         state.withLock { state in
             let exact = (state.digests + [present]).filter { $0.zxid > state.exactAfter }

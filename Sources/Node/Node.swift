@@ -88,6 +88,13 @@ package final class Node: NodeInterface {
         }
     }
 
+    /// Runs `body` on the replica's thread. Must not be called after `stop`.
+    package func onReplicaThread<Answer: Sendable>(
+        _ body: @escaping @Sendable (ReplicaThread) -> Answer
+    ) async -> Answer {
+        await onLoop { body(ReplicaThread($0)) }
+    }
+
     private func onLoop<Answer: Sendable>(
         _ work: @escaping @Sendable (NodeLoop) -> Answer
     ) async -> Answer {

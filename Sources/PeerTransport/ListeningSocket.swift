@@ -1,7 +1,7 @@
-internal import Logging
-internal import NIOCore
+package import Logging
+package import NIOCore
 internal import NIOPosix
-internal import TLS
+package import TLS
 
 /// Listening on an address has failed, after all attempts.
 package struct BindError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -14,35 +14,48 @@ package struct BindError: Error, Equatable, Sendable, CustomStringConvertible {
 /// A port that accepts connections on one event loop.
 ///
 /// May be used only on its event loop. Its callbacks run there too.
-final class ListeningSocket {
+package final class ListeningSocket {
     private let eventLoop: any EventLoop
     private let accept: (any Channel) throws -> Void
     private var channel: (any Channel)?
     private var isClosed = false
-    private let tls: MemberTLS?
+    private let tls: TLSProfile?
+    private let acceptsPlain: Bool
     private let logger: Logger
     /// The connections whose TLS handshakes are not complete, the oldest first.
     private var handshakes: [any Channel] = []
     private var lastWarning = NIODeadline.distantPast
 
     /// With more handshakes, the oldest one is ended. So strangers cannot use up the descriptors,
-    /// and cannot keep members out with connections that they leave open.
+    /// and cannot keep others out with connections that they leave open.
     private static let mostHandshakes = 128
 
     /// - Parameters:
     ///   - eventLoop: Serves the port and its connections.
     ///   - tls: Nil for a port without TLS.
+    ///   - acceptsPlain: Whether a port with TLS also accepts connections without it.
     ///   - logger: For messages about failed handshakes.
     ///   - accept: Adds the handlers of a new connection. With TLS, it is called only after the
-    ///     other side has proved that it is a member.
-    init(
-        eventLoop: any EventLoop, tls: MemberTLS?, logger: Logger,
+    ///     handshake.
+    package init(
+        eventLoop: any EventLoop, tls: TLSProfile?, acceptsPlain: Bool, logger: Logger,
         accept: @escaping (any Channel) throws -> Void
     ) {
         self.eventLoop = eventLoop
         self.tls = tls
+        self.acceptsPlain = acceptsPlain
         self.logger = logger
         self.accept = accept
+    }
+
+    /// A port for other members.
+    convenience init(
+        eventLoop: any EventLoop, tls: MemberTLS?, logger: Logger,
+        accept: @escaping (any Channel) throws -> Void
+    ) {
+        self.init(
+            eventLoop: eventLoop, tls: tls?.anyMember, acceptsPlain: tls?.acceptsPlain ?? false,
+            logger: logger, accept: accept)
     }
 
     /// The address on which the socket listens, with the actual port.
@@ -55,7 +68,7 @@ final class ListeningSocket {
     ///   - attempts: The largest number of attempts.
     ///   - retryDelay: How long to wait between two attempts.
     ///   - whenBound: Called once, in a later turn of the loop. Not called after `close`.
-    func open(
+    package func open(
         on address: PeerAddress, attempts: Int, retryDelay: Duration,
         _ whenBound: @escaping (Result<PeerAddress, BindError>) -> Void
     ) {
@@ -84,7 +97,7 @@ final class ListeningSocket {
             }
     }
 
-    func close() {
+    package func close() {
         isClosed = true
         channel.take()?.close(promise: nil)
         for channel in exchange(&handshakes, with: []) { channel.close(promise: nil) }
@@ -92,7 +105,7 @@ final class ListeningSocket {
 
     private func admit(_ channel: any Channel) throws {
         guard let tls else { return try accept(channel) }
-        try TLSHandler.secure(channel, as: .server, tls.anyMember, acceptsPlain: tls.acceptsPlain) {
+        try TLSHandler.secure(channel, as: .server, tls, acceptsPlain: acceptsPlain) {
             [self] result in
             handshakes.removeAll { $0 === channel }
             do {
@@ -121,7 +134,7 @@ final class ListeningSocket {
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         return ServerBootstrap(group: eventLoop)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .serverChannelOption(.backlog, value: 128)
+            .serverChannelOption(.backlog, value: 4_096)
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.kernelTimeout, value: longKernelTimeout)

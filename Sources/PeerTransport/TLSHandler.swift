@@ -11,6 +11,15 @@ package func secureClient(
     }
 }
 
+extension Channel {
+    /// The other side's certificate, if a handshake has checked one.
+    ///
+    /// - Throws: If the channel has no `TLSHandler`.
+    package func peerCertificate() throws -> Certificate? {
+        try pipeline.syncOperations.handler(type: TLSHandler.self).stream?.peer
+    }
+}
+
 /// Encrypts a connection. It is the first handler of the pipeline. The other handlers are added
 /// when the handshake is complete.
 ///
@@ -37,7 +46,7 @@ final class TLSHandler: ChannelDuplexHandler {
     private static let handshakeTime = TimeAmount.seconds(10)
 
     /// Nil if the other side does not use TLS.
-    private var stream: TLSStream?
+    fileprivate var stream: TLSStream?
     private var stage: Stage
     private var whenReady: ((Result<Void, TLSError>) -> Void)?
     private var deadline: Scheduled<Void>?

@@ -8,7 +8,7 @@ extension Replica {
     ///
     /// - Returns: The operation to prepare. A reconfig then has the whole text of the new members.
     func checked(
-        _ operation: Operation, zxid: Zxid, _ now: Milliseconds
+        _ operation: Operation, of identities: [Identity], zxid: Zxid, _ now: Milliseconds
     ) throws(ErrorCode) -> Operation {
         switch operation {
         case .reconfig(let request):
@@ -18,7 +18,9 @@ extension Replica {
             guard request.expected ?? known.committed.version == known.committed.version else {
                 throw .badVersion
             }
-            var membership = try known.committed.changed(by: request)
+            let acl = served.read { $0.acl(of: SystemPath.config) } ?? []
+            var membership = try known.committed.changed(
+                by: request, mayWrite: AccessPolicy.allows(.write, to: identities, by: acl))
             try peer.checkChange(to: membership, now: now)
             membership.version = zxid
             return .reconfig(ReconfigOperation(members: membership.text))
@@ -39,6 +41,15 @@ extension Replica {
     }
 }
 
+extension Operation {
+    var concernsMembers: Bool {
+        switch self {
+        case .reconfig, .handOver: true
+        default: false
+        }
+    }
+}
+
 extension Membership {
     /// The members in `/zookeeper/config`; nil if it has none.
     package init?(in tree: DataTree) {
@@ -48,7 +59,9 @@ extension Membership {
     }
 
     /// The members that a request asks for.
-    fileprivate func changed(by request: ReconfigOperation) throws(ErrorCode) -> Membership {
+    fileprivate func changed(by request: ReconfigOperation, mayWrite: Bool) throws(ErrorCode)
+        -> Membership
+    {
         let words = String(decoding: request.leaving?.filter { $0 > 0x20 } ?? [], as: UTF8.self)
             .split(separator: ",")
         let leaving = words.compactMap { PeerID($0) }
@@ -59,7 +72,8 @@ extension Membership {
             try joining.read(request.joining ?? [])
             return try changed(joining: Array(joining.servers.values), leaving: leaving)
         } catch {
-            throw .badArguments
+            // ZooKeeper checks the syntax first, and then the permission.
+            throw error.isValidInZooKeeper && !mayWrite ? .noAuth : .badArguments
         }
     }
 }

@@ -37,9 +37,9 @@ extension Replica {
     private func prepare(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {
         guard let zxid = peer.zxidOfNextProposal(now: now) else { return false }
         var input = input
-        if case .success(let operation) = input.operation {
-            input.operation = Result { () throws(ErrorCode) in
-                try checked(operation, zxid: zxid, now)
+        if case .success(let operation) = input.operation, operation.concernsMembers {
+            input.operation = Result { [identities = input.identities] () throws(ErrorCode) in
+                try checked(operation, of: identities, zxid: zxid, now)
             }
         }
         var record = served.read { tree in

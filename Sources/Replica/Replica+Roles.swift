@@ -58,7 +58,7 @@ extension Replica {
         for session in sessions {
             tracker.track(session.id, timeoutMs: session.timeoutMs, now: now)
         }
-        nextSweep = now + 60_000
+        nextSweep = now + options.sweepIntervalMs
         let missing = missingSystemZnodes()
         if !missing.isEmpty { proposeInternally(.multi(missing), now) }
         for path in openSystemZnodes {

@@ -41,7 +41,7 @@ extension Replica {
 
     /// Whether this node may send writes of this session now. If not, asks the leader to make this
     /// node the owner of the session.
-    private func isOwned(_ session: SessionID, _ now: Milliseconds) -> Bool {
+    func isOwned(_ session: SessionID, _ now: Milliseconds) -> Bool {
         if status.role == .leading {
             take(session, for: peer.state.id, now)
             return true
@@ -251,8 +251,8 @@ extension Replica {
 
     /// An id for a new session. No open session has this id. Ids contain the time, so the id of an
     /// ended session is not used again, unless the clock was set back.
-    package func newSessionID() -> SessionID {
-        served.read { tree in sessionIDs.next { tree.timeout(of: $0) != nil } }
+    package func newSessionID(isSigned: Bool = true) -> SessionID {
+        served.read { tree in sessionIDs.next(isSigned: isSigned) { tree.timeout(of: $0) != nil } }
     }
 
     // MARK: Sessions as transactions come
@@ -294,10 +294,15 @@ extension Replica {
         // the timeout.
         let age = silence < 1_500 ? min(silence, Int64(timeoutMs) / 4) : silence
         guard age < timeoutMs else { return }
+        renew(session, for: timeoutMs - Int32(age), now: now)
+    }
+
+    /// Lets a session live for at least `timeoutMs` from now on.
+    package func renew(_ session: SessionID, for timeoutMs: Int32, now: Milliseconds) {
         if status.role == .leading {
-            tracker.touch(session, timeoutMs: timeoutMs - Int32(age), now: now)
+            tracker.touch(session, timeoutMs: timeoutMs, now: now)
         } else {
-            used.use(session, until: now + Int64(timeoutMs) - age)
+            used.use(session, until: now + Int64(timeoutMs))
         }
     }
 
@@ -306,8 +311,17 @@ extension Replica {
         if let session = gateway.live {
             used.use(session, until: now + Int64(options.maxSessionTimeoutMs))
         }
+        var touches = used.takeUnreported(now: now)
+        if !status.isLedByAviary {
+            // A ZooKeeper leader replaces the time that is left, even by a shorter one. That would
+            // undo a later renewal on another node.
+            for (index, touch) in touches.enumerated() {
+                let whole = served.read { $0.timeout(of: touch.session) }
+                touches[index].timeoutMs = max(touch.timeoutMs, whole ?? 0)
+            }
+        }
         var packet = packet
-        packet.data = SessionTouch.data(used.takeUnreported(now: now))
+        packet.data = SessionTouch.data(touches)
         environment.perform(.sendToLeader(packet))
     }
 
@@ -413,7 +427,9 @@ extension Replica {
             $0.sweepCandidates(now: environment.wallClock, limit: most)
         }
         // If there are more candidates, the next call deletes them.
-        if candidates.reduce(0, { $0 + $1.sweepCost }) < most { nextSweep = now + 60_000 }
+        if candidates.reduce(0, { $0 + $1.sweepCost }) < most {
+            nextSweep = now + options.sweepIntervalMs
+        }
         for path in candidates {
             proposeInternally(.deleteContainer(path: path), now)
         }

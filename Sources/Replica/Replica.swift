@@ -24,6 +24,8 @@ package final class Replica {
         package var ephemeralsAtOnce = 10_000
         /// For how long the record of an idempotency key is kept at least.
         package var keyRetentionMs: Milliseconds = 600_000
+        /// The time between two searches for empty containers and expired TTL znodes.
+        package var sweepIntervalMs: Milliseconds = 60_000
 
         package init() {}
     }

@@ -35,6 +35,7 @@ package enum Happening: Int, CaseIterable, Sendable {
     case sessionOpened, sessionClosed, sessionExpired, sessionMoved, sessionConfirmed
     case ephemeralCreated, ephemeralGoneWithSession
     case linearizableRead, localRead, localReadWithoutLeader
+    case portRequestInOrder, portSessionResumed, portWatchFired
 
     // Progress that is required after the disturbances.
     case bareQuorumWentOn, outsiderMeddled, portFiltered, allCameBack, sessionOutlivedPause

@@ -29,6 +29,7 @@ package final class NodeSimulation {
     private let hasWrongDigests: Bool
     private let hasKeys: Bool
     private let hasHandovers: Bool
+    let hasPortClients: Bool
 
     var chronicle = Chronicle()
     var clients: [Client] = []
@@ -72,6 +73,7 @@ package final class NodeSimulation {
         hasWrongDigests = voters > 1 && seed % 4 == 3 && memberChanges == nil
         hasHandovers = memberChanges != nil || (seed % 17 == 8 && strangeDisk == nil)
         hasKeys = seed % 7 == 2
+        hasPortClients = seed % 9 == 0
         self.keepsTrace = keepsTrace
         self.strangeDisk = voters > 1 ? strangeDisk : nil
         nodes = (1...voters + observers).map { SimulatedNode(id: $0, world: self) }
@@ -113,6 +115,7 @@ package final class NodeSimulation {
         if strangeDisk != nil { after(5_000) { [self] in exchangeDisk() } }
         if hasWrongDigests { planWrongDigests() }
         if hasKeys { writeWithKey() }
+        if hasPortClients { for _ in 0..<2 { PortClient(world: self).step() } }
         if hasHandovers { administerAgainAndAgain() }
         try run(for: faults.chaosDuration)
         if random.oneIn(4) { try loseWhileLooking() }
@@ -192,6 +195,7 @@ package final class NodeSimulation {
         }
         checking("\(node.id) applies") { () throws(BrokenPromise) in
             let gone = try chronicle.applied(result, digest, after: last)
+            try PortClient.check(result)
             for _ in 0..<gone { count(.ephemeralGoneWithSession) }
         }
     }

@@ -1,3 +1,4 @@
+import ClientProtocol
 import Jute
 import Node
 import Replica
@@ -230,6 +231,7 @@ extension SimulatedNode: ReplicaEnvironment {
 
     func changed(_ status: Status) {
         world.changed(status, at: self)
+        port?.updateMode(now: world.now)
     }
 
     func announce(_ session: SessionID) {}

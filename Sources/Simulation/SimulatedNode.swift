@@ -1,3 +1,4 @@
+import ClientProtocol
 import Jute
 import Logging
 import Node
@@ -16,6 +17,10 @@ final class SimulatedNode {
     /// The number of the node's process, counted from the first start.
     private(set) var life = 0
     private(set) var replica: Replica?
+    /// Nil if no client of the simulation uses ZooKeeper's protocol.
+    private(set) var port: ClientService?
+    /// The connections of `port`, by their numbers.
+    var links: [Int: PortClient.Link] = [:]
     var directory: DataDirectory?
     var log: TransactionLog?
     var epochs: EpochStore?
@@ -157,6 +162,9 @@ final class SimulatedNode {
             }
             return world.fail("\(id) cannot start: \(error)")
         }
+        if world.hasPortClients, let replica {
+            port = ClientService(replica, options: .init(), random: SeededGenerator(seed: 0))
+        }
         serveReplacedState()
         let life = life
         tell(life, .start(heldFor: nil))
@@ -197,7 +205,7 @@ final class SimulatedNode {
 
     /// Ends the process, or cuts the power of the whole machine.
     func stop(powerLoss: Bool) {
-        replica = nil
+        (replica, port, links) = (nil, nil, [:])
         log = nil
         directory = nil
         epochs = nil
@@ -280,6 +288,7 @@ final class SimulatedNode {
     private func step(_ input: Input) {
         guard let replica, !hasLeft else { return }
         input(replica, world.now)
+        servePort()
         finishStep()
     }
 
@@ -386,6 +395,7 @@ final class SimulatedNode {
         world.applied(result, digest, after: served, at: self)
         recentDigests = recentDigests.suffix(7) + [(result.zxid, digest)]
         served = result.zxid
+        port?.applied(result, now: world.now)
     }
 
     /// Called when another tree has replaced the served one.
@@ -396,5 +406,6 @@ final class SimulatedNode {
         world.replaced(zxid, digest, at: self)
         (recentDigests, hasWrongDigests) = ([(zxid, digest)], false)
         served = zxid
+        port?.closeSessions()
     }
 }

@@ -6,6 +6,8 @@ package struct Certificate: Equatable, Sendable {
     /// The owner's name as in RFC 4514, such as `CN=alice,O=example`. Empty if the certificate has
     /// only alternative names.
     package let subject: String
+    /// The subject in the format DER.
+    let rawSubject: [UInt8]
     /// The host names and IP addresses for which the certificate is valid.
     package let hosts: [String]
     /// The end of its validity, in seconds since 1970.
@@ -22,6 +24,8 @@ package struct Certificate: Equatable, Sendable {
         var name = gnutls_datum_t()
         let hasSubject = gnutls_x509_crt_get_dn3(certificate, &name, 0) == 0
         subject = hasSubject ? String(decoding: [UInt8](taking: name), as: UTF8.self) : ""
+        rawSubject =
+            gnutls_x509_crt_get_raw_dn(certificate, &name) == 0 ? [UInt8](taking: name) : []
         expiry = gnutls_x509_crt_get_expiration_time(certificate)
         hosts = Certificate.hosts(of: certificate)
         var bits: UInt32 = 0

@@ -31,6 +31,23 @@ package enum Quotas {
         }
     }
 
+    /// Whether a ZooKeeper server would end, and never start again, if this znode had these data.
+    /// It fails on a quota for the root, and on a quota's text that it cannot read.
+    package static func stopsZooKeeper(_ path: ZnodePath, _ data: [UInt8]?) -> Bool {
+        guard path.bytes.starts(with: prefix),
+            path.name.elementsEqual(limitsName) || path.name.elementsEqual(statsName)
+        else { return false }
+        guard path.parent != SystemPath.quota, let data, QuotaValues(text: data) != nil else {
+            return true
+        }
+        // `QuotaValues` accepts a separator at the start, and a key without a value.
+        let isSeparator = { $0 == UInt8(ascii: ",") || $0 == UInt8(ascii: ";") } as (UInt8) -> Bool
+        return data.first.map(isSeparator) == true
+            || data.split(whereSeparator: isSeparator).contains {
+                $0.split(separator: UInt8(ascii: "=")).count < 2
+            }
+    }
+
     /// The parent of the two znodes of a subtree's quota.
     static func folder(of subject: ZnodePath) -> ZnodePath {
         ZnodePath(bytes: prefix + subject.bytes)

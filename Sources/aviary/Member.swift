@@ -1,4 +1,6 @@
+import ClientPort
 import Gateway
+import Glibc
 import HTTPServer
 import Jute
 import Logging
@@ -15,17 +17,18 @@ struct Member {
     let reload: @Sendable () -> Void
     private let reloads: PeriodicTasks
 
-    /// Opens the data, then the HTTP port, then the ports for the other servers.
+    /// Opens the data, then the ports for clients, then the ports for the other servers.
     ///
     /// - Parameters:
     ///   - configuration: The operator's configuration.
     ///   - logger: The log of the node.
     ///   - onRestart: Called when the member must be stopped and started again.
     /// - Returns: The running node.
-    /// - Throws: `NodeError`, `HTTPServerError`, or an error of `Security`.
+    /// - Throws: `NodeError`, `HTTPServerError`, `BindError`, or an error of `Security`.
     static func start(
         _ configuration: Configuration, logger: Logger, onRestart: @escaping @Sendable () -> Void
     ) async throws -> Member {
+        try checkTakeover(configuration)
         let security = try Security(configuration)
         security.checkOwnCertificate(logger: logger)
         let node = try Node(NodeSettings(configuration, tls: security.members), logger: logger)
@@ -42,6 +45,10 @@ struct Member {
         }
         var options = GatewayOptions(configuration)
         options.apply(security, adminToken: Security.adminToken(configuration, logger: logger))
+        let clientPort =
+            configuration.clients.isServed
+            ? ClientPort(ClientPort.Settings(configuration, security), logger: logger) : nil
+        options.clientPortCounts = { clientPort?.counts }
         let gateway = Gateway(
             node: node, options: options, snapshots: snapshots,
             backups: schedule, disk: disk, logger: logger)
@@ -61,6 +68,7 @@ struct Member {
         node.waits.onBatchEnded { server.flush() }
         do {
             try server.start()
+            try await clientPort?.start(on: node)
             try await node.start()
         } catch {
             server.stop()
@@ -80,6 +88,29 @@ struct Member {
         return Member(
             node: node, gateway: gateway, server: server, backups: backups, reload: reload,
             reloads: reloads)
+    }
+
+    private struct Refusal: Error, CustomStringConvertible {
+        let description: String
+    }
+
+    /// Refuses two mistakes at the first start with ZooKeeper's data, before any file is changed.
+    private static func checkTakeover(_ configuration: Configuration) throws {
+        let folder = configuration.dataDirectory + "/" + FileNames.version
+        var status = stat()
+        guard stat(folder, &status) == 0, access(folder, R_OK) == 0 else { return }
+        let names = try PosixDisk().names(in: folder)
+        guard !names.isEmpty, !names.contains(where: { $0.hasPrefix("aviary.") }) else { return }
+        guard status.st_uid == geteuid() else {
+            throw Refusal(
+                description: """
+                    \(folder) belongs to the user \(status.st_uid): start Aviary as this user, or \
+                    ZooKeeper cannot read its files later
+                    """)
+        }
+        if let port = configuration.clients.port, !Loopback.isFree(port) {
+            throw Refusal(description: "port \(port) is in use: is ZooKeeper still running?")
+        }
     }
 
     func apply(_ output: Configuration.Output) {

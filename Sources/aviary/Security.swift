@@ -19,6 +19,8 @@ final class Security: Sendable {
     let https: TLSProfile?
     /// Nil if the members do not use TLS.
     let members: MemberTLS?
+    /// Nil if ZooKeeper's clients do not use TLS.
+    let clients: TLSProfile?
     /// The content of `http.tokens` at the start.
     let principals: Principals
     private let tokensFile: String?
@@ -38,6 +40,7 @@ final class Security: Sendable {
             return TLSProfile(try TLSContext(settings), http.clientCheck)
         }
         members = try Security.memberTLS(configuration)
+        clients = try Security.clientTLS(configuration.clients)
         tokensFile = http.tokensFile
         let content = try tokensFile.map(Security.content)
         lastTokens = Mutex(content)
@@ -53,7 +56,7 @@ final class Security: Sendable {
         guard tls.isUsed, configuration.me != nil else { return nil }
         var settings = TLSContext.Settings(
             certificate: try file(tls.keyStore), authorities: try file(tls.trustStore))
-        settings.versions = tls.usableVersions
+        settings.versions = tls.versions.usable
         let hosts = Set(configuration.members.servers.map(\.host)).sorted()
         var members = MemberTLS(
             context: try TLSContext(settings), hosts: tls.checksHosts ? hosts : nil)
@@ -61,6 +64,14 @@ final class Security: Sendable {
         members.dialsWithTLS = tls.isOn
         members.acceptsPlain = tls.acceptsBoth
         return members
+    }
+
+    private static func clientTLS(_ clients: Configuration.Clients) throws -> TLSProfile? {
+        guard clients.usesTLS else { return nil }
+        var settings = TLSContext.Settings(
+            certificate: try file(clients.keyStore), authorities: try file(clients.trustStore))
+        settings.versions = clients.versions.usable
+        return TLSProfile(try TLSContext(settings), clients.clientAuth.check)
     }
 
     private static func file(_ store: Configuration.Store) throws -> KeyFile? {
@@ -80,9 +91,8 @@ final class Security: Sendable {
     }
 
     private var contexts: [(use: String, context: TLSContext)] {
-        [("http", https?.context), ("quorum", members?.context)].compactMap { use, context in
-            context.map { (use, $0) }
-        }
+        [("http", https?.context), ("quorum", members?.context), ("client", clients?.context)]
+            .compactMap { use, context in context.map { (use, $0) } }
     }
 
     /// When each certificate of this node expires, in seconds since 1970.

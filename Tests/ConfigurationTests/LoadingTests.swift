@@ -217,25 +217,55 @@ import Zab
         ).configuration
         #expect(configuration.gateway.hosts == ["aviary.test", "b"])
         #expect(configuration.gateway.origins == ["https://a.test", "http://b:8080"])
-        #expect(try load("4lw.commands.whitelist=mntr, ruok").warnings.count == 1)
+        #expect(
+            try load("4lw.commands.whitelist=mntr, ruok").configuration.clients.words == [
+                "mntr", "ruok",
+            ])
     }
 
-    @Test func `one warning says that nothing listens for ZooKeeper's clients`() throws {
-        let (_, warnings) = try load(
-            "clientPort=2181", "maxClientCnxns=5", "4lw.commands.whitelist=*",
-            "secureClientPort=2281", "server.1=a.localhost:1:2;2182", "myid=1")
+    @Test func `other machines reach the plain client port only if the operator says so`() throws {
+        for lines in [["clientPort=2181"], ["server.1=localhost:1:2;10.0.0.1:2181", "myid=1"]] {
+            let (limited, warnings) = try load(lines[0], lines.last ?? "")
+            #expect(limited.clients.host == "127.0.0.1" && limited.clients.port == 2181)
+            #expect(warnings.contains { $0.contains("listening only on 127.0.0.1:2181") })
+            let open = try load(lines[0], lines.last ?? "", "clients.insecure=true").configuration
+            #expect(open.clients.host != "127.0.0.1")
+        }
+        #expect(try load("clientPort=2181", "clientPortAddress=localhost").warnings.isEmpty)
+    }
+
+    @Test func `schemes and hashes that Aviary lacks are refused`() throws {
+        let sasl = "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider"
+        #expect(try load(sasl).warnings.isEmpty)
+        for line in [
+            "authProvider.1=com.example.Own", "DigestAuthenticationProvider.digestAlg=SHA-256",
+        ] {
+            #expect(refusal(of: line)?.contains("not supported") == true)
+        }
+    }
+
+    @Test func `the secure client port needs its certificates`() {
         #expect(
-            warnings == [
-                "clientPort, secureClientPort, maxClientCnxns, 4lw.commands.whitelist, "
-                    + "the client port of server.1: Aviary does not serve ZooKeeper's clients yet, "
-                    + "nothing listens for them"
-            ])
-        #expect(
-            try load(
-                "server.1=a.localhost:1:2", "server.2=a.localhost:3:4;2182",
-                "server.3=a.localhost:5:6", "myid=1"
-            )
-            .warnings.isEmpty, "the others may serve them")
+            refusal(of: "secureClientPort=2281")
+                == "n1.cfg:1: secureClientPort: needs ssl.keyStore.location")
+    }
+
+    @Test func `the passwords for SASL come from the section Server of a JAAS file`() throws {
+        let text = #"""
+            Client { a.DigestLoginModule required user_other="x"; };
+            // Server { user_commented="x" };
+            Server {
+                org.apache.zookeeper.server.auth.DigestLoginModule required /* user_no="x" */
+                user_ann="}" user_bob = "a\"b//c";
+            };
+            """#
+        let expected = [
+            Array("ann".utf8): Array("}".utf8), Array("bob".utf8): Array(#"a"b//c"#.utf8),
+        ]
+        #expect(try Draft.passwords(inLoginFile: text) == expected)
+        #expect(throws: BadValue.self) {
+            try Draft.passwords(inLoginFile: "Server { a.Krb5LoginModule required; };")
+        }
     }
 
     @Test func `the port of ZooKeeper's clients comes from its key or the own server line`() {

@@ -19,7 +19,7 @@ struct Parsers {
     private static let names = [
         "operation", "transaction", "from a leader", "from a learner", "notification", "hello",
         "touches", "learner", "forwarded", "ackepoch", "epoch ends", "report", "announcement",
-        "members", "snapshot",
+        "members", "client", "snapshot",
     ]
 
     private static let operations: [Operation] = [
@@ -100,6 +100,7 @@ struct Parsers {
             return ForwardedRequest(
                 session: Parsers.session, cxid: 1, code: operation.code, body: operation.body
             ).data
+        case "client": return ClientPackets.sample(with: operation, using: &random)
         case "ackepoch": return Handshakes.ackEpoch
         case "epoch ends": return Handshakes.epochEnds
         case "report": return Array(Parsers.report.utf8)
@@ -126,6 +127,7 @@ struct Parsers {
                 var reader = JuteReader(bytes)
                 let code = OperationCode(rawValue: try reader.readInt())
                 perform(Operation.decode(code: code, body: reader.rest()))
+            case "client": ClientPackets.take(bytes)
             case "transaction": _ = try TxnRecord(payload: bytes)
             case "from a leader": try decode(bytes, from: .leader)
             case "from a learner": try decode(bytes, from: .learner)

@@ -54,13 +54,19 @@ def _ensembles(request, folder):
     made = []
 
     def make(
-        kinds=("aviary",) * 3, settings=None, observers=(), start=True, networked=False, named=False
+        kinds=("aviary",) * 3,
+        settings=None,
+        observers=(),
+        start=True,
+        networked=False,
+        named=False,
+        client_ports=False,
     ):
         own = folder / f"ensemble{len(made)}"
         if networked:
             ensemble = NetworkedEnsemble(own, len(kinds), settings, named)
         else:
-            ensemble = Ensemble(own, list(kinds), settings, observers)
+            ensemble = Ensemble(own, list(kinds), settings, observers, client_ports)
         made.append(ensemble)
         if start:
             ensemble.start().wait_ready()

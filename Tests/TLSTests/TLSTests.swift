@@ -16,6 +16,21 @@ import Testing
         }
     }
 
+    @Test func `an odd subject is not spelled like an ordinary one`() {
+        func element(_ tag: UInt8, _ content: [UInt8]) -> [UInt8] {
+            [tag, UInt8(content.count)] + content
+        }
+        func name(_ text: String, tag: UInt8 = 12) -> [UInt8] {
+            element(0x31, element(0x30, element(6, [0x55, 4, 3]) + element(tag, Array(text.utf8))))
+        }
+        func spelled(_ parts: [UInt8]...) -> String? {
+            Certificate.spellInJava(element(0x30, Array(parts.joined())))
+        }
+        #expect(spelled(name("root"), name(" a,b")) == #"CN=\ a\,b,CN=root"#)
+        #expect(spelled(name("root"), element(0x31, []), name("eve")) == nil)
+        #expect(spelled(name("root", tag: 30)) == "2.5.4.3=#1e04726f6f74")
+    }
+
     @Test(arguments: TLSContext.Version.allCases, [1, 7, 5_000])
     func `records may be cut anywhere`(version: TLSContext.Version, size: Int) throws {
         let authority = try TestAuthority()

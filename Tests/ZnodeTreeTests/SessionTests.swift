@@ -228,9 +228,10 @@ import ZnodeTree
 
     @Test func `ids carry the server and the clock, and none is given out twice`() {
         var generator = SessionIDGenerator(serverID: 1, clockMs: 0x16_9DB4)
-        let first = generator.next { _ in false }
-        #expect(first.rawValue == 0x0100_0016_9DB4_0000)
-        let second = generator.next { $0.rawValue == first.rawValue + 1 }
+        let first = generator.next(isSigned: false) { _ in false }
+        #expect(first.rawValue == 0x0100_0016_9DB4_0000 && !first.isSigned)
+        let second = generator.next(isSigned: false) { $0.rawValue == first.rawValue + 1 }
         #expect(second.rawValue == first.rawValue + 2)
+        #expect(generator.next { _ in false }.rawValue == 0x0180_0016_9DB4_0003)
     }
 }

@@ -175,8 +175,6 @@ package final class Authenticator: Sendable {
         guard let text = String(validating: pair, as: UTF8.self),
             let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")), colon > text.startIndex
         else { throw refused }
-        // `user:base64(sha1("user:password"))`, as in ZooKeeper's DigestAuthenticationProvider.
-        let hash = Base64.encode(Digest.sha1(pair).bytes)
-        return Identity(scheme: "digest", id: "\(text[..<colon]):\(hash)")
+        return Identity(digestOf: pair)
     }
 }

@@ -9,7 +9,7 @@ import ZnodeTree
 
 // The reading commands of ZooKeeper's AdminServer, with its names and keys, so that existing
 // monitoring works. HTTP requests count as packets, and waiting requests as watches. The lists of
-// ZooKeeper's clients are empty.
+// connections are empty: ZooKeeper's clients are shown by the four-letter words of their own port.
 
 extension Gateway {
     private typealias Command = @Sendable (Gateway) -> (inout JSONWriter) -> Void
@@ -47,35 +47,19 @@ extension Gateway {
         }
     }
 
-    private var isStandalone: Bool { node.status.membership.servers.isEmpty }
-    private var serverState: String { isStandalone ? "standalone" : node.status.role.rawValue }
     private var versionLine: String { options.version + "-aviary" }
 
     private func writeMonitor(_ json: inout JSONWriter) {
-        let (status, tree) = (node.status, node.served.view())
         json.member("version", versionLine)
         writeRequests(&json)
         json.member("num_alive_connections", serverStatistics?.connections ?? 0)
-        json.member("znode_count", tree.nodeCount)
         json.member("watch_count", node.waits.count)
-        json.member("ephemerals_count", tree.ephemeralCount)
-        json.member("approximate_data_size", tree.dataBytes)
-        json.member("global_sessions", tree.sessionCount)
-        json.member("local_sessions", 0)
-        if let descriptors = openDescriptors() {
-            json.member("open_file_descriptor_count", descriptors.count)
-            json.member("max_file_descriptor_count", descriptors.limit)
+        let status = node.status
+        for (key, value) in status.monitoredNumbers(of: node.served.view()) {
+            json.key(text: key)
+            json.verbatim(Array("\(value)".utf8))
         }
-        if isStandalone { return }
-        json.member("peer_state", "\(status.role) - \(status.protocolStatus.phase.rawValue)")
-        let voters = status.quorum.voters
-        json.member("quorum_size", voters.count)
-        guard status.role == .leading else { return }
-        let synchronized = status.learners.filter(\.isActive).map(\.id)
-        json.member("learners", status.learners.count)
-        json.member("synced_followers", synchronized.count(where: voters.contains))
-        json.member("synced_observers", synchronized.count { !voters.contains($0) })
-        json.member("synced_non_voting_followers", 0)
+        if !status.isStandalone { json.member("peer_state", status.peerState) }
     }
 
     /// The keys that `monitor` and `server_stats` have in common. Times are milliseconds.
@@ -83,7 +67,7 @@ extension Gateway {
         let (status, (answers, durations)) = (node.status, metrics.totals)
         let count = durations.map(\.count).reduce(0, +)
         let average = durations.map(\.seconds).reduce(0, +) * 1_000 / Double(max(1, count))
-        json.member("server_state", serverState)
+        json.member("server_state", status.serverState)
         json.key("avg_latency")
         json.verbatim(Array("\((average * 10_000).rounded() / 10_000)".utf8))
         json.member("min_latency", (durations.map(\.shortest).min() ?? 0) / 1_000_000)
@@ -118,7 +102,7 @@ extension Gateway {
     }
 
     private func writeConfiguration(_ json: inout JSONWriter) {
-        json.member("client_port", -1)
+        json.member("client_port", options.clientPort ?? -1)
         json.member("data_dir", options.cluster.dataDirectory + "/version-2")
         json.member("data_log_dir", options.logDirectory + "/version-2")
         json.member("tick_time", options.tick.milliseconds)
@@ -152,7 +136,7 @@ extension Gateway {
                 json.object { json in
                     json.member("server_addresses", [member.quorumAddress.description])
                     json.member("election_addresses", [member.electionAddress.description])
-                    json.member("client_address", String?.none)
+                    json.member("client_address", member.clientAddress?.description)
                     json.member("learner_type", "participant")
                 }
             }
@@ -170,6 +154,6 @@ extension Gateway {
         json.member("last_zxid", "0x" + String(status.committed.rawValue, radix: 16))
         json.member("zab_epoch", status.committed.epoch)
         json.member("zab_counter", Int64(status.committed.counter))
-        json.member("zabstate", isStandalone ? "" : status.protocolStatus.phase.rawValue)
+        json.member("zabstate", status.isStandalone ? "" : status.protocolStatus.phase.rawValue)
     }
 }

@@ -15,6 +15,7 @@ extension Gateway {
         var text = PrometheusText()
         metrics.write(to: &text)
         if let server = serverStatistics { text.write(server) }
+        if let clients = options.clientPortCounts() { text.write(clients) }
         writeSecurityMetrics(to: &text)
         text.write(status)
         text.write(tree)
@@ -173,5 +174,17 @@ extension PrometheusText {
         sample(labels: [("kind", "records")], memory.recordBytes)
         sample(labels: [("kind", "payload")], memory.payloadBytes)
         sample(labels: [("kind", "index")], memory.indexBytes)
+    }
+}
+
+extension PrometheusText {
+    fileprivate mutating func write(_ clients: ClientPortCounts) {
+        single(
+            "aviary_client_connections", "Connections of ZooKeeper's clients.", clients.connections)
+        single("aviary_client_watches", "Watches of ZooKeeper's clients.", clients.watches)
+        single("aviary_client_packets_total", "Packets from ZooKeeper's clients.", clients.packets)
+        single(
+            "aviary_client_memory_bytes", "Requests, replies and watches of ZooKeeper's clients.",
+            clients.memoryBytes)
     }
 }

@@ -163,8 +163,7 @@ package struct SessionToken: Equatable, Sendable {
     /// The code, as hex digits.
     private let code: [UInt8]
 
-    /// The number of bytes in the code, which is the first half of an HMAC-SHA256. 128 bits cannot
-    /// be guessed.
+    /// The number of bytes in the code. 128 bits cannot be guessed.
     private static let codeLength = 16
 
     /// The token of a session.
@@ -200,9 +199,12 @@ package struct SessionToken: Equatable, Sendable {
     package var text: String { "\(id).\(String(decoding: code, as: UTF8.self))" }
 
     private static func code(for id: SessionID, key: [UInt8]) -> [UInt8] {
-        var message = Array("aviary session ".utf8)
-        message.append(hexadecimal: UInt64(bitPattern: id.rawValue))
-        return Array(Digest.code(of: message, key: key).hexadecimal.utf8.prefix(2 * codeLength))
+        var code: [UInt8] = []
+        id.signature(key: key).withUnsafeBytes { signature in
+            code.append(hexadecimal: signature.loadBigEndian(UInt64.self, at: 0))
+            code.append(hexadecimal: signature.loadBigEndian(UInt64.self, at: 8))
+        }
+        return code
     }
 }
 

@@ -237,7 +237,7 @@ func sendAndShutDown(_ socket: Int32, _ bytes: [UInt8], through tls: TLSSession?
 /// Raises this process's limit of open descriptors to `wanted`, or as far as the system allows.
 ///
 /// - Returns: How many descriptors this process may now have open.
-func raiseDescriptorLimit(to wanted: Int) -> Int {
+package func raiseDescriptorLimit(to wanted: Int) -> Int {
     var limit = rlimit()
     guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return wanted }
     if limit.rlim_cur < rlim_t(wanted), limit.rlim_cur < limit.rlim_max {

@@ -23,6 +23,14 @@ package struct Digest: Hashable, Sendable {
         return Digest(count: Int(SHA1_DIGEST_SIZE)) { nettle_sha1_digest(&state, $0, $1) }
     }
 
+    /// The MD5 hash of `bytes`, for SASL's DIGEST-MD5. Nothing else should use it.
+    package static func md5(_ bytes: [UInt8]) -> Digest {
+        var state = md5_ctx()
+        nettle_md5_init(&state)
+        nettle_md5_update(&state, bytes.count, bytes)
+        return Digest(count: Int(MD5_DIGEST_SIZE)) { nettle_md5_digest(&state, $0, $1) }
+    }
+
     package static func sha256(_ bytes: [UInt8]) -> Digest {
         var hash = SHA256()
         hash.update(bytes)

@@ -29,8 +29,12 @@ package struct ErrorCode: RawRepresentable, Hashable, Sendable, Error {
     package static let notEmpty = ErrorCode(rawValue: -111)
     package static let sessionExpired = ErrorCode(rawValue: -112)
     package static let invalidACL = ErrorCode(rawValue: -114)
+    package static let authFailed = ErrorCode(rawValue: -115)
     package static let sessionMoved = ErrorCode(rawValue: -118)
+    package static let notReadOnly = ErrorCode(rawValue: -119)
+    package static let noWatcher = ErrorCode(rawValue: -121)
     package static let reconfigDisabled = ErrorCode(rawValue: -123)
+    package static let authRequired = ErrorCode(rawValue: -124)
     package static let quotaExceeded = ErrorCode(rawValue: -125)
     package static let throttledOp = ErrorCode(rawValue: -127)
 }

@@ -86,7 +86,14 @@ extension Operation {
     /// - Returns: The operation, or the error that the leader must write to the log instead: bad
     ///   flags (-8), an operation that is unknown or not a write (-6), an unreadable body (-5).
     package static func decode(code: OperationCode, body: [UInt8]) -> Result<Operation, ErrorCode> {
-        var reader = JuteReader(body)
+        decode(code: code, from: JuteReader(body))
+    }
+
+    /// Like `decode(code:body:)`. The body is the rest of the reader's bytes.
+    package static func decode(
+        code: OperationCode, from reader: JuteReader
+    ) -> Result<Operation, ErrorCode> {
+        var reader = reader
         return Result { try Operation(code: code, from: &reader, insideMulti: false) }
             .mapError { $0 as? ErrorCode ?? .marshallingError }
     }
@@ -99,13 +106,13 @@ extension Operation {
             self = .delete(path: try reader.readPath(), version: try reader.readInt())
         case .setData:
             self = .setData(
-                path: try reader.readPath(), data: try reader.readBuffer(),
+                path: try reader.readCheckedPath(), data: try reader.readBuffer(),
                 version: try reader.readInt())
         case .check where insideMulti:
-            self = .check(path: try reader.readPath(), version: try reader.readInt())
+            self = .check(path: try reader.readCheckedPath(), version: try reader.readInt())
         case .setACL where !insideMulti:
             self = .setACL(
-                path: try reader.readPath(), acl: try reader.readACL(),
+                path: try reader.readCheckedPath(), acl: try reader.readACL(),
                 version: try reader.readInt())
         case .createSession where !insideMulti:
             self = .createSession(timeoutMs: try reader.readInt())
@@ -179,11 +186,18 @@ extension Operation {
     }
 }
 
+extension JuteReader {
+    /// Reads a path that the leader validates before it uses it. Null is invalid like an empty path.
+    fileprivate mutating func readCheckedPath() throws(JuteError) -> ZnodePath {
+        ZnodePath(bytes: try readBuffer() ?? [])
+    }
+}
+
 extension JuteWriter {
-    fileprivate mutating func writeMultiHeader(type: Int32, done: Bool) {
+    package mutating func writeMultiHeader(type: Int32, done: Bool, error: Int32 = -1) {
         write(int: type)
         write(bool: done)
-        write(int: -1)
+        write(int: error)
     }
 }
 

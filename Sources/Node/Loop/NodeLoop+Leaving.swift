@@ -53,6 +53,7 @@ extension NodeLoop {
     private func finishLeaving() {
         guard !isStopping else { return }
         replica?.stop()
+        companion?.statusChanged()
         flush()
         storage.giveUpSnapshots()
         disconnect()

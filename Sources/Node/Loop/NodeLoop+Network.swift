@@ -318,12 +318,14 @@ extension NodeLoop: ReplicaEnvironment {
         storage.history.applied(result)
         shared.endedSessions.applied(result)
         shared.waits.applied(result)
+        companion?.applied(result)
     }
 
     func replacedState(through zxid: Zxid, insteadOf former: FormerState) {
         digests.removeAll()
         if former != .same { storage.history.restart(at: zxid, wasWrong: former == .wrong) }
         shared.waits.replacedState(through: zxid)
+        companion?.stateReplaced()
     }
 
     func receive(_ chunk: [UInt8]) {
@@ -396,6 +398,7 @@ extension NodeLoop: ReplicaEnvironment {
             }
         }
         publishStatus(now)
+        companion?.statusChanged()
     }
 
     /// Ends a batch: writes its transactions, sends its packets, and reports that the batch has
@@ -410,6 +413,7 @@ extension NodeLoop: ReplicaEnvironment {
             leaderConnection?.flush()
         }
         shared.batchListener.batchEnded()
+        companion?.flush()
         if !hasLeft, writesAtOnce { storage.writeAppends() }
     }
 

@@ -39,6 +39,9 @@ final class NodeLoop {
     /// Nil after the node has stopped.
     private(set) var replica: Replica?
 
+    /// Nil without a client port, and after the node has stopped.
+    var companion: (any ReplicaCompanion)?
+
     let election: ElectionTransport?
     let listener: QuorumListener
     var leaderConnection: LeaderConnection?
@@ -179,6 +182,8 @@ final class NodeLoop {
     }
 
     private func endBatch() {
+        // The companion's requests are a part of this batch.
+        if !isStopping { companion?.work() }
         isBatchOpen = false
         if isStopping { return }
         flush()
@@ -384,6 +389,7 @@ final class NodeLoop {
     func stop() {
         guard !isStopping else { return }
         replica?.stop()
+        companion.take()?.stop()
         flush()
         isStopping = true
         disconnect()

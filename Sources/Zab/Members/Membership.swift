@@ -170,7 +170,11 @@ package struct MembershipLines: Sendable {
         guard parts.count == 2, Self.families.contains(String(parts[0])) else { return false }
         guard let number = Int(decimal: parts[1]).map(Int64.init),
             Server.ids.contains(number) || parts[0] == "group"
-        else { throw .init(key, "the number in the key must be from 0 to 254") }
+        else {
+            var error = MembershipError(key, "the number in the key must be from 0 to 254")
+            error.isValidInZooKeeper = Int(decimal: parts[1]) != nil
+            throw error
+        }
         switch parts[0] {
         case "server":
             servers[number] = try Server(id: number, parsing: value)
@@ -195,6 +199,8 @@ package struct MembershipError: Error, Equatable, CustomStringConvertible {
     /// The key of the line that is wrong, such as `server.3`.
     package let key: String
     package let problem: String
+    /// Whether only Aviary has the limit that the line exceeds.
+    package var isValidInZooKeeper = false
 
     init(_ key: String, _ problem: String) {
         self.key = key

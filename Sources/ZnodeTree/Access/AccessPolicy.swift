@@ -106,8 +106,13 @@ package enum AccessPolicy {
 
     /// Whether the text has the form `CN=name,O=organization`: parts with a type and a value.
     private static func isDistinguishedName(_ text: String) -> Bool {
-        let parts = text.utf8.split(
-            separator: UInt8(ascii: ","), omittingEmptySubsequences: false)
+        var (isQuoted, isEscaped) = (false, false)
+        let parts = text.utf8.split(omittingEmptySubsequences: false) { byte in
+            if exchange(&isEscaped, with: false) { return false }
+            isEscaped = byte == UInt8(ascii: "\\")
+            if byte == UInt8(ascii: "\"") { isQuoted.toggle() }
+            return byte == UInt8(ascii: ",") && !isQuoted
+        }
         return parts.allSatisfy { part in
             let sides = part.split(
                 separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)

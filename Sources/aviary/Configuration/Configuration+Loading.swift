@@ -145,6 +145,8 @@ extension Draft {
         do throws(BadValue) {
             if let key {
                 try key.apply(value, &configuration)
+            } else if name.hasPrefix("authProvider.") {
+                try Self.checkProvider(value)
             } else if try !applyFamily(name, value) {
                 guard let prefix = ConfigurationKey.ownPrefixes.first(where: name.hasPrefix) else {
                     return false

@@ -28,6 +28,7 @@ struct Configuration: Sendable {
     var ensemble = Ensemble()
     var http = HTTP()
     var quorumTLS = QuorumTLS()
+    var clients = Clients()
     /// The gateway's options that have their own keys. `GatewayOptions.init(_:)` computes the other
     /// options from the rest of the configuration.
     var gateway = GatewayOptions()
@@ -40,8 +41,6 @@ struct Configuration: Sendable {
 
     /// The value of `peerType`. It must be the same as the role in this member's server line.
     var peerType: Server.Role?
-    /// The value of `clientPort`. It must differ from the other ports of this member.
-    var clientPort: Int?
 
     /// This member's entry in the ensemble; nil for a single node.
     var me: Server? { savedLine ?? members[myID] }
@@ -76,6 +75,8 @@ extension Configuration {
         var connectToLeaderLimit: Int?
         /// The timeout of one attempt to connect to an election port (`cnxTimeout`).
         var electionConnectTimeout = Duration.seconds(5)
+        /// `znode.container.checkIntervalMs`.
+        var sweepInterval = Duration.seconds(60)
 
         var syncTimeout: Duration { tick * syncLimit }
         var connectToLeaderTimeout: Duration? { connectToLeaderLimit.map { tick * $0 } }
@@ -136,17 +137,15 @@ extension Configuration {
         }
 
         var clientCheck: PeerCheck {
-            switch clientAuth ?? (clientAuthorities == nil ? .none : .want) {
-            case .none: .none
-            case .want: .client(isRequired: false)
-            case .need: .client(isRequired: true)
-            }
+            (clientAuth ?? (clientAuthorities == nil ? .none : .want)).check
         }
     }
 
-    /// Whether HTTP clients must have a certificate.
+    /// Whether clients must have a certificate.
     enum ClientAuth: String, CaseIterable, Sendable {
         case none, want, need
+
+        var check: PeerCheck { self == .none ? .none : .client(isRequired: self == .need) }
     }
 
     /// TLS between the members.
@@ -160,12 +159,18 @@ extension Configuration {
         var keyStore = Store()
         var trustStore = Store()
         var checksHosts = true
-        var newestVersion = TLSContext.Version.thirteen
-        var versions = TLSContext.Version.allCases
+        var versions = TLSVersions()
 
         var isUsed: Bool { isOn || acceptsBoth }
-        var usableVersions: Set<TLSContext.Version> {
-            Set(versions.filter { $0 == .twelve || newestVersion == .thirteen })
+    }
+
+    /// ZooKeeper's keys `protocol` and `enabledProtocols`.
+    struct TLSVersions: Sendable {
+        var newest = TLSContext.Version.thirteen
+        var enabled = TLSContext.Version.allCases
+
+        var usable: Set<TLSContext.Version> {
+            Set(enabled.filter { $0 == .twelve || newest == .thirteen })
         }
     }
 

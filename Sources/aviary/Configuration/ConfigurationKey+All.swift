@@ -85,6 +85,9 @@ extension ConfigurationKey {
         .init(
             "maxSessionTimeout", .milliseconds(atLeast: 1), \.sessions.maximumTimeout,
             default: "20 ticks", "default timeout of a session, milliseconds"),
+        .init(
+            "znode.container.checkIntervalMs", .milliseconds(atLeast: 1), \.timing.sweepInterval,
+            default: "60000", "milliseconds between searches for empty containers and expired TTLs"),
     ]
 
     private static let storage: [ConfigurationKey] = [
@@ -178,29 +181,19 @@ extension ConfigurationKey {
             "scheduled backups that are kept"),
     ]
 
-    /// Keys for the port of ZooKeeper's clients. Aviary does not serve these clients yet, but it
-    /// accepts the keys, because ZooKeeper servers may use the same configuration file. The values
-    /// are checked, and a warning says that they have no effect.
-    static let clientPort: [ConfigurationKey] = [
-        .init(unserved: "clientPort", .listeningPort, "port of ZooKeeper's clients") {
-            $1.clientPort = $0
-        },
-        .init(unserved: "clientPortAddress", .host, "address of the port of ZooKeeper's clients"),
-        .init(unserved: "secureClientPort", .listeningPort, "port of ZooKeeper's clients with TLS"),
-        .init(
-            unserved: "maxClientCnxns", .number(atLeast: 0), default: "60",
-            "ZooKeeper clients from one address; 0: no limit"),
-        .init(
-            unserved: "4lw.commands.whitelist", .fourLetterWords, default: "srvr",
-            "four-letter words that are answered; *: all"),
-    ]
-
     private static let unsupported: [ConfigurationKey] = [
         .init("quorum.auth.enableSasl", onlySupporting: "false", "SASL between servers"),
         .init("multiAddress.enabled", onlySupporting: "false", "several addresses of a server"),
         .init("oraclePath", onlySupporting: nil, "oracle of an ensemble of two"),
         .init("localSessionsEnabled", onlySupporting: "false", "sessions known to one server only"),
         .init("electionAlg", onlySupporting: "3", "election algorithm; 3: fast leader election"),
+        .init("observerMasterPort", onlySupporting: nil, "port for observers on a follower"),
+        .init("jute.maxbuffer", onlySupporting: "1048575", "largest packet of a client, bytes"),
+        .init("snapshot.compression.method", onlySupporting: nil, "compressed snapshots"),
+        .init(
+            "DigestAuthenticationProvider.digestAlg", onlySupporting: "sha1", "hash of passwords"),
+        .init("DigestAuthenticationProvider.enabled", onlySupporting: "true", "the scheme digest"),
+        .init("X509AuthenticationProvider.superUser", onlySupporting: nil, "super user's subject"),
         .init("skipACL", onlySupporting: "no", "no access control"),
         .init("digest.enabled", onlySupporting: "true", "digests of the tree in transactions"),
         .init("forceSync", onlySupporting: "yes", "sync the log before a write is acknowledged"),

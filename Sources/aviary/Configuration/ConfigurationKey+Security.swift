@@ -54,16 +54,17 @@ extension ConfigurationKey {
             .init(
                 "quorum.insecure", .flag, \.quorumTLS.isInsecure, default: "false",
                 "allow other machines to connect as members without TLS"),
-        ] + store("keyStore", \.quorumTLS.keyStore, "this member's certificate and key")
-        + store("trustStore", \.quorumTLS.trustStore, "the authorities of the members") + [
+        ] + store("ssl.quorum.keyStore", \.quorumTLS.keyStore, "this member's certificate and key")
+        + store("ssl.quorum.trustStore", \.quorumTLS.trustStore, "the authorities of the members")
+        + [
             .init(
                 "ssl.quorum.hostnameVerification", .flag, \.quorumTLS.checksHosts, default: "true",
                 "a member's certificate must be valid for a host of the server lines"),
             .init(
-                "ssl.quorum.protocol", .tlsVersion, \.quorumTLS.newestVersion, default: "TLSv1.3",
+                "ssl.quorum.protocol", .tlsVersion, \.quorumTLS.versions.newest, default: "TLSv1.3",
                 "newest version of TLS between members"),
             .init(
-                "ssl.quorum.enabledProtocols", .tlsVersions, \.quorumTLS.versions,
+                "ssl.quorum.enabledProtocols", .tlsVersions, \.quorumTLS.versions.enabled,
                 default: "TLSv1.2,TLSv1.3", "versions of TLS between members"),
             .init("ssl.quorum.clientAuth", onlySupporting: "need", "certificates on both sides"),
             .init("ssl.quorum.ciphersuites", onlySupporting: nil, "other ciphers than the default"),
@@ -72,7 +73,7 @@ extension ConfigurationKey {
         ]
 
     /// ZooKeeper's keys for a key store or a trust store.
-    private static func store(
+    static func store(
         _ name: String, _ store: WritableKeyPath<Configuration, Configuration.Store> & Sendable,
         _ content: String
     ) -> [ConfigurationKey] {
@@ -81,7 +82,7 @@ extension ConfigurationKey {
             take: @escaping @Sendable (Value, inout Configuration.Store) -> Void
         ) -> ConfigurationKey {
             ConfigurationKey(
-                name: "ssl.quorum.\(name).\(part)", defaultText: nil, summary: summary, note: nil,
+                name: "\(name).\(part)", defaultText: nil, summary: summary, note: nil,
                 isSecret: part == "password", isFlag: false
             ) { text, configuration throws(BadValue) in
                 take(try format(text), &configuration[keyPath: store])
@@ -136,7 +137,7 @@ extension ConfigurationKey {
 }
 
 extension ValueFormat where Value: RawRepresentable<String> & Sendable {
-    fileprivate static func choice(of values: [Value]) -> Self {
+    static func choice(of values: [Value]) -> Self {
         ValueFormat(allowed: "one of " + values.map(\.rawValue).joined(separator: ", ")) { text in
             values.first { $0.rawValue == text.lowercased() }
         }
@@ -144,7 +145,7 @@ extension ValueFormat where Value: RawRepresentable<String> & Sendable {
 }
 
 extension ValueFormat where Value == String {
-    fileprivate static var text: Self { ValueFormat(allowed: "a text") { $0 } }
+    static var text: Self { ValueFormat(allowed: "a text") { $0 } }
 
     /// Java also reads a PKCS12 file if the type is JKS. A file that really is JKS is refused
     /// later.
@@ -156,7 +157,7 @@ extension ValueFormat where Value == String {
 }
 
 extension ValueFormat where Value == TLSContext.Version {
-    fileprivate static var tlsVersion: Self {
+    static var tlsVersion: Self {
         ValueFormat(allowed: "TLSv1.2 or TLSv1.3") {
             ["tlsv1.2": .twelve, "tlsv1.3": .thirteen][$0.lowercased()]
         }
@@ -164,7 +165,7 @@ extension ValueFormat where Value == TLSContext.Version {
 }
 
 extension ValueFormat where Value == [TLSContext.Version] {
-    fileprivate static var tlsVersions: Self {
+    static var tlsVersions: Self {
         let one = ValueFormat<TLSContext.Version>.tlsVersion
         return ValueFormat<[String]>.list(of: one.allowed) { one.read($0) != nil }
             .map { $0.compactMap(one.read) }

@@ -6,8 +6,8 @@ struct ConfigurationKey: Sendable {
     let defaultText: String?
     /// One line for `--help`.
     let summary: String
-    /// A remark for `--help` about a key that has no effect yet, or that Aviary supports only with
-    /// one value. Nil for all other keys.
+    /// A remark for `--help` about a key that Aviary supports only with one value, or not at all.
+    /// Nil for all other keys.
     let note: String?
     /// Whether error messages must leave out the value.
     let isSecret: Bool
@@ -33,7 +33,7 @@ struct ConfigurationKey: Sendable {
     /// Only Aviary's own keys have these prefixes. So an unknown key with one of them cannot belong
     /// to ZooKeeper: it is a mistake of the operator.
     static let ownPrefixes = [
-        "http.", "history.", "recovery.", "backup.", "cluster.", "disk.", "log.",
+        "http.", "history.", "recovery.", "backup.", "cluster.", "disk.", "log.", "clients.",
     ]
 
     /// Converts a key to lower case, and adds a dot between a small letter and a capital:
@@ -66,18 +66,6 @@ extension ConfigurationKey {
     ) {
         self.init(
             name, format.map(Optional.some), place, default: defaultText, secret: isSecret, summary)
-    }
-
-    /// A ZooKeeper key that has no effect yet. Its value is still checked.
-    init<Value>(
-        unserved name: String, _ format: ValueFormat<Value>, default defaultText: String? = nil,
-        _ summary: String,
-        take: @escaping @Sendable (Value, inout Configuration) -> Void = { _, _ in }
-    ) {
-        self.init(
-            name: name, defaultText: defaultText, summary: summary, note: "not served yet",
-            isSecret: false, isFlag: false
-        ) { text, configuration throws(BadValue) in take(try format(text), &configuration) }
     }
 
     /// A key that Aviary supports only with one value, or not at all.

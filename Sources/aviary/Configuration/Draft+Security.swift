@@ -13,7 +13,7 @@ extension Draft {
         try checkQuorumAddresses()
     }
 
-    private func require(_ needed: String, for key: String) throws(ConfigurationError) {
+    func require(_ needed: String, for key: String) throws(ConfigurationError) {
         if origins[needed] == nil { throw error(key, "needs \(needed)") }
     }
 
@@ -40,7 +40,7 @@ extension Draft {
             try require(
                 "ssl.quorum.\(store).location", for: tls.isOn ? "sslQuorum" : "portUnification")
         }
-        if tls.usableVersions.isEmpty {
+        if tls.versions.usable.isEmpty {
             throw error("ssl.quorum.enabledProtocols", "has no version up to ssl.quorum.protocol")
         }
     }

@@ -25,21 +25,10 @@ extension Draft {
         }
         try finishSessions()
         try finishEnsemble()
-        warnOfClientPort()
+        try finishClientPort()
         try checkSecurity()
         try checkOwnPorts()
         return configuration
-    }
-
-    private mutating func warnOfClientPort() {
-        var given = ConfigurationKey.clientPort.map(\.name).filter { origins[$0] != nil }
-        if let me = configuration.me, me.clientAddress != nil {
-            given.append("the client port of server.\(me.id)")
-        }
-        if given.isEmpty { return }
-        warnings.append(
-            "\(given.joined(separator: ", ")): Aviary does not serve ZooKeeper's clients yet, "
-                + "nothing listens for them")
     }
 
     func error(_ key: String, _ problem: String) -> ConfigurationError {
@@ -208,9 +197,12 @@ extension Draft {
         if let me = configuration.me {
             taken = [me.quorumPort: "server.\(me.id)", me.electionPort: "server.\(me.id)"]
         }
-        let client = configuration.clientPort ?? configuration.me?.clientAddress?.port ?? 0
-        for (key, port) in [("http.port", configuration.http.address.port), ("clientPort", client)]
-        where port != 0 {
+        let ports = [
+            ("http.port", configuration.http.address.port),
+            ("clientPort", configuration.clients.port ?? 0),
+            ("secureClientPort", configuration.clients.securePort ?? 0),
+        ]
+        for (key, port) in ports where port != 0 {
             if let other = taken.updateValue(key, forKey: port) {
                 throw error(key, "\(port) is already used by \(other)")
             }

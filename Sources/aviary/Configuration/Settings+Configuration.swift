@@ -1,5 +1,7 @@
 private import CDeflate
 import Client
+import ClientPort
+import ClientProtocol
 import Gateway
 import Glibc
 import HTTPServer
@@ -54,6 +56,7 @@ extension NodeSettings {
         replica.snapshots.transactions = configuration.log.mostTransactions
         replica.snapshots.bytes = configuration.log.mostBytes
         replica.keyRetentionMs = configuration.gateway.keyRetention.milliseconds
+        replica.sweepIntervalMs = configuration.timing.sweepInterval.milliseconds
         replica.extendedTypes = configuration.gateway.extendedTypes
 
         election = me.map { me in
@@ -106,6 +109,34 @@ extension HTTPServerConfiguration {
     }
 }
 
+extension ClientPort.Settings {
+    init(_ configuration: Configuration, _ security: Security) {
+        self.init()
+        let (clients, sessions) = (configuration.clients, configuration.sessions)
+        plain = clients.port.map { HostPort(host: clients.host ?? "0.0.0.0", port: $0) }
+        secure = clients.securePort.map { HostPort(host: clients.secureHost, port: $0) }
+        tls = security.clients
+        unifiesPorts = clients.unifiesPorts
+        words = Set(clients.words + ["srvr"] + (clients.allowsReadOnly ? ["isro"] : []))
+        version = Aviary.version
+
+        options = clients.options
+        let bounds = [sessions.minimumTimeout, sessions.maximumTimeout].map {
+            Int32(clamping: $0.milliseconds)
+        }
+        options.sessionTimeoutMs = bounds[0]...bounds[1]
+        if clients.allowsReadOnly {
+            options.readOnlyAfterMs = max(2_000, configuration.timing.tick.milliseconds)
+        }
+        options.superDigest = configuration.gateway.access.superDigest
+        // These clients must not take the descriptors that HTTP and the disk need.
+        let reserved = HTTPServer.descriptors(for: configuration.http.maximumConnections)
+        let wanted = clients.mostConnections ?? 100_000
+        let available = raiseDescriptorLimit(to: reserved + wanted) - reserved
+        options.mostConnections = min(wanted, max(256, available))
+    }
+}
+
 extension GatewayOptions {
     /// Adds what the files of `security` say.
     mutating func apply(_ security: Security, adminToken: String?) {
@@ -138,6 +169,7 @@ extension GatewayOptions {
         allowsRemoteMembers = configuration.quorumTLS.isOn || configuration.quorumTLS.isInsecure
         cluster.dataDirectory = configuration.dataDirectory
         tick = configuration.timing.tick
+        clientPort = configuration.clients.port
         logDirectory = configuration.dataLogDirectory
         version = Aviary.version
         libraryVersions = [

@@ -24,6 +24,9 @@ struct Local: AsyncParsableCommand {
     @Option(help: "First port for elections.")
     var electionPort = 3888
 
+    @Option(help: "First port for ZooKeeper's clients; without it, they are not served.")
+    var clientPort: Int?
+
     @Option(help: "Use TLS, with a folder of `aviary certificates DIR --nodes node1,node2,…`.")
     var tls: String?
 
@@ -36,7 +39,7 @@ struct Local: AsyncParsableCommand {
         do {
             var ensemble = try LocalEnsemble(
                 nodes: nodes, root: data, httpPort: httpPort, quorumPort: quorumPort,
-                electionPort: electionPort)
+                electionPort: electionPort, clientPort: clientPort)
             if let tls { try ensemble.useTLS(from: tls) }
             try ensemble.prepare()
             stoppedAsAsked = try await ensemble.run(

@@ -12,6 +12,7 @@ struct LocalEnsemble: Equatable, Sendable {
         let httpPort: Int
         let quorumPort: Int
         let electionPort: Int
+        var clientPort: Int?
         /// The folder with the member's certificate; nil without TLS.
         var certificates: String?
 
@@ -27,21 +28,23 @@ struct LocalEnsemble: Equatable, Sendable {
     /// - Parameters:
     ///   - nodes: How many members, 1 to 9.
     ///   - root: The folder that contains the members' folders.
-    ///   - httpPort: The HTTP port of member 1. Each of the three ports of a further member is 1
+    ///   - httpPort: The HTTP port of member 1. Each port of a further member is 1
     ///     higher than that of the member before it.
     ///   - quorumPort: The port of member 1 for learners.
     ///   - electionPort: The port of member 1 for elections.
+    ///   - clientPort: The port of member 1 for ZooKeeper's clients; nil for none.
     /// - Throws: An error if `nodes` is not from 1 to 9.
     init(
         nodes: Int, root: String = "aviary-data/local", httpPort: Int = 7181,
-        quorumPort: Int = 2888, electionPort: Int = 3888
+        quorumPort: Int = 2888, electionPort: Int = 3888, clientPort: Int? = nil
     ) throws(LocalEnsembleError) {
         guard 1...9 ~= nodes else { throw .init("a local ensemble has 1 to 9 nodes, not \(nodes)") }
         self.root = root
         members = (1...nodes).map { id in
             Member(
                 id: id, folder: "\(root)/\(id)", httpPort: httpPort + id - 1,
-                quorumPort: quorumPort + id - 1, electionPort: electionPort + id - 1)
+                quorumPort: quorumPort + id - 1, electionPort: electionPort + id - 1,
+                clientPort: clientPort.map { $0 + id - 1 })
         }
     }
 
@@ -63,11 +66,11 @@ struct LocalEnsemble: Equatable, Sendable {
     ///   fails.
     func prepare() throws(LocalEnsembleError) {
         for member in members {
-            let ports = [
+            let ports: [(Int?, String)] = [
                 (member.httpPort, "HTTP"), (member.quorumPort, "quorum"),
-                (member.electionPort, "election"),
+                (member.electionPort, "election"), (member.clientPort, "client"),
             ]
-            for (port, purpose) in ports where !Loopback.isFree(port) {
+            for case (let port?, let purpose) in ports where !Loopback.isFree(port) {
                 throw .init(
                     "port \(port) (\(purpose), node \(member.id)) is in use: "
                         + "is an ensemble running already?")
@@ -106,6 +109,7 @@ struct LocalEnsemble: Equatable, Sendable {
         let servers = members.map {
             "server.\($0.id)=127.0.0.1:\($0.quorumPort):\($0.electionPort):participant\n"
         }
+        let clients = member.clientPort.map { "clientPort=\($0)\nclientPortAddress=127.0.0.1\n" }
         let tls = member.certificates.map {
             CertificatesCommand.settings(of: "node\(member.id)", in: $0)
         }
@@ -115,14 +119,17 @@ struct LocalEnsemble: Equatable, Sendable {
             http.port=\(member.httpPort)
             log.format=text
             reconfigEnabled=true
-            \(servers.joined())\(tls ?? "")
+            \(servers.joined())\(clients ?? "")\(tls ?? "")
             """
     }
 
     /// The text for the user when the ensemble is ready: the addresses, and commands to try.
     var welcome: String {
         let urls = members.map(\.url)
-        let addresses = members.map { "  node \($0.id)  \($0.url)" }.joined(separator: "\n")
+        let addresses = members.map { member in
+            "  node \(member.id)  \(member.url)"
+                + (member.clientPort.map { "  ZooKeeper's clients: 127.0.0.1:\($0)" } ?? "")
+        }.joined(separator: "\n")
         let curl =
             members[0].certificates.map { "curl --cacert \($0)/ca.pem --cert \($0)/admin.pem" }
             ?? "curl"

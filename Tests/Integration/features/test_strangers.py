@@ -473,11 +473,14 @@ def test_long_reads_do_not_end_a_leader(make_ensemble):
 
 
 def test_a_configuration_shared_with_zookeeper_servers_starts_with_one_warning(make_ensemble):
-    settings = {"clientPort": 2181, "maxClientCnxns": 60, "clientPortAddress": "127.0.0.1"}
-    node = make_ensemble(ALONE, settings=settings)[1]
+    node = make_ensemble(ALONE, settings={"maxClientCnxns": 60}, start=False)[1]
+    node.configure({"clientPort": node.seat.client})
+    node.start().wait_ready()
     warnings = [line for line in node.process.output().splitlines() if "warning" in line]
     assert len(warnings) == 1, warnings
-    assert "clientPort" in warnings[0] and "nothing listens" in warnings[0]
+    assert f"clientPort: listening only on 127.0.0.1:{node.seat.client}" in warnings[0]
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.2", node.seat.client))
 
 
 def test_no_header_is_slow_because_of_combining_marks(make_ensemble):

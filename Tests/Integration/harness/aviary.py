@@ -8,6 +8,7 @@ from pathlib import Path
 from .client import Client
 from .processes import Process
 from .waiting import eventually
+from .wire import ClientPort
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -42,7 +43,7 @@ def run(*arguments, cwd=None, timeout=30, env=None, wrapper=()):
     )
 
 
-class AviaryMember:
+class AviaryMember(ClientPort):
     """One member: `aviary serve --config FILE`, with everything it owns in one folder."""
 
     kind = "aviary"

@@ -33,9 +33,10 @@ class Ensemble:
     """Members 1 to N, by the kinds given: `["aviary", "java", "java"]`.
 
     `ensemble[2]` is member 2, of whichever kind. Nothing runs before `start()`.
+    With `client_ports`, Aviary's nodes serve ZooKeeper's clients too.
     """
 
-    def __init__(self, folder, kinds, settings=None, observers=()):
+    def __init__(self, folder, kinds, settings=None, observers=(), client_ports=False):
         self.folder = Path(folder)
         numbers = range(1, len(kinds) + 1)
         seats = {
@@ -43,7 +44,7 @@ class Ensemble:
             for number in numbers
         }
         lines = [
-            seats[number].server_line(with_client=kind == "java")
+            seats[number].server_line(with_client=client_ports or kind == "java")
             for number, kind in zip(numbers, kinds)
         ]
         self.members = {}

@@ -1,18 +1,17 @@
 """Apache ZooKeeper 3.8 of Debian's package, without its service."""
 
 import os
-import re
 import shutil
-import socket
 import subprocess
 from pathlib import Path
 
 from .processes import Process
 from .waiting import eventually
+from .wire import ClientPort
 
 # A client with these credentials may do everything.
 SUPER_USER = "super:test"
-_SUPER_DIGEST = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
+SUPER_DIGEST = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
 
 _JARS = Path("/usr/share/java")
 _NEEDED = [
@@ -39,7 +38,8 @@ def _class_path():
     return ":".join(present + sorted(str(jar) for jar in _JARS.glob("netty-*.jar")))
 
 
-def _java(*arguments, properties=None):
+def java_command(*arguments, properties=None, jars=()):
+    """Runs a class with ZooKeeper's jars, and with the further `jars` of Debian's packages."""
     settings = {"org.slf4j.simpleLogger.showDateTime": "true", **(properties or {})}
     return [
         "java",
@@ -48,12 +48,12 @@ def _java(*arguments, properties=None):
         "-XX:TieredStopAtLevel=1",
         *(f"-D{key}={value}" for key, value in settings.items()),
         "-cp",
-        _class_path(),
+        ":".join([_class_path(), *(str(_JARS / jar) for jar in jars)]),
         *(str(argument) for argument in arguments),
     ]
 
 
-class JavaServer:
+class JavaServer(ClientPort):
     """One server of the original, as a member of an ensemble or alone."""
 
     kind = "java"
@@ -69,12 +69,12 @@ class JavaServer:
         self.write_config(server_lines)
         self.process = Process(
             f"java {seat.id}",
-            _java(
+            java_command(
                 "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                 self.config,
                 properties={
                     "zookeeper.extendedTypesEnabled": "true",
-                    "zookeeper.DigestAuthenticationProvider.superDigest": _SUPER_DIGEST,
+                    "zookeeper.DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
                 },
             ),
             self.folder / "log",
@@ -121,20 +121,6 @@ class JavaServer:
     def kill(self):
         self.process.kill()
 
-    def four_letter_word(self, word):
-        """The answer to a four-letter word."""
-        with socket.create_connection(("127.0.0.1", self.seat.client), timeout=5) as connection:
-            connection.sendall(word.encode())
-            answer = b""
-            while chunk := connection.recv(65_536):
-                answer += chunk
-            return answer.decode()
-
-    def monitor(self):
-        """`mntr` as a dictionary of texts."""
-        lines = self.four_letter_word("mntr").splitlines()
-        return dict(line.split("\t", 1) for line in lines if "\t" in line)
-
     def role(self):
         """`leader`, `follower`, `observer` or `standalone`; None while it serves nobody."""
         try:
@@ -150,29 +136,9 @@ class JavaServer:
         eventually(self.ready, f"{self.process.name} is ready", timeout)
         return self
 
-    def last_zxid(self):
-        """The last transaction that it has applied, as a number."""
-        found = re.search(r"^Zxid: 0x([0-9a-f]+)$", self.four_letter_word("srvr"), re.MULTILINE)
-        return int(found.group(1), 16)
-
-    def digests(self):
-        """Digests of its tree by zxid, of the transactions 128, 256, … of an epoch."""
-        found = re.findall(
-            r"^([0-9a-f]+): (-?[0-9]+)$", self.four_letter_word("hash"), re.MULTILINE
-        )
-        return {int(zxid, 16): int(digest) % (1 << 64) for zxid, digest in found}
-
     def digest_mismatches(self):
         """How often a transaction led elsewhere than its leader or its log had said."""
         return int(self.monitor()["zk_digest_mismatches_count"])
-
-    def kazoo(self, **options):
-        """A started client of its own; the caller stops it."""
-        from kazoo.client import KazooClient
-
-        client = KazooClient(hosts=f"127.0.0.1:{self.seat.client}", timeout=10, **options)
-        client.start(timeout=30)
-        return client
 
 
 def log_records(file):
@@ -190,7 +156,7 @@ def snapshot_text(file, with_data=True):
 
 def _tool(main, *arguments):
     ended = subprocess.run(
-        _java(main, *arguments),
+        java_command(main, *arguments),
         capture_output=True,
         check=False,
         text=True,

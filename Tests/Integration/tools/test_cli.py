@@ -145,7 +145,6 @@ def test_help_names_every_command_and_the_keys():
     for flag in ("--config", "--http-port", "--data-dir", "--tick-time"):
         assert flag in text
     lines = {line.split()[0]: line for line in text.splitlines() if line.strip()}
-    assert "not served yet" in lines["--client-port"]
     assert "not supported yet" in lines["--oracle-path"]
     assert "only yes is supported" in lines["--force-sync"]
 

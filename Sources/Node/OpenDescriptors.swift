@@ -1,7 +1,7 @@
 internal import Glibc
 
 /// How many file descriptors this process has open, and how many it may have. Nil without `/proc`.
-func openDescriptors() -> (count: Int, limit: Int)? {
+package func openDescriptors() -> (count: Int, limit: Int)? {
     var limit = rlimit()
     guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0,
         let folder = opendir("/proc/self/fd")

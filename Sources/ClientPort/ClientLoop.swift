@@ -1,0 +1,166 @@
+import ClientProtocol
+import Jute
+import Logging
+import NIOCore
+import Node
+import PeerTransport
+import Synchronization
+import TLS
+import Zab
+import ZnodeTree
+
+/// Connects the sockets of ZooKeeper's clients with the `ClientService`, on the replica's thread.
+///
+/// A read is answered without a change of thread, and a write reaches the leader in the same turn
+/// of the event loop. The service gets the thread only for short times, so clients cannot keep the
+/// node from talking to the other members.
+final class ClientLoop: ReplicaCompanion {
+    let service: ClientService
+    let thread: ReplicaThread
+    private let port: ClientPort
+    private var listeners: [ListeningSocket] = []
+    private var sockets: [Int: ClientSocket] = [:]
+    private var ticker: RepeatedTask?
+    /// While this is not nil, the service waits for its next time slice.
+    private var pause: Scheduled<Void>?
+    private var retry: Scheduled<Void>?
+    /// How long the last time slice took.
+    private var lastSlice = TimeAmount.zero
+    private var warnings: [ClientService.Trouble: Throttle] = [:]
+
+    private static let slice = TimeAmount.milliseconds(5)
+
+    init(_ port: ClientPort, on thread: ReplicaThread) {
+        self.port = port
+        self.thread = thread
+        service = ClientService(
+            thread.replica, options: port.settings.options, random: SystemRandomNumberGenerator())
+        service.onTrouble = { [unowned self] trouble, address in
+            // Strangers can cause any number of these warnings.
+            guard warnings[trouble, default: Throttle()].isDue(after: .seconds(10)) else { return }
+            port.logger.warning("closing the connection of client \(address): \(trouble.rawValue)")
+        }
+        let startedAt = thread.now
+        service.answerWord = { [unowned service] word in
+            FourLetterWords(
+                service: service, thread: thread, settings: port.settings, startedAt: startedAt
+            ).answer(word)
+        }
+    }
+
+    func start() -> EventLoopFuture<Void> {
+        let (eventLoop, settings) = (thread.eventLoop, port.settings)
+        let bound = NIOLoopBound(self, eventLoop: eventLoop)
+        let interval = TimeAmount.milliseconds(500)
+        ticker = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
+            bound.value.tick()
+        }
+        let opened = [
+            settings.plain.map { listen(on: $0, isSecure: false) },
+            settings.secure.map { listen(on: $0, isSecure: true) },
+        ]
+        return .andAllSucceed(opened.compactMap(\.self), on: eventLoop)
+    }
+
+    private func listen(on address: HostPort, isSecure: Bool) -> EventLoopFuture<Void> {
+        let tls = isSecure || port.settings.unifiesPorts ? port.settings.tls : nil
+        let listener = ListeningSocket(
+            eventLoop: thread.eventLoop, tls: tls, acceptsPlain: !isSecure, logger: port.logger
+        ) { [weak self] channel in
+            guard let self, ticker != nil else { throw ChannelError.ioOnClosedChannel }
+            try accept(channel, certificate: tls == nil ? nil : try channel.peerCertificate())
+        }
+        listeners.append(listener)
+        let promise = thread.eventLoop.makePromise(of: Void.self)
+        listener.open(on: PeerAddress(address), attempts: 1, retryDelay: .zero) { [port] result in
+            if case .success(let bound) = result {
+                port.logger.info(
+                    "serving ZooKeeper's clients on \(bound)\(isSecure ? ", with TLS" : "")")
+            }
+            promise.completeWith(result.map { _ in }.mapError { $0 })
+        }
+        return promise.futureResult
+    }
+
+    private func accept(_ channel: any Channel, certificate: Certificate?) throws {
+        guard let remote = channel.remoteAddress, var host = remote.ipAddress else {
+            throw ChannelError.unknownLocalAddress
+        }
+        // An IPv6 socket shows an IPv4 client with this prefix.
+        if host.hasPrefix("::ffff:"), host.contains(".") { host.removeFirst(7) }
+        let address = HostPort(host: host, port: remote.port ?? 0)
+        // ACLs from ZooKeeper have Java's spelling, and those from HTTP clients have the other one.
+        let spellings = Set([certificate?.subjectInJava, certificate?.subject].compactMap(\.self))
+        let subjects = spellings.filter { !$0.isEmpty }.sorted()
+        guard let connection = service.accept(from: address, subjects: subjects, now: thread.now)
+        else {
+            return channel.close(promise: nil)
+        }
+        sockets[connection.number] = try ClientSocket(channel, connection, loop: self)
+    }
+
+    private func tick() {
+        service.tick(now: thread.now)
+        thread.wake()
+        var counts = ClientPortCounts()
+        (counts.connections, counts.watches) = (service.connectionCount, service.watchCount)
+        (counts.packets, counts.memoryBytes) = (service.receivedPackets, service.memoryBytes)
+        port.published.withLock { [counts] in $0 = counts }
+    }
+
+    // MARK: ReplicaCompanion
+
+    func applied(_ result: TxnResult) { service.applied(result, now: thread.now) }
+
+    func stateReplaced() { service.closeSessions() }
+
+    func statusChanged() { service.updateMode(now: thread.now) }
+
+    func work() {
+        guard pause == nil, service.hasWork || service.hasStalledWrites else { return }
+        service.delaysWrites = thread.isDiskBehind
+        service.retryWrites()
+        let start = NIODeadline.now()
+        var time = start
+        while service.hasWork, time - start < Self.slice {
+            service.serveNext(now: Milliseconds(time.uptimeNanoseconds / 1_000_000))
+            time = .now()
+        }
+        lastSlice = time - start
+    }
+
+    func flush() {
+        service.flush { connection, bytes in
+            let socket = sockets[connection.number]
+            if connection.isClosed { sockets[connection.number] = nil }
+            return socket?.send(bytes) ?? 0
+        }
+        // The event loop looks at its sockets only when no task is due. So the next slice must not
+        // be due at once.
+        if service.hasWork, pause == nil {
+            let length = TimeAmount.nanoseconds(max(200_000, lastSlice.nanoseconds / 16))
+            pause = wake(in: length) { $0.pause = nil }
+        }
+        if service.hasStalledWrites, retry == nil {
+            retry = wake(in: .milliseconds(10)) { $0.retry = nil }
+        }
+    }
+
+    private func wake(
+        in delay: TimeAmount, after action: @escaping (ClientLoop) -> Void
+    ) -> Scheduled<Void> {
+        thread.eventLoop.assumeIsolated().scheduleTask(in: delay) { [self] in
+            action(self)
+            thread.wake()
+        }
+    }
+
+    func stop() {
+        ticker.take()?.cancel()
+        for listener in exchange(&listeners, with: []) { listener.close() }
+        for connection in service.allConnections { service.close(connection) }
+        flush()
+        pause.take()?.cancel()
+        retry.take()?.cancel()
+    }
+}

@@ -1,0 +1,51 @@
+package import ClientProtocol
+package import Jute
+package import Logging
+import NIOCore
+package import Node
+import PeerTransport
+import Synchronization
+package import TLS
+
+/// The ports for ZooKeeper's clients. They close when their node stops. Any thread may use this
+/// object.
+package final class ClientPort: Sendable {
+    package struct Settings: Sendable {
+        /// The addresses of the port without TLS and of the port with TLS.
+        package var plain: HostPort?
+        package var secure: HostPort?
+        package var tls: TLSProfile?
+        /// Whether the plain port also accepts TLS.
+        package var unifiesPorts = false
+        /// The four-letter words that are answered; `*` for all.
+        package var words: Set<String> = []
+        /// Aviary's version.
+        package var version = ""
+        package var options = ClientOptions()
+
+        package init() {}
+    }
+
+    let settings: Settings
+    let logger: Logger
+    let published = Mutex(ClientPortCounts())
+
+    package init(_ settings: Settings, logger: Logger) {
+        self.settings = settings
+        self.logger = logger
+    }
+
+    /// At most half a second old.
+    package var counts: ClientPortCounts { published.withLock { $0 } }
+
+    /// Opens the ports. Must be called before the node starts.
+    ///
+    /// - Throws: `BindError` if a port is not available.
+    package func start(on node: Node) async throws {
+        try await node.onReplicaThread { thread in
+            let loop = ClientLoop(self, on: thread)
+            thread.add(loop)
+            return loop.start()
+        }.get()
+    }
+}

@@ -1,0 +1,93 @@
+import ClientProtocol
+import NIOCore
+import Node
+
+/// The socket of one client. It passes bytes on, and stops reading while the service has enough.
+final class ClientSocket: ChannelDuplexHandler {
+    typealias InboundIn = ByteBuffer
+    typealias OutboundIn = ByteBuffer
+
+    private let channel: any Channel
+    private let connection: ClientConnection
+    /// Nil after the service has closed the connection.
+    private var loop: ClientLoop?
+    /// Whether NIO has asked to read, and this handler has not allowed it yet.
+    private var isReadDue = false
+
+    /// How long a closed connection waits until its client has read the last bytes.
+    private static let lingerTime = TimeAmount.seconds(2)
+
+    /// - Throws: An error of NIO if the channel is already closed.
+    init(_ channel: any Channel, _ connection: ClientConnection, loop: ClientLoop) throws {
+        self.channel = channel
+        self.connection = connection
+        self.loop = loop
+        // `echo stat | nc` closes its direction before it reads the answer.
+        try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
+        try channel.pipeline.syncOperations.addHandler(self)
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard let loop else { return }
+        unwrapInboundIn(data).withUnsafeReadableBytes {
+            loop.service.receive($0, on: connection, now: loop.thread.now)
+        }
+        loop.thread.wake()
+    }
+
+    func read(context: ChannelHandlerContext) {
+        if connection.wantsInput { context.read() } else { isReadDue = true }
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if case ChannelEvent.inputClosed = event { endInput() }
+    }
+
+    func channelInactive(context: ChannelHandlerContext) {
+        loop?.service.note(unsentBytes: 0, on: connection)
+        endInput()
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        // Clients reset their connections all the time, so this is not worth a message.
+        context.close(promise: nil)
+    }
+
+    func channelWritabilityChanged(context: ChannelHandlerContext) {
+        guard channel.isWritable else { return }
+        loop?.service.note(unsentBytes: 0, on: connection)
+        loop?.thread.wake()
+    }
+
+    private func endInput() {
+        loop?.service.inputEnded(on: connection)
+        loop?.thread.wake()
+    }
+
+    /// Sends the connection's output, and follows the connection's state.
+    ///
+    /// - Returns: How many bytes the kernel has not accepted yet; 0 if they are few.
+    func send(_ bytes: [UInt8]) -> Int {
+        if connection.isClosed {
+            close(after: bytes)
+            return 0
+        }
+        if !bytes.isEmpty { channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil) }
+        if connection.wantsInput, exchange(&isReadDue, with: false) { channel.read() }
+        guard channel.isActive, !channel.isWritable else { return 0 }
+        // The option can be read unless the channel is closed, and then nothing waits.
+        return (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+    }
+
+    private func close(after bytes: [UInt8]) {
+        loop = nil
+        if connection.discardsOutput { return channel.close(promise: nil) }
+        let deadline = channel.eventLoop.scheduleTask(in: Self.lingerTime) { [channel] in
+            channel.close(promise: nil)
+        }
+        channel.writeAndFlush(ByteBuffer(bytes: bytes)).whenComplete { [channel] _ in
+            deadline.cancel()
+            channel.close(promise: nil)
+        }
+    }
+}

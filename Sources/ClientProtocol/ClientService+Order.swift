@@ -1,0 +1,262 @@
+import DequeModule
+import Jute
+import Replica
+package import Zab
+package import ZnodeTree
+
+// Keeps the requests of each connection in order. Writes go to the leader at once, many at a time.
+// Any other request sees exactly the writes that came before it on its connection: it waits in the
+// queue, and is answered when the last of them is applied.
+extension ClientService {
+    private static let requestsInTurn = 128
+    private static let comparisonsInTurn = 4_096
+    private static let longestQueue = 1_000
+    /// Large writes wait while the writes in progress have `mostOutstandingBytes`. Otherwise they
+    /// could fill the connections between the members.
+    private static let largeWriteBytes = 16 << 10
+    private static let mostOutstandingBytes = 4 << 20
+
+    var hasRoomForLargeWrite: Bool { outstandingBytes < Self.mostOutstandingBytes }
+
+    func serveRequests(of connection: ClientConnection, _ now: Milliseconds) throws(JuteError) {
+        connection.comparisons = 0
+        for _ in 0..<Self.requestsInTurn {
+            guard case .open = connection.stage else { return }
+            guard connection.hasRoomForReplies else { return connection.waitsForSocket = true }
+            guard let request = try nextRequest(of: connection, now) else { return }
+            guard begin(request, on: connection, now) else {
+                if !connection.isClosed { connection.held = request }
+                return
+            }
+            if !request.isQuick || connection.comparisons > Self.comparisonsInTurn { break }
+        }
+        makeReady(connection)
+    }
+
+    private func nextRequest(
+        of connection: ClientConnection, _ now: Milliseconds
+    ) throws(JuteError) -> Request? {
+        if let request = connection.held.take() { return request }
+        guard let packet = try connection.input.takePacket() else { return nil }
+        countReceived(on: connection)
+        hear(connection, now)
+        return try Request(packet)
+    }
+
+    /// - Returns: False if the request must wait. The connection then gets another turn when the
+    ///   reason is gone.
+    private func begin(
+        _ request: Request, on connection: ClientConnection, _ now: Milliseconds
+    ) -> Bool {
+        switch request.body {
+        case .auth(let scheme, let credentials):
+            authenticate(connection, xid: request.xid, scheme: scheme, credentials: credentials)
+        case .sasl(let token):
+            authenticate(connection, xid: request.xid, saslToken: token)
+        case _ where lacksRequiredIdentity(connection):
+            fail(connection, xid: request.xid, with: .authRequired)
+        case .local(let local):
+            return begin(local, request, on: connection, now)
+        case .write(let operation):
+            return begin(operation, request, on: connection, now)
+        case .sync(let path):
+            return sync(path, request, on: connection, now)
+        case .unknown:
+            guard connection.queue.isEmpty else { return false }
+            connection.output.reply(request.xid, zxid: Zxid(rawValue: -1), error: .unimplemented)
+            close(connection)
+        }
+        return true
+    }
+
+    private func begin(
+        _ local: LocalRequest, _ request: Request, on connection: ClientConnection,
+        _ now: Milliseconds
+    ) -> Bool {
+        if connection.queue.isEmpty {
+            let zxid = answer(local, xid: request.xid, as: connection.identities, on: connection)
+            countReply(request.xid, request.code, zxid, since: now, on: connection, now)
+            return true
+        }
+        // A request in the queue cannot wait for a turn or for the socket, because the next write
+        // would overtake it. So only quick requests with small replies join the queue.
+        guard request.isQuick, connection.queue.count < Self.longestQueue,
+            let replyBytes = expectedReplyBytes(local)
+        else { return false }
+        let bytes =
+            request.sizeBytes + max(replyBytes, connection.largestWrite)
+            + comparedBytes(for: local, as: connection.identities)
+        guard connection.queueBytes + bytes <= ClientConnection.windowBytes else { return false }
+        enqueue(request, .turn(local, connection.identities), bytes: bytes, on: connection, now)
+        return true
+    }
+
+    private func begin(
+        _ operation: Operation, _ request: Request, on connection: ClientConnection,
+        _ now: Milliseconds
+    ) -> Bool {
+        if mode == .readOnly, request.code == .closeSession {
+            connection.output.reply(request.xid, zxid: lastZxid, error: .ok)
+            close(connection)
+            return true
+        }
+        let refusal = refusal(
+            of: operation, requestBytes: request.sizeBytes, as: connection.identities)
+        if let refusal { return begin(refusal, request, on: connection, now) }
+        // A follower sends the identities with each write.
+        let bytes = request.sizeBytes + connection.identities.sizeBytes
+        guard hasRoom(forWriteOf: bytes, on: connection) else { return false }
+        let cxid = replica.relay(
+            operation, session: connection.session, identities: connection.identities, now: now)
+        guard let cxid, !connection.isClosed else {
+            close(connection)
+            return true
+        }
+        let parts =
+            if case .multi(let all) = operation { all.map(\.code) } else { [OperationCode]() }
+        enqueue(request, .transaction(cxid: cxid, parts: parts), bytes: bytes, on: connection, now)
+        if request.code == .closeSession { connection.stage = .closing }
+        return true
+    }
+
+    private func hasRoom(forWriteOf bytes: Int, on connection: ClientConnection) -> Bool {
+        if delaysWrites || (bytes >= Self.largeWriteBytes && !hasRoomForLargeWrite) {
+            if !exchange(&connection.isStalled, with: true) { stalled.append(connection) }
+            return false
+        }
+        return connection.queue.isEmpty
+            || (outstandingWrites < options.mostOutstandingWrites
+                && connection.queue.count < Self.longestQueue
+                && connection.queueBytes < 4 * ClientConnection.windowBytes)
+    }
+
+    /// Answers a sync when the tree has all writes that any node had acknowledged when it came.
+    private func sync(
+        _ path: [UInt8]?, _ request: Request, on connection: ClientConnection, _ now: Milliseconds
+    ) -> Bool {
+        if mode == .readOnly { return begin(.refused(.notReadOnly), request, on: connection, now) }
+        guard connection.queue.isEmpty, !connection.isSyncing else { return false }
+        if connection.input.position <= connection.syncedThrough {
+            let zxid = lastZxid
+            connection.output.reply(request.xid, zxid: zxid) { $0.write(buffer: path) }
+            countReply(
+                request.xid, request.code, zxid, since: connection.heardAt, on: connection, now)
+            return true
+        }
+        connection.isSyncing = true
+        // One confirmation is enough for all syncs that have arrived before it begins.
+        let received = connection.input.position + connection.input.count
+        let waiter = OnReplicaThread(service: self, connection: connection)
+        replica.linearize(deadline: now + Int64(connection.timeoutMs), now: now) { outcome in
+            guard outcome == .ready else { return waiter.close() }
+            waiter.connection.isSyncing = false
+            waiter.connection.syncedThrough = received
+            waiter.service?.makeReady(waiter.connection)
+        }
+        return false
+    }
+
+    /// `@unchecked Sendable` is correct, because the replica calls completions on its own thread.
+    private struct OnReplicaThread: @unchecked Sendable {
+        weak var service: ClientService?
+        let connection: ClientConnection
+
+        func close() { service?.close(connection) }
+    }
+
+    // MARK: The queue
+
+    private func enqueue(
+        _ request: Request, _ reason: ClientConnection.Waiting.Reason, bytes: Int,
+        on connection: ClientConnection, _ now: Milliseconds
+    ) {
+        connection.queue.append(
+            .init(
+                xid: request.xid, code: request.code, reason: reason, sizeBytes: bytes, since: now)
+        )
+        connection.queueBytes += bytes
+        guard case .transaction = reason else { return }
+        connection.largestWrite = max(connection.largestWrite, bytes)
+        outstandingWrites += 1
+        outstandingBytes += bytes
+    }
+
+    /// Removes the first request from the queue.
+    func takeWaiting(of connection: ClientConnection) -> ClientConnection.Waiting? {
+        guard let first = connection.queue.popFirst() else { return nil }
+        connection.queueBytes -= first.sizeBytes
+        if connection.queue.isEmpty { connection.largestWrite = 0 }
+        if case .transaction = first.reason {
+            outstandingWrites -= 1
+            outstandingBytes -= first.sizeBytes
+        }
+        return first
+    }
+
+    /// Must be called for each transaction, right after it is applied.
+    package func applied(_ result: TxnResult, now: Milliseconds) {
+        if watches.count > 0 { fireWatches(for: result) }
+        guard let connection = bySession[result.header.session] else { return }
+        let hasEnded = result.header.type == .closeSession
+        if case .opening(let handshake, let cxid) = connection.stage {
+            guard hasEnded || cxid == result.header.cxid else { return }
+            let error = hasEnded ? .sessionExpired : result.error
+            return finish(handshake, on: connection, with: error, now)
+        }
+        if let first = connection.queue.first,
+            case .transaction(let cxid, let parts) = first.reason,
+            hasEnded ? first.code == .closeSession : cxid == result.header.cxid
+        {
+            // The client has given up this connection, or must connect again to own its session.
+            if result.error == .sessionMoved { return close(connection) }
+            _ = takeWaiting(of: connection)
+            connection.output.reply(first.xid, zxid: result.zxid) { body throws(ErrorCode) in
+                try body.write(result, of: first.code, parts: parts)
+            }
+            countReply(first.xid, first.code, result.zxid, since: first.since, on: connection, now)
+            answerWaiting(of: connection, now)
+        }
+        if hasEnded { close(connection) }
+    }
+
+    /// Answers the requests that have waited only for the write that was just applied.
+    private func answerWaiting(of connection: ClientConnection, _ now: Milliseconds) {
+        noteChange(of: connection)
+        var compared = 0
+        while case .turn(let local, let identities)? = connection.queue.first?.reason,
+            let first = takeWaiting(of: connection)
+        {
+            // The znodes or their ACLs have grown since these reads joined the queue.
+            guard connection.output.bytes.count + compared < 8 * ClientConnection.windowBytes else {
+                return close(connection, because: .replies)
+            }
+            compared += comparedBytes(for: local, as: identities)
+            let zxid = answer(local, xid: first.xid, as: identities, on: connection)
+            countReply(first.xid, first.code, zxid, since: first.since, on: connection, now)
+            noteChange(of: connection)
+        }
+        if connection.held != nil || connection.hasInputEnded { makeReady(connection) }
+    }
+
+    // MARK: Statistics
+
+    func countReceived(on connection: ClientConnection) {
+        receivedPackets += 1
+        connection.statistics.received += 1
+        statistics.received += 1
+    }
+
+    func countSent(on connection: ClientConnection) {
+        connection.statistics.sent += 1
+        statistics.sent += 1
+    }
+
+    private func countReply(
+        _ xid: Int32, _ code: OperationCode, _ zxid: Zxid, since: Milliseconds,
+        on connection: ClientConnection, _ now: Milliseconds
+    ) {
+        connection.lastReply = (xid, code, zxid, now)
+        connection.statistics.replied(after: now - since)
+        statistics.replied(after: now - since)
+    }
+}

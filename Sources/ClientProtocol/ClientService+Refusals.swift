@@ -1,0 +1,57 @@
+import Jute
+import Replica
+import Zab
+import ZnodeTree
+
+// Writes that the leader must not get.
+extension ClientService {
+    /// The reply to such a write; nil for other writes.
+    func refusal(
+        of operation: Operation, requestBytes: Int, as identities: [Identity]
+    ) -> LocalRequest? {
+        if mode == .readOnly { return .refused(.notReadOnly) }
+        if replica.refusesGrowth, operation.grows { return .refused(.noSpace) }
+        // An Aviary leader checks the ACLs. A ZooKeeper leader would log a transaction of any size,
+        // and could not read it again.
+        let checksACLs = !replica.status.isLedByAviary
+        var txnBytes = requestBytes
+        func check(_ part: Operation) throws(ErrorCode) {
+            try Self.checkPathAndData(of: part)
+            guard checksACLs, let acl = part.acl else { return }
+            txnBytes += try AccessPolicy.resolve(acl, for: identities).sizeBytes - acl.sizeBytes
+        }
+        guard case .multi(let parts) = operation else {
+            do { try check(operation) } catch { return .refused(error) }
+            return nil
+        }
+        for (index, part) in parts.enumerated() {
+            do { try check(part) } catch {
+                return .refusedMulti(error, index: index, count: parts.count)
+            }
+            if txnBytes > PacketInput.longestPacket { return .refused(.marshallingError) }
+        }
+        return nil
+    }
+
+    private static func checkPathAndData(of operation: Operation) throws(ErrorCode) {
+        // Not even the super user may change Aviary's own znodes.
+        if operation.path?.isAtOrBelow(SystemPath.aviary) == true { throw .noAuth }
+        switch operation {
+        case .create(let create) where Quotas.stopsZooKeeper(create.path, create.data):
+            throw .badArguments
+        case .setData(let path, let data, _) where Quotas.stopsZooKeeper(path, data):
+            throw .badArguments
+        default: break
+        }
+    }
+}
+
+extension Operation {
+    fileprivate var acl: [ACL]? {
+        switch self {
+        case .create(let create): create.acl
+        case .setACL(_, let acl, _): acl
+        default: nil
+        }
+    }
+}

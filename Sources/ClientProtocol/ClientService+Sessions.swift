@@ -1,0 +1,114 @@
+import Jute
+import Replica
+import Zab
+import ZnodeTree
+
+// The beginning of a connection: a four-letter word, or the handshake that opens a session.
+extension ClientService {
+    /// A real handshake has 45 bytes.
+    private static let longestHandshake = 1 << 10
+    /// A busy connection renews its session only once in this time, but for this much longer.
+    private static let renewalPauseMs: Int32 = 50
+
+    func greet(_ connection: ClientConnection, _ now: Milliseconds) throws(JuteError) {
+        if let first = connection.input.nextLength, first > PacketInput.longestPacket {
+            let letters = [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: first >> $0) }
+            guard let text = String(ascii: letters).flatMap(answerWord) else { throw .badValue }
+            connection.output.write(raw: Array(text.utf8))
+            return close(connection)
+        }
+        guard let packet = try connection.input.takePacket(longest: Self.longestHandshake) else {
+            return
+        }
+        countReceived(on: connection)
+        connection.heardAt = now
+        var handshake = try Handshake(packet)
+        guard mode != .unavailable, mode != .readOnly || handshake.acceptsReadOnly == true else {
+            return close(connection)
+        }
+        // A client that has given up may use its session on another node by now.
+        guard !connection.hasInputEnded || connection.input.hasPacket else {
+            return close(connection)
+        }
+        // The client must never see an older state than before. It will try another node.
+        guard handshake.lastZxid <= lastZxid else { return close(connection, because: .ahead) }
+        let bounds = options.sessionTimeoutMs
+        handshake.timeoutMs = min(max(handshake.timeoutMs, bounds.lowerBound), bounds.upperBound)
+        open(connection, handshake, now)
+    }
+
+    private func open(_ connection: ClientConnection, _ asked: Handshake, _ now: Milliseconds) {
+        var handshake = asked
+        let isNew = asked.session == .none
+        if isNew {
+            handshake.session = replica.newSessionID(isSigned: false)
+            handshake.password = handshake.session.zookeeperPassword
+        } else if !asked.session.has(password: asked.password, secrets: replica.served.secrets) {
+            return refuse(handshake, on: connection)
+        }
+        let session = handshake.session
+        if let earlier = bySession.updateValue(connection, forKey: session) { close(earlier) }
+        (connection.session, connection.timeoutMs) = (session, handshake.timeoutMs)
+        if mode == .readOnly {
+            // Only this node knows a read-only session. A session of the ensemble is not served,
+            // because its client would not learn that it expires.
+            let isOwn = session.rawValue >> 56 & 0xFF == replica.peer.state.id && !exists(session)
+            return isOwn ? confirm(handshake, on: connection, now) : close(connection)
+        }
+        let cxid =
+            isNew
+            ? replica.relay(
+                .createSession(timeoutMs: handshake.timeoutMs), session: session, identities: [],
+                now: now)
+            : replica.takeOver(session, now: now)
+        guard let cxid, !connection.isClosed else { return close(connection) }
+        connection.stage = .opening(handshake, cxid: cxid)
+    }
+
+    /// Called when the transaction that a handshake has waited for is applied.
+    func finish(
+        _ handshake: Handshake, on connection: ClientConnection, with error: ErrorCode,
+        _ now: Milliseconds
+    ) {
+        switch error {
+        case .sessionExpired: refuse(handshake, on: connection)
+        // `noAuth` comes from the check of the root that `Replica.takeOver` may send.
+        case .ok, .noAuth: confirm(handshake, on: connection, now)
+        default: close(connection)
+        }
+    }
+
+    private func exists(_ session: SessionID) -> Bool {
+        replica.served.read { $0.timeout(of: session) != nil }
+    }
+
+    private func confirm(
+        _ handshake: Handshake, on connection: ClientConnection, _ now: Milliseconds
+    ) {
+        handshake.writeReply(isReadOnly: mode == .readOnly, to: &connection.output)
+        countSent(on: connection)
+        connection.stage = .open
+        hear(connection, now)
+        makeReady(connection)
+        noteChange(of: connection)
+    }
+
+    /// Tells a client that its session has expired.
+    func refuse(_ handshake: Handshake, on connection: ClientConnection) {
+        var reply = handshake
+        reply.expire()
+        reply.writeReply(isReadOnly: mode == .readOnly, to: &connection.output)
+        close(connection)
+    }
+
+    /// Keeps an open connection and its session alive.
+    func hear(_ connection: ClientConnection, _ now: Milliseconds) {
+        connection.heardAt = now
+        let pause = Self.renewalPauseMs
+        if let last = connection.renewedAt, now - last < pause { return }
+        guard mode != .readOnly else { return }
+        connection.renewedAt = now
+        let timeoutMs = Int32(clamping: Int64(connection.timeoutMs) + Int64(pause))
+        replica.renew(connection.session, for: timeoutMs, now: now)
+    }
+}

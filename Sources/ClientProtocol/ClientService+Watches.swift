@@ -1,0 +1,60 @@
+import Jute
+import ZnodeTree
+
+extension ClientService {
+    /// Sends the notifications for the changes of a transaction.
+    func fireWatches(for result: TxnResult) {
+        var access: [ClientConnection: RememberedAccess] = [:]
+        func fire(_ event: WatchEvent, on path: ZnodePath, _ acl: [ACL]) {
+            for connection in watches.fire(event, on: path) where !connection.isClosed {
+                let mayRead =
+                    acl == ACL.open
+                    || access[connection, default: RememberedAccess(for: connection.identities)]
+                        .allows(.read, by: acl)
+                if mayRead { notify(connection, event, path, zxid: result.zxid) }
+                noteChange(of: connection)
+            }
+        }
+        for change in result.changes {
+            switch change.kind {
+            case .created: fire(.created, on: change.path, change.znode.acl)
+            case .deleted: fire(.deleted, on: change.path, change.znode.acl)
+            case .dataChanged: fire(.dataChanged, on: change.path, change.znode.acl)
+            case .aclChanged: break
+            }
+            if let parent = change.parent, let path = change.path.parent {
+                fire(.childrenChanged, on: path, parent.acl)
+            }
+        }
+    }
+
+    /// Sets the watches of an earlier connection again. A watch that fires only once fires now if
+    /// its znode has changed since then.
+    func restore(_ earlier: EarlierWatches, in tree: DataTree, on connection: ClientConnection) {
+        func restore(_ paths: [ZnodePath], _ modes: WatchModes, missed: (Stat?) -> WatchEvent?) {
+            for path in paths {
+                if let event = missed(tree.stat(of: path)) {
+                    notify(connection, event, path, zxid: nil)
+                } else {
+                    watches.add(modes, on: path, for: connection)
+                }
+            }
+        }
+        restore(earlier.data, .data) { stat in
+            stat.map { $0.mzxid > earlier.zxid ? .dataChanged : nil } ?? .deleted
+        }
+        restore(earlier.exists, .data) { stat in stat == nil ? nil : .created }
+        restore(earlier.children, .children) { stat in
+            stat.map { $0.pzxid > earlier.zxid ? .childrenChanged : nil } ?? .deleted
+        }
+        restore(earlier.persistent, .persistent) { _ in nil }
+        restore(earlier.recursive, .recursive) { _ in nil }
+    }
+
+    private func notify(
+        _ connection: ClientConnection, _ event: WatchEvent, _ path: ZnodePath, zxid: Zxid?
+    ) {
+        connection.output.notification(event, path, zxid: zxid)
+        countSent(on: connection)
+    }
+}

@@ -1,0 +1,291 @@
+import DequeModule
+package import Jute
+package import Replica
+package import Zab
+import ZnodeTree
+
+/// Serves ZooKeeper's clients on one node. It takes bytes from connections, and gives bytes back.
+/// It has no socket, thread or clock.
+///
+/// Used only on the replica's thread, so no transaction is applied during a read. This is why a
+/// client always gets the notification of a change before a reply that shows the change.
+///
+/// The owner passes in what has happened (`accept`, `receive`, `applied`, `updateMode`), then calls
+/// `serveNext` as long as it has time, and then `flush`.
+///
+/// - Source: docs/internals/client-protocol.md.
+package final class ClientService {
+    package enum Mode: Equatable, Sendable {
+        case unavailable
+        /// There is no leader. Clients that accept old data may read.
+        case readOnly
+        /// The node follows or leads in this epoch.
+        case serving(Epoch)
+    }
+
+    /// Why the service has closed a connection, if the operator should know.
+    package enum Trouble: String, Sendable {
+        case tooManyConnections = "there are too many connections (maxCnxns)"
+        case tooManyFromAddress =
+            "there are too many connections from this address (maxClientCnxns)"
+        case memory = "its requests, replies and watches need the most memory (clients.memory.max)"
+        case replies = "the znodes or ACLs of its waiting reads have become much larger"
+        case malformed = "it has sent a malformed or too large packet, or an unknown word"
+        case ahead = "it has seen a later transaction than this node has"
+        case authentication = "its authentication has failed"
+    }
+
+    let replica: Replica
+    let options: ClientOptions
+    var random: any RandomNumberGenerator
+
+    package private(set) var mode = Mode.unavailable
+    /// When the node lost its leader; nil if it has one, or has never had one.
+    private var leaderLostAt: Milliseconds?
+
+    private var connections: [Int: ClientConnection] = [:]
+    private var countByHost: [String: Int] = [:]
+    private var lastNumber = 0
+    var bySession: [SessionID: ClientConnection] = [:]
+    var watches = WatchTable()
+
+    /// Connections that may have a request that can begin. They take turns.
+    private var ready: Deque<ClientConnection> = []
+    /// Connections whose next write waits for room on the node.
+    var stalled: [ClientConnection] = []
+    /// Connections that the next `flush` reports.
+    private var changed: [ClientConnection] = []
+
+    /// The writes that wait for their transactions.
+    package internal(set) var outstandingWrites = 0
+    var outstandingBytes = 0
+    package private(set) var memoryBytes = 0
+    package internal(set) var statistics = PacketStatistics()
+    /// Unlike `statistics`, this count is never reset.
+    package internal(set) var receivedPackets = 0
+    package internal(set) var failedAuthentications = 0
+
+    /// Whether new writes must wait, because the node's disk is behind. The owner sets this.
+    package var delaysWrites = false
+    /// Returns the answer to a four-letter word; nil if there is no such word.
+    package var answerWord: (String) -> String? = { _ in nil }
+    package var onTrouble: (Trouble, HostPort) -> Void = { _, _ in }
+
+    /// How long a connection may stay without a session.
+    private static let greetingMs: Milliseconds = 10_000
+
+    package init(_ replica: Replica, options: ClientOptions, random: any RandomNumberGenerator) {
+        self.replica = replica
+        self.options = options
+        self.random = random
+    }
+
+    // MARK: What happens on sockets
+
+    /// Adds a new connection.
+    ///
+    /// - Parameters:
+    ///   - address: The client's IP address and port.
+    ///   - subjects: Each spelling of the subject of the client's certificate, if it was checked.
+    ///   - now: The time.
+    /// - Returns: Nil if there are too many connections. The socket must then be closed.
+    package func accept(
+        from address: HostPort, subjects: [String] = [], now: Milliseconds
+    ) -> ClientConnection? {
+        let fromHost = countByHost[address.host, default: 0]
+        let isFull = connections.count >= options.mostConnections
+        guard !isFull, fromHost < options.mostConnectionsPerAddress ?? .max else {
+            onTrouble(isFull ? .tooManyConnections : .tooManyFromAddress, address)
+            return nil
+        }
+        let identities =
+            [Identity(scheme: "ip", id: address.host)]
+            + subjects.map { Identity(scheme: "x509", id: $0) }
+        lastNumber += 1
+        let connection = ClientConnection(
+            number: lastNumber, address: address, identities: identities, now: now)
+        connections[lastNumber] = connection
+        countByHost[address.host] = fromHost + 1
+        return connection
+    }
+
+    package func receive(
+        _ bytes: UnsafeRawBufferPointer, on connection: ClientConnection, now: Milliseconds
+    ) {
+        guard !connection.isClosed else { return }
+        // The client lives, even if its packets must wait behind notifications or a write.
+        if case .open = connection.stage { hear(connection, now) }
+        connection.input.append(bytes)
+        makeReady(connection)
+        noteChange(of: connection)
+    }
+
+    /// Called when the client will send nothing more. The connection is closed when its complete
+    /// requests are answered, because some clients do not wait for the end of their session.
+    package func inputEnded(on connection: ClientConnection) {
+        connection.hasInputEnded = true
+        makeReady(connection)
+    }
+
+    /// Called when the number of bytes has changed that the socket has not accepted yet.
+    package func note(unsentBytes: Int, on connection: ClientConnection) {
+        guard !connection.isClosed else { return }
+        connection.unsentBytes = unsentBytes
+        countMemory(of: connection)
+        if unsentBytes == 0, exchange(&connection.waitsForSocket, with: false) {
+            makeReady(connection)
+        }
+    }
+
+    /// Calls `send` for each connection that has changed, with the bytes for its socket. If the
+    /// connection is closed, the socket must be closed after these bytes. `send` returns how many
+    /// bytes the socket has not accepted yet.
+    package func flush(_ send: (ClientConnection, [UInt8]) -> Int) {
+        while !changed.isEmpty {
+            // Watches fire in an order that differs in each process. A simulation needs one order.
+            for connection in exchange(&changed, with: []).sorted(by: { $0.number < $1.number }) {
+                connection.isChanged = false
+                let output = exchange(&connection.output, with: JuteWriter(reserving: 0))
+                note(unsentBytes: send(connection, output.bytes), on: connection)
+            }
+        }
+    }
+
+    // MARK: Turns
+
+    /// Whether `serveNext` has something to do.
+    package var hasWork: Bool { !ready.isEmpty }
+    /// Whether `retryWrites` has something to do.
+    package var hasStalledWrites: Bool { !stalled.isEmpty }
+
+    /// Gives one connection a turn. A turn is short, unless a single request takes long. Must not
+    /// be called while the replica performs an effect.
+    package func serveNext(now: Milliseconds) {
+        guard let connection = ready.popFirst() else { return }
+        connection.isReady = false
+        guard !connection.isClosed else { return }
+        do throws(JuteError) {
+            if case .greeting = connection.stage { try greet(connection, now) }
+            try serveRequests(of: connection, now)
+        } catch {
+            return close(connection, because: .malformed)
+        }
+        noteChange(of: connection)
+        guard connection.hasInputEnded, connection.outstandingRequests == 0,
+            !connection.input.hasPacket
+        else { return }
+        connection.waitsForSocket = !connection.output.bytes.isEmpty || connection.unsentBytes > 0
+        if !connection.waitsForSocket { close(connection) }
+    }
+
+    /// Lets writes that have waited for room try again, if there is room now.
+    package func retryWrites() {
+        guard !delaysWrites, hasRoomForLargeWrite else { return }
+        for connection in exchange(&stalled, with: []) {
+            connection.isStalled = false
+            makeReady(connection)
+        }
+    }
+
+    func makeReady(_ connection: ClientConnection) {
+        if !exchange(&connection.isReady, with: true) { ready.append(connection) }
+    }
+
+    /// Must be called after a connection has got output, or needs more or less memory.
+    func noteChange(of connection: ClientConnection) {
+        guard !connection.isClosed else { return }
+        if !exchange(&connection.isChanged, with: true) { changed.append(connection) }
+        countMemory(of: connection)
+    }
+
+    private func countMemory(of connection: ClientConnection) {
+        let bytes = connection.memoryBytes
+        memoryBytes += bytes - exchange(&connection.countedBytes, with: bytes)
+        while memoryBytes > options.memoryBytes,
+            let largest = connections.values.max(by: {
+                ($0.countedBytes, $0.number) < ($1.countedBytes, $1.number)
+            })
+        {
+            close(largest, because: .memory)
+        }
+    }
+
+    // MARK: Time, and the node's role
+
+    /// Must be called after each change of the replica's status, and when the replica has stopped.
+    /// A change of the mode closes all connections with sessions, because the outcome of their
+    /// writes is unknown. Their clients connect again, as they do with ZooKeeper.
+    package func updateMode(now: Milliseconds) {
+        var new = Mode.unavailable
+        if replica.canRelay {
+            new = .serving(replica.status.epoch)
+            leaderLostAt = nil
+        } else if case .serving = mode {
+            leaderLostAt = now
+        } else if let leaderLostAt, now - leaderLostAt >= options.readOnlyAfterMs ?? .max,
+            replica.isStateTrusted
+        {
+            new = .readOnly
+        }
+        if exchange(&mode, with: new) != new { closeSessions() }
+    }
+
+    /// Must be called when the served state was replaced. No watch fires for the differences.
+    package func closeSessions() {
+        for connection in Array(bySession.values) { close(connection) }
+    }
+
+    /// Closes silent connections. Must be called about once a second.
+    package func tick(now: Milliseconds) {
+        updateMode(now: now)
+        // A connection that waits for its turn is not silent: this node has not read its packets.
+        for connection in Array(connections.values) where !connection.isReady {
+            let limit = connection.session == .none ? Self.greetingMs : Int64(connection.timeoutMs)
+            if now - connection.heardAt > limit { close(connection) }
+        }
+    }
+
+    /// Closes a connection. Its session lives on.
+    package func close(_ connection: ClientConnection, because trouble: Trouble? = nil) {
+        guard !connection.isClosed else { return }
+        if let trouble { onTrouble(trouble, connection.address) }
+        connection.stage = .closed
+        connection.discardsOutput =
+            trouble == .memory || trouble == .replies
+            || connection.unsentBytes > ClientConnection.windowBytes
+        if connection.discardsOutput { connection.output = JuteWriter(reserving: 0) }
+        connections[connection.number] = nil
+        let remaining = countByHost[connection.address.host, default: 1] - 1
+        countByHost[connection.address.host] = remaining > 0 ? remaining : nil
+        if bySession[connection.session] === connection { bySession[connection.session] = nil }
+        watches.removeAll(for: connection)
+        while takeWaiting(of: connection) != nil {}
+        (connection.input, connection.held) = (PacketInput(), nil)
+        memoryBytes -= exchange(&connection.countedBytes, with: 0)
+        if !exchange(&connection.isChanged, with: true) { changed.append(connection) }
+    }
+
+    // MARK: For operators
+
+    /// All connections, the oldest first.
+    package var allConnections: [ClientConnection] {
+        connections.values.sorted { $0.number < $1.number }
+    }
+
+    package var connectionCount: Int { connections.count }
+    package var watchCount: Int { watches.count }
+
+    /// The zxid in replies. At the beginning of an epoch it is the zxid with the counter 0, because
+    /// a ZooKeeper leader tells its clients this zxid.
+    package var lastZxid: Zxid {
+        let applied = replica.served.read { $0.lastApplied }
+        guard case .serving(let epoch) = mode else { return applied }
+        return max(applied, Zxid(epoch: epoch, counter: 0))
+    }
+
+    package func resetStatistics() { statistics = PacketStatistics() }
+
+    package func resetStatisticsOfConnections() {
+        for connection in connections.values { connection.statistics = PacketStatistics() }
+    }
+}

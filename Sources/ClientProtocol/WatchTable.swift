@@ -1,0 +1,109 @@
+import Jute
+
+/// The watches of one connection on one path. The modes are independent of each other.
+package struct WatchModes: OptionSet, Sendable {
+    package let rawValue: UInt8
+
+    package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+    /// Fires once, when the znode is created or deleted, or when its data change.
+    package static let data = WatchModes(rawValue: 1)
+    /// Fires once, when the znode is deleted, or when a child is created or deleted.
+    package static let children = WatchModes(rawValue: 2)
+    /// Fires for everything that `data` and `children` fire for, each time.
+    package static let persistent = WatchModes(rawValue: 4)
+    /// Fires for everything that `data` fires for, each time, also for all znodes below.
+    package static let recursive = WatchModes(rawValue: 8)
+    package static let any: WatchModes = [.data, .children, .persistent, .recursive]
+}
+
+/// The raw values are those in a notification.
+enum WatchEvent: Int32 {
+    case created = 1, deleted, dataChanged, childrenChanged
+
+    /// The modes that fire once for this event, and are then removed.
+    fileprivate var consumes: WatchModes {
+        switch self {
+        case .created, .dataChanged: .data
+        case .deleted: [.data, .children]
+        case .childrenChanged: .children
+        }
+    }
+}
+
+/// All watches of a node's clients. Each connection has the modes of its own watches; this table
+/// finds the connections by path.
+struct WatchTable {
+    private var watchers: [ZnodePath: Set<ClientConnection>] = [:]
+    /// The number of recursive watches, by the length of their path. Only ancestors with one of
+    /// these lengths are looked up, because a path can have thousands of ancestors.
+    private var recursiveLengths: [Int: Int] = [:]
+    /// Each mode counts as one watch.
+    private(set) var count = 0
+
+    /// The memory for one path of one connection, without the path itself. An estimate.
+    private static let entryBytes = 200
+
+    mutating func add(_ modes: WatchModes, on path: ZnodePath, for connection: ClientConnection) {
+        let old = connection.watches[path] ?? []
+        replace(old, with: old.union(modes), on: path, for: connection)
+    }
+
+    mutating func remove(_ modes: WatchModes, on path: ZnodePath, for connection: ClientConnection)
+    {
+        let old = connection.watches[path] ?? []
+        replace(old, with: old.subtracting(modes), on: path, for: connection)
+    }
+
+    mutating func removeAll(for connection: ClientConnection) {
+        for (path, old) in exchange(&connection.watches, with: [:]) {
+            replace(old, with: [], on: path, for: connection)
+        }
+    }
+
+    private mutating func replace(
+        _ old: WatchModes, with new: WatchModes, on path: ZnodePath,
+        for connection: ClientConnection
+    ) {
+        guard old != new else { return }
+        connection.watches[path] = new.isEmpty ? nil : new
+        count += new.rawValue.nonzeroBitCount - old.rawValue.nonzeroBitCount
+        let length = path.bytes.count
+        if old.isEmpty {
+            watchers[path, default: []].insert(connection)
+            connection.watchBytes += length + Self.entryBytes
+        } else if new.isEmpty {
+            watchers[path]?.remove(connection)
+            if watchers[path]?.isEmpty == true { watchers[path] = nil }
+            connection.watchBytes -= length + Self.entryBytes
+        }
+        if old.contains(.recursive) != new.contains(.recursive) {
+            let remaining =
+                recursiveLengths[length, default: 0] + (new.contains(.recursive) ? 1 : -1)
+            recursiveLengths[length] = remaining > 0 ? remaining : nil
+        }
+    }
+
+    /// Finds the connections that must be told of an event, and removes the watches that fire only
+    /// once. A connection is told once, even if several of its watches fire.
+    mutating func fire(_ event: WatchEvent, on path: ZnodePath) -> Set<ClientConnection> {
+        let isAboutChildren = event == .childrenChanged
+        let firing = event.consumes.union(
+            isAboutChildren ? .persistent : [.persistent, .recursive])
+        var told = connections(watching: path, with: firing)
+        for connection in told { remove(event.consumes, on: path, for: connection) }
+        if isAboutChildren || recursiveLengths.isEmpty { return told }
+        for (index, byte) in path.bytes.enumerated()
+        where byte == UInt8(ascii: "/") && recursiveLengths[max(1, index)] != nil {
+            let ancestor = ZnodePath(bytes: Array(path.bytes[..<max(1, index)]))
+            told.formUnion(connections(watching: ancestor, with: .recursive))
+        }
+        return told
+    }
+
+    private func connections(
+        watching path: ZnodePath, with modes: WatchModes
+    ) -> Set<ClientConnection> {
+        watchers[path]?.filter { $0.watches[path]?.isDisjoint(with: modes) == false } ?? []
+    }
+}

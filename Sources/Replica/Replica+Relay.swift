@@ -1,0 +1,55 @@
+package import Jute
+package import Zab
+import ZnodeTree
+
+// Requests of ZooKeeper's clients. They need no compilation, and must take effect in the order in
+// which their client has sent them. So they are sent to the leader at once, and never again. The
+// caller finds the answers among the applied transactions, by session and cxid.
+extension Replica {
+    /// Whether requests can be relayed. While this is true and the epoch stays the same, the leader
+    /// gets all of them, in order.
+    package var canRelay: Bool { status.isSynchronized && !isStopping }
+
+    /// Whether the served state is at worst old, and not wrong.
+    package var isStateTrusted: Bool { status.hold == nil && !isDistrusted }
+
+    /// Sends a request to the leader. Must not be called while the replica performs an effect.
+    ///
+    /// - Returns: The cxid of the transaction that will answer the request; nil if the request was
+    ///   not sent.
+    package func relay(
+        _ operation: Operation, session: SessionID, identities: [Identity], now: Milliseconds
+    ) -> Int32? {
+        guard canRelay else { return nil }
+        defer { settle(now) }
+        let code = operation.code
+        let cxid = code == .createSession ? 0 : numbers.next()
+        guard status.role == .leading else {
+            let request = ForwardedRequest(
+                session: session, cxid: cxid, code: code, body: operation.body)
+            guard peer.forward(request, identities: identities) else { return nil }
+            counters.forwarded += 1
+            return cxid
+        }
+        let hasMoved = code != .closeSession && !mayWrite(peer.state.id, under: session)
+        let input = RequestPreparer.Input(
+            session: session, cxid: cxid, identities: identities,
+            operation: hasMoved ? .failure(.sessionMoved) : .success(operation))
+        return propose(input, now) ? cxid : nil
+    }
+
+    /// Makes this node the owner of a session, and sends a write that changes nothing. Its
+    /// transaction fails with `sessionExpired` if the session has ended. When it is applied, all
+    /// writes of the session's earlier connections are applied too, or never will be.
+    ///
+    /// - Returns: The cxid of that transaction; nil if nothing was sent.
+    package func takeOver(_ session: SessionID, now: Milliseconds) -> Int32? {
+        guard canRelay else { return nil }
+        // A ZooKeeper leader does not report that a session has moved, so it is asked each time.
+        owned[session] = nil
+        _ = isOwned(session, now)
+        // A ZooKeeper leader checks the session only for each operation of a multi.
+        let checks: [Operation] = isAviaryLeading ? [] : [.check(path: .root, version: -1)]
+        return relay(.multi(checks), session: session, identities: [], now: now)
+    }
+}

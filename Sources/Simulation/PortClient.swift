@@ -1,0 +1,274 @@
+import ClientProtocol
+import Jute
+import ZnodeTree
+
+/// A client of ZooKeeper's protocol. It sends many requests without waiting for their replies,
+/// and moves its session from node to node.
+///
+/// It writes increasing numbers to an ephemeral of its session, and watches a znode that the other
+/// clients change. So it can check the order of its requests, and that it misses no change.
+final class PortClient {
+    /// One connection. Bytes arrive late, but in order.
+    final class Link {
+        let client: PortClient
+        let node: SimulatedNode
+        let life: Int
+        var connection: ClientConnection?
+        /// Bytes that have reached the node's machine.
+        var arrived: [UInt8] = []
+        var isGivenUp = false
+        var lastArrival = (atNode: Int64(0), atClient: Int64(0))
+
+        init(_ client: PortClient, to node: SimulatedNode) {
+            self.client = client
+            self.node = node
+            life = node.life
+        }
+    }
+
+    private enum Expectation {
+        case anything
+        /// A write or a read of the client's own znode. `number` is the last one that was written
+        /// on this connection; nil if none was.
+        case own(isWrite: Bool, number: Int?)
+        /// The reply must show this transaction.
+        case atLeast(Zxid)
+        case watch
+    }
+
+    private unowned let world: NodeSimulation
+    private var link: Link?
+    private var isOpen = false
+    private var heardAt: Int64 = 0
+    private var session = SessionID.none
+    private var password: [UInt8] = []
+    private var lastZxid = Zxid.zero
+    private var lastXid: Int32 = 0
+    private var waiting: [(xid: Int32, expectation: Expectation)] = []
+
+    private var lastNumber = 0
+    private var writtenOnLink: Int?
+    /// What the own znode had at the first read on this connection.
+    private var firstRead: [UInt8]??
+    private var acknowledged = 0
+    /// The watched znode when the watch was set; nil if there is no watch.
+    private var watched: PlainTree.Znode??
+
+    private static let watchedPath = NodeSimulation.keys[0]
+    private var ownPath: ZnodePath { ZnodePath("/port-\(session)") }
+
+    init(world: NodeSimulation) { self.world = world }
+
+    /// Sends some requests, or connects. This method calls itself again after a random pause.
+    func step() {
+        world.after(1 + world.delay(2 * world.faults.pause)) { [self] in step() }
+        guard world.isChaotic else { return }
+        if link == nil || world.now - heardAt > 3_000 || world.random.oneIn(15) { return connect() }
+        guard isOpen, waiting.count < 50 else { return }
+        for _ in 0...world.delay(4) { sendRandomRequest() }
+    }
+
+    /// Gives up the present connection. Its node may not notice, and may still get requests on it.
+    private func connect() {
+        link?.isGivenUp = true
+        (link, isOpen, waiting, writtenOnLink, firstRead) = (nil, false, [], nil, nil)
+        guard let node = world.members.randomElement(using: &world.random), node.isRunning else {
+            return
+        }
+        (link, heardAt) = (Link(self, to: node), world.now)
+        world.note("session \(session) connects to \(node.id)")
+        send { packet in
+            packet.write(int: 0)
+            packet.write(zxid: lastZxid)
+            packet.write(int: 10_000)
+            packet.write(session: session)
+            packet.write(buffer: password)
+        }
+    }
+
+    // MARK: Requests
+
+    private func sendRandomRequest() {
+        switch world.delay(7) {
+        case 0...3:
+            lastNumber += 1
+            writtenOnLink = lastNumber
+            let write = Operation.setData(
+                path: ownPath, data: Array("\(lastNumber)".utf8), version: -1)
+            request(write.code.rawValue, .own(isWrite: true, number: lastNumber)) {
+                $0.write(raw: write.body)
+            }
+        case 4, 5: read(4, ownPath, setsWatch: false, .own(isWrite: false, number: writtenOnLink))
+        case 6: read(3, Self.watchedPath, setsWatch: true, .watch)
+        default: request(9, .atLeast(world.chronicle.floor)) { $0.write(path: .root) }
+        }
+    }
+
+    private func read(_ code: Int32, _ path: ZnodePath, setsWatch: Bool, _ expected: Expectation) {
+        request(code, expected) { body in
+            body.write(path: path)
+            body.write(bool: setsWatch)
+        }
+    }
+
+    private func request(_ code: Int32, _ expected: Expectation, _ body: (inout JuteWriter) -> Void)
+    {
+        lastXid += 1
+        waiting.append((lastXid, expected))
+        send { packet in
+            packet.write(int: lastXid)
+            packet.write(int: code)
+            body(&packet)
+        }
+    }
+
+    private func send(_ content: (inout JuteWriter) -> Void) {
+        guard let link else { return }
+        var (payload, packet) = (JuteWriter(), JuteWriter())
+        content(&payload)
+        packet.write(buffer: payload.bytes)
+        // Sometimes a packet is so late that its client has moved on.
+        let delay = world.delay(world.random.oneIn(50) ? 2_000 : 10)
+        link.lastArrival.atNode = max(link.lastArrival.atNode + 1, world.now + delay)
+        world.after(link.lastArrival.atNode - world.now) { [packet] in
+            link.arrived += packet.bytes
+            link.node.read(link)
+        }
+    }
+
+    // MARK: Replies
+
+    /// Called when a node sends bytes, or closes a connection.
+    func deliver(_ bytes: [UInt8], isClosed: Bool, on link: Link) {
+        link.lastArrival.atClient = max(link.lastArrival.atClient + 1, world.now + world.delay(10))
+        world.after(link.lastArrival.atClient - world.now) { [self] in
+            guard link === self.link else { return }
+            heardAt = world.now
+            do {
+                var reader = JuteReader(bytes)
+                while reader.remaining > 0 {
+                    var packet = JuteReader(try reader.readStringBytes())
+                    if isOpen { try receive(&packet) } else { try receiveHandshake(&packet) }
+                }
+            } catch {
+                world.fail("session \(session) at \(link.node.id): \(error)")
+            }
+            if isClosed { self.link = nil }
+        }
+    }
+
+    private func receiveHandshake(_ packet: inout JuteReader) throws {
+        try packet.skip(8)
+        let earlier = exchange(&session, with: try packet.readSessionID())
+        password = try packet.readStringBytes()
+        if session != earlier { (acknowledged, watched) = (0, nil) }
+        guard session != .none else { return }
+        isOpen = true
+        if session == earlier { world.count(.portSessionResumed) }
+        if let watched {
+            request(101, .anything) { body in
+                body.write(zxid: lastZxid)
+                for isInList in [watched != nil, watched == nil, false] {
+                    body.write(vector: isInList ? [Self.watchedPath] : []) { $0.write(path: $1) }
+                }
+            }
+        }
+        guard acknowledged == 0 else { return }
+        let create = Operation.create(
+            CreateOperation(path: ownPath, data: nil, mode: .ephemeral(sequential: false)))
+        request(create.code.rawValue, .anything) { $0.write(raw: create.body) }
+    }
+
+    private func receive(_ packet: inout JuteReader) throws {
+        let (xid, zxid) = (try packet.readInt(), try packet.readZxid())
+        let error = ErrorCode(rawValue: try packet.readInt())
+        if xid == -1 {
+            world.count(.portWatchFired)
+            return watched = nil
+        }
+        guard let next = waiting.first, next.xid == xid else {
+            throw BrokenPromise("the reply to \(xid) is out of order")
+        }
+        waiting.removeFirst()
+        guard zxid >= exchange(&lastZxid, with: zxid) else {
+            throw BrokenPromise("it sees \(zxid) after a later state")
+        }
+        let present = world.chronicle.tree.znode(at: Self.watchedPath, after: zxid)
+        if let watched, watched != present {
+            throw BrokenPromise("it sees \(zxid) before the notification of a change")
+        }
+        switch next.expectation {
+        case .anything: break
+        case .watch: watched = .some(present)
+        case .atLeast(let floor):
+            guard zxid >= floor else { throw BrokenPromise("it sees \(zxid) after a sync") }
+        // The session is about to end, and the connection with it.
+        case .own where error == .sessionExpired: link = nil
+        case .own where link == nil: break
+        case .own(let isWrite, let number):
+            guard error == .ok else { throw BrokenPromise("its own znode gives \(error)") }
+            try check(number, isWrite ? nil : try packet.readBuffer(), at: zxid)
+            if isWrite { acknowledged = number ?? 0 }
+        }
+    }
+
+    /// Checks a reply with `zxid` and the data `read`, which are nil for a write. `number` is the
+    /// last number that was written on this connection before the request.
+    private func check(_ number: Int?, _ read: [UInt8]?, at zxid: Zxid) throws(BrokenPromise) {
+        let data = read ?? world.chronicle.tree.znode(at: ownPath, after: zxid)?.data
+        let found = Int(String(decoding: data ?? [], as: UTF8.self)) ?? 0
+        if let number {
+            world.count(.portRequestInOrder)
+            guard found == number else { throw BrokenPromise("it sees \(found), not \(number)") }
+            return
+        }
+        guard found >= acknowledged else { throw BrokenPromise("write \(acknowledged) is lost") }
+        guard exchange(&firstRead, with: data) ?? data == data else {
+            throw BrokenPromise("write \(found) took effect after the next handshake")
+        }
+    }
+
+    /// Checks a transaction: the numbers in the znode of a session only increase.
+    static func check(_ result: TxnResult) throws(BrokenPromise) {
+        for change in result.changes
+        where change.kind == .dataChanged && change.path.text.hasPrefix("/port-") {
+            let numbers = [change.replaced.data, change.data].map {
+                Int(String(decoding: $0 ?? [], as: UTF8.self)) ?? 0
+            }
+            guard numbers[0] < numbers[1] else {
+                throw BrokenPromise("write \(numbers[1]) took effect after \(numbers[0])")
+            }
+        }
+    }
+}
+
+extension SimulatedNode {
+    /// Lets the process read what has arrived on a connection.
+    fileprivate func read(_ link: PortClient.Link) {
+        take(link.life, isFromClient: true) { [self] _, now in
+            guard let port else { return }
+            if link.connection == nil {
+                link.connection = port.accept(from: HostPort(host: "::1", port: 1), now: now)
+            }
+            guard let connection = link.connection, !connection.isClosed else { return }
+            links[connection.number] = link
+            exchange(&link.arrived, with: []).withUnsafeBytes {
+                port.receive($0, on: connection, now: now)
+            }
+            if link.isGivenUp, world.random.oneIn(2) { port.inputEnded(on: connection) }
+            if world.random.oneIn(20) { port.tick(now: now) }
+        }
+    }
+
+    /// Called at the end of each step.
+    func servePort() {
+        guard let port else { return }
+        while port.hasWork { port.serveNext(now: world.now) }
+        port.flush { connection, bytes in
+            guard let link = links[connection.number], !isDying else { return 0 }
+            if connection.isClosed { links[connection.number] = nil }
+            link.client.deliver(bytes, isClosed: connection.isClosed, on: link)
+            return 0
+        }
+    }
+}

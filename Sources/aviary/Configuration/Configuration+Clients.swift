@@ -1,0 +1,230 @@
+import ClientProtocol
+import Foundation
+import Jute
+import Zab
+
+extension Configuration {
+    /// The ports for ZooKeeper's clients.
+    struct Clients: Sendable {
+        /// `clientPort` and `clientPortAddress`, or the end of this member's server line.
+        var port: Int?
+        var host: String?
+        var securePort: Int?
+        var secureHost = "0.0.0.0"
+        /// Whether `port` also accepts TLS (`client.portUnification`).
+        var unifiesPorts = false
+        /// Whether other machines are allowed to connect without TLS (`clients.insecure`).
+        var isInsecure = false
+        var keyStore = Store()
+        var trustStore = Store()
+        var clientAuth = ClientAuth.need
+        var versions = TLSVersions()
+        /// `maxCnxns`; nil for as many as the limit of open files allows.
+        var mostConnections: Int?
+        var words = ["srvr"]
+        var allowsReadOnly = false
+        /// The JAAS file with the passwords for SASL.
+        var loginFile: String?
+        var enforcesSchemes = false
+        var requiresSASL = false
+        /// The options that have their own keys. `ClientPort.Settings` computes the others.
+        var options = ClientOptions()
+
+        var isServed: Bool { port != nil || securePort != nil }
+        var usesTLS: Bool { securePort != nil || (port != nil && unifiesPorts) }
+    }
+}
+
+extension ConfigurationKey {
+    /// The keys that `docs/zookeeper-clients.md` explains.
+    static let clientPort = ports + authentication + clientTLS
+
+    private static let ports: [ConfigurationKey] = [
+        .init(
+            "clientPort", .listeningPort, \.clients.port, default: "the end of the own server line",
+            "port of ZooKeeper's clients"),
+        .init(
+            "clientPortAddress", .host, \.clients.host,
+            default: "127.0.0.1; 0.0.0.0 with clients.insecure", "address of that port"),
+        .init(
+            "clients.insecure", .flag, \.clients.isInsecure, default: "false",
+            "allow other machines to use that port, without TLS and without tokens"),
+        .init(
+            "maxClientCnxns", .orNone(.number(atLeast: 0)),
+            \.clients.options.mostConnectionsPerAddress, default: "60",
+            "connections from one address; 0: no limit"),
+        .init(
+            "maxCnxns", .orNone(.number(0...100_000_000)), \.clients.mostConnections, default: "0",
+            "connections from all addresses; 0: 100000, if the limit of open files allows it"),
+        .init(
+            "globalOutstandingLimit", .number(atLeast: 1), \.clients.options.mostOutstandingWrites,
+            default: "1000", "writes in progress above which a connection sends one at a time"),
+        .init(
+            "clients.memory.max", .bytes(atLeast: 8 << 20), \.clients.options.memoryBytes,
+            default: "512MiB", "memory for the requests, replies and watches of all connections"),
+        .init(
+            "readonlymode.enabled", .flag, \.clients.allowsReadOnly, default: "false",
+            "without a leader, serve reads to clients that accept old data"),
+        .init(
+            "4lw.commands.whitelist", .fourLetterWords, \.clients.words, default: "srvr",
+            "four-letter words that are answered; *: all"),
+    ]
+
+    private static let authentication: [ConfigurationKey] = [
+        .init(
+            "java.security.auth.login.config", .path, \.clients.loginFile,
+            "JAAS file with the passwords for SASL's DIGEST-MD5"),
+        .init(
+            "superUser", .text, \.clients.options.saslSuperUser,
+            "SASL user to whom ACLs do not apply"),
+        .init(
+            "sessionRequireClientSASLAuth", .flag, \.clients.requiresSASL, default: "false",
+            "refuse all requests of clients that have not used SASL"),
+        .init(
+            "enforce.auth.enabled", .flag, \.clients.enforcesSchemes, default: "false",
+            "refuse all requests of clients without one of enforce.auth.schemes"),
+        .init(
+            "enforce.auth.schemes",
+            .list(of: "digest, ip, sasl or x509") {
+                ["digest", "ip", "sasl", "x509"].contains($0)
+            },
+            \.clients.options.requiredSchemes, default: "", "digest, ip, sasl or x509"),
+    ]
+
+    private static let clientTLS: [ConfigurationKey] =
+        [
+            .init(
+                "secureClientPort", .listeningPort, \.clients.securePort,
+                "port of ZooKeeper's clients with TLS"),
+            .init(
+                "secureClientPortAddress", .host, \.clients.secureHost, default: "0.0.0.0",
+                "address of that port"),
+            .init(
+                "client.portUnification", .flag, \.clients.unifiesPorts, default: "false",
+                "clientPort accepts clients with TLS too"),
+        ] + store("ssl.keyStore", \.clients.keyStore, "the certificate and key for these clients")
+        + store("ssl.trustStore", \.clients.trustStore, "the authorities of these clients") + [
+            .init(
+                "ssl.clientAuth", .choice(of: Configuration.ClientAuth.allCases),
+                \.clients.clientAuth, default: "need",
+                "whether these clients must have a certificate: none, want or need"),
+            .init(
+                "ssl.protocol", .tlsVersion, \.clients.versions.newest, default: "TLSv1.3",
+                "newest version of TLS for these clients"),
+            .init(
+                "ssl.enabledProtocols", .tlsVersions, \.clients.versions.enabled,
+                default: "TLSv1.2,TLSv1.3", "versions of TLS for these clients"),
+            .init("ssl.ciphersuites", onlySupporting: nil, "other ciphers than the default"),
+            .init("ssl.crl", onlySupporting: "false", "lists of revoked certificates"),
+            .init("ssl.ocsp", onlySupporting: "false", "asking whether one is revoked"),
+        ]
+}
+
+extension Draft {
+    mutating func finishClientPort() throws(ConfigurationError) {
+        if let address = configuration.me?.clientAddress {
+            configuration.clients.port = configuration.clients.port ?? address.port
+            configuration.clients.host = configuration.clients.host ?? address.host
+        }
+        guard configuration.clients.isServed else { return }
+        try finishAuthentication()
+        try checkClientTLS()
+        limitPlainPort()
+    }
+
+    /// A configuration that is shared with ZooKeeper servers must keep working. So a port that
+    /// other machines could reach without TLS does not stop the start. It moves to loopback.
+    private mutating func limitPlainPort() {
+        let clients = configuration.clients
+        guard let port = clients.port else { return }
+        if HostPort(host: clients.host ?? "0.0.0.0", port: port).isLoopback {
+            guard configuration.http.tokensFile != nil || configuration.http.anonymous != nil else {
+                return
+            }
+            warnings.append("clientPort: ZooKeeper's clients need no token; only ACLs limit them")
+        } else if clients.isInsecure {
+            warnings.append(
+                "clients.insecure: anyone who reaches port \(port) may use all znodes that no ACL "
+                    + "protects, and values travel in clear text")
+        } else {
+            configuration.clients.host = "127.0.0.1"
+            warnings.append(
+                "clientPort: listening only on 127.0.0.1:\(port); clients on other machines need "
+                    + "secureClientPort, or clients.insecure=true")
+        }
+    }
+
+    private mutating func checkClientTLS() throws(ConfigurationError) {
+        let clients = configuration.clients
+        guard clients.usesTLS else { return }
+        let key = clients.securePort == nil ? "client.portUnification" : "secureClientPort"
+        try require("ssl.keyStore.location", for: key)
+        if clients.clientAuth != .none { try require("ssl.trustStore.location", for: key) }
+        if clients.versions.usable.isEmpty {
+            throw error("ssl.enabledProtocols", "has no version up to ssl.protocol")
+        }
+        if let port = clients.securePort, clients.clientAuth != .need,
+            !HostPort(host: clients.secureHost, port: port).isLoopback, !clients.requiresSASL
+        {
+            warnings.append(
+                "ssl.clientAuth: anyone who reaches port \(port) may use all znodes that no ACL "
+                    + "protects")
+        }
+    }
+
+    private mutating func finishAuthentication() throws(ConfigurationError) {
+        let clients = configuration.clients
+        let loginKey = "java.security.auth.login.config"
+        if clients.requiresSASL {
+            try require(loginKey, for: "sessionRequireClientSASLAuth")
+            configuration.clients.options.requiredSchemes = ["sasl"]
+        } else if !clients.enforcesSchemes {
+            configuration.clients.options.requiredSchemes = []
+        } else if clients.options.requiredSchemes.isEmpty {
+            throw error("enforce.auth.enabled", "needs enforce.auth.schemes")
+        }
+        guard let path = clients.loginFile else { return }
+        let text = try reading(path) { try String(contentsOfFile: path, encoding: .utf8) }
+        do throws(BadValue) {
+            configuration.clients.options.saslPasswords = try Self.passwords(inLoginFile: text)
+        } catch {
+            throw self.error(loginKey, "\(path) \(error.problem)")
+        }
+    }
+
+    /// Checks the value of a key `authProvider.N`. ZooKeeper's own schemes need no such key here.
+    static func checkProvider(_ name: String) throws(BadValue) {
+        let known = ["Digest", "IP", "SASL", "X509"].map {
+            "org.apache.zookeeper.server.auth.\($0)AuthenticationProvider"
+        }
+        guard known.contains(name) else {
+            throw BadValue("is not supported: the schemes are digest, ip, sasl and x509")
+        }
+    }
+
+    /// Reads the options `user_NAME="password"` in the section `Server` of a JAAS file.
+    static func passwords(inLoginFile text: String) throws(BadValue) -> [[UInt8]: [UInt8]] {
+        // Comments, texts in quotes, words, and single signs.
+        let token = /\/\/[^\n]*|\/\*(?s:.*?)\*\/|"((?:[^"\\]|\\.)*)"|([\w.$@-]+|\S)/
+        var words: [(text: String, isQuoted: Bool)] = []
+        for match in text.matches(of: token) {
+            if let word = match.output.2 { words.append((String(word), false)) }
+            guard let quoted = match.output.1 else { continue }
+            words.append((String(quoted).replacing(/\\(.)/) { String($0.output.1) }, true))
+        }
+        let start = words.indices.dropLast().first {
+            words[$0].text == "Server" && words[$0 + 1].text == "{"
+        }
+        guard let start else { throw BadValue("has no section Server") }
+        let section = words[start...].prefix { $0.isQuoted || $0.text != "}" }.map { $0.text }
+        guard section.contains(where: { $0.hasSuffix(".DigestLoginModule") }) else {
+            throw BadValue("has no DigestLoginModule; Kerberos is not supported")
+        }
+        var passwords: [[UInt8]: [UInt8]] = [:]
+        for index in section.indices.dropLast(2)
+        where section[index].hasPrefix("user_") && section[index + 1] == "=" {
+            passwords[Array(section[index].utf8.dropFirst(5))] = Array(section[index + 2].utf8)
+        }
+        return passwords
+    }
+}

@@ -1,0 +1,220 @@
+import ClientTesting
+import Jute
+import Replica
+import Testing
+import ZnodeTree
+
+@testable import ClientProtocol
+
+private func getData(_ path: ZnodePath, xid: Int32 = 1, watch: Bool = false) -> [UInt8] {
+    LoneService.request(4, xid: xid) { body in
+        body.write(path: path)
+        body.write(bool: watch)
+    }
+}
+
+private func setData(_ data: [UInt8], xid: Int32 = 1) -> [UInt8] {
+    LoneService.request(.setData(path: "/", data: data, version: -1), xid: xid)
+}
+
+private func addWatch(_ path: ZnodePath) -> [UInt8] {
+    LoneService.request(106) { body in
+        body.write(path: path)
+        body.write(int: 1)
+    }
+}
+
+@Suite struct OrderTests {
+    let lone = LoneService()
+
+    @Test func `a read between two writes sees only the first, and both writes are under way`()
+        throws
+    {
+        let client = lone.connect()
+        lone.send(setData([1], xid: 1) + getData("/", xid: 2) + setData([2], xid: 3), on: client)
+        #expect(lone.service.outstandingWrites == 2)
+        #expect(try lone.takeReplies(of: client).isEmpty)
+        lone.commit()
+        let replies = try lone.takeReplies(of: client)
+        #expect(replies.map(\.xid) == [1, 2, 3])
+        #expect(replies[1].body.starts(with: [0, 0, 0, 1, 1]))
+    }
+
+    @Test func `a read with a large reply keeps later writes back`() throws {
+        let client = lone.connect()
+        let large = [UInt8](repeating: 7, count: 500_000)
+        lone.send(setData(large, xid: 1) + getData("/", xid: 2) + setData([2], xid: 3), on: client)
+        #expect(lone.service.outstandingWrites == 1)
+        lone.commit()
+        #expect(try lone.takeReplies(of: client).map { $0.body.count } == [68, 500_072, 68])
+    }
+
+    @Test func `a packet may arrive byte by byte`() throws {
+        let client = lone.connect()
+        for byte in getData("/", xid: 5) + getData("/", xid: 6) { lone.send([byte], on: client) }
+        #expect(try lone.takeReplies(of: client).map(\.xid) == [5, 6])
+    }
+
+    @Test func `a client that does not wait for the end of its session still ends it`() {
+        let client = lone.connect()
+        (setData([1]) + LoneService.request(.closeSession)).withUnsafeBytes {
+            lone.service.receive($0, on: client, now: lone.now)
+        }
+        lone.service.inputEnded(on: client)
+        lone.serve()
+        lone.commit()
+        #expect(client.isClosed)
+        #expect(lone.replica.served.read { $0.timeout(of: client.session) } == nil)
+    }
+
+    @Test func `writes wait while the disk is behind, and other clients read`() throws {
+        let (writer, reader) = (lone.connect(), lone.connect())
+        lone.service.delaysWrites = true
+        lone.send(setData([1]), on: writer)
+        lone.send(getData("/"), on: reader)
+        lone.commit()
+        #expect(try lone.takeReplies(of: writer).isEmpty && lone.takeReplies(of: reader).count == 1)
+        lone.service.delaysWrites = false
+        lone.serve()
+        lone.commit()
+        #expect(try lone.takeReplies(of: writer).map(\.error) == [.ok])
+    }
+
+    @Test func `with a full disk, only deletes are written`() throws {
+        let client = lone.connect()
+        lone.send(LoneService.request(.create(CreateOperation(path: "/a"))), on: client)
+        lone.replica.refusesGrowth = true
+        lone.send(setData([1]) + LoneService.request(.delete(path: "/a", version: -1)), on: client)
+        lone.commit()
+        #expect(try lone.takeReplies(of: client).map(\.error) == [.ok, .noSpace, .ok])
+    }
+}
+
+@Suite struct LimitTests {
+    @Test func `a client that does not read gets no more replies until it does`() throws {
+        let lone = LoneService()
+        let client = lone.connect()
+        lone.send(setData(Array(repeating: 0, count: 100_000)), on: client)
+        lone.commit()
+        lone.areSocketsFull = true
+        lone.send(Array(repeatElement(getData("/"), count: 100).joined()), on: client)
+        #expect(lone.service.memoryBytes < 500_000)
+        lone.areSocketsFull = false
+        lone.service.note(unsentBytes: 0, on: client)
+        lone.serve()
+        #expect(try lone.takeReplies(of: client).count == 101)
+    }
+
+    @Test func `a client that pings keeps its session while its socket is full`() {
+        let lone = LoneService()
+        let client = lone.connect()
+        lone.send(setData(Array(repeating: 0, count: 500_000)), on: client)
+        lone.commit()
+        lone.areSocketsFull = true
+        lone.send(getData("/"), on: client)
+        for _ in 0..<10 {
+            lone.wait(3_000)
+            lone.send(LoneService.request(11), on: client)
+        }
+        #expect(!client.isClosed)
+    }
+
+    @Test func `a client that has closed its direction counts until it has read its replies`() {
+        let lone = LoneService()
+        let client = lone.connect()
+        lone.areSocketsFull = true
+        lone.send(getData("/"), on: client)
+        lone.service.inputEnded(on: client)
+        lone.serve()
+        #expect(!client.isClosed && lone.service.memoryBytes > 0)
+        lone.areSocketsFull = false
+        lone.service.note(unsentBytes: 0, on: client)
+        lone.serve()
+        #expect(client.isClosed)
+    }
+
+    @Test func `waiting reads cannot be made large afterwards`() throws {
+        let lone = LoneService()
+        let (client, accomplice) = (lone.connect(), lone.connect())
+        lone.send(setData(Array(repeating: 0, count: 900_000)), on: accomplice)
+        let write = LoneService.request(.create(CreateOperation(path: "/a")))
+        lone.send(write + repeatElement(getData("/"), count: 900).joined(), on: client)
+        lone.commit()
+        #expect(client.isClosed && client.statistics.sent < 10)
+    }
+
+    @Test func `reads with a large ACL do not wait in the queue by the hundred`() throws {
+        let lone = LoneService()
+        let client = lone.connect()
+        let acl = (0..<500).map { ACL(.read, Identity(scheme: "digest", id: "user\($0):hash")) }
+        lone.send(LoneService.request(.setACL(path: "/", acl: acl, version: -1)), on: client)
+        lone.commit()
+        lone.send(setData([1]) + repeatElement(getData("/"), count: 900).joined(), on: client)
+        #expect(client.outstandingRequests < 30)
+        lone.commit()
+        #expect(try lone.takeReplies(of: client).count == 902)
+    }
+
+    @Test func `the connection that needs the most memory is closed`() {
+        var options = ClientOptions()
+        options.memoryBytes = 100_000
+        let lone = LoneService(options)
+        let (greedy, modest) = (lone.connect(), lone.connect())
+        for number in 0..<400 { lone.send(addWatch(ZnodePath("/\(number)")), on: greedy) }
+        #expect(!greedy.isClosed)
+        for number in 0..<100 { lone.send(addWatch(ZnodePath("/\(number)")), on: modest) }
+        #expect(greedy.isClosed && !modest.isClosed)
+        #expect(lone.service.watchCount == 100)
+    }
+
+    @Test func `silent connections are closed, and pings keep a session`() {
+        let lone = LoneService()
+        let (silent, pinging, mute) = (lone.connect(), lone.connect(), lone.accept())
+        for _ in 0..<10 {
+            lone.wait(3_000)
+            lone.send(LoneService.request(11), on: pinging)
+        }
+        #expect(silent.isClosed && mute?.isClosed == true && !pinging.isClosed)
+        let tree = lone.replica.served.view()
+        #expect(tree.timeout(of: silent.session) == nil && tree.timeout(of: pinging.session) != nil)
+    }
+
+    @Test func `an address may connect again when one of its connections is closed`() {
+        var options = ClientOptions()
+        options.mostConnectionsPerAddress = 1
+        let lone = LoneService(options)
+        let first = lone.connect()
+        #expect(lone.accept() == nil)
+        lone.service.close(first)
+        #expect(lone.accept() != nil)
+    }
+}
+
+@Suite struct DigestMD5Tests {
+    /// The example in section 4 of RFC 2831.
+    private let challenge = DigestMD5.Challenge(
+        nonce: "OA6MG9tEQGm2hh", realm: "elwood.innosoft.com")
+    private let response = Array(
+        """
+        charset=utf-8,username="chris",realm="elwood.innosoft.com",nonce="OA6MG9tEQGm2hh",\
+        nc=00000001,cnonce="OA6MHXh6VqTrRk",digest-uri="imap/elwood.innosoft.com",\
+        response=d388dad90d4bbd760a152321f2143af7,qop=auth
+        """.utf8)
+
+    private func passwords(_ password: String) -> [[UInt8]: [UInt8]] {
+        [Array("chris".utf8): Array(password.utf8)]
+    }
+
+    @Test func `the example of the RFC is accepted`() throws {
+        let checked = try #require(
+            challenge.check(response: response, passwords: passwords("secret")))
+        #expect(checked.user == "chris")
+        #expect(checked.proof == Array("rspauth=ea40f60335c427b5527b84dbabcdfffd".utf8))
+    }
+
+    @Test func `a wrong password, or the response to another challenge, is refused`() {
+        #expect(challenge.check(response: response, passwords: passwords("other")) == nil)
+        let later = DigestMD5.Challenge(nonce: "new", realm: challenge.realm)
+        #expect(later.check(response: response, passwords: passwords("secret")) == nil)
+    }
+}
