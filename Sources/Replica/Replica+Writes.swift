@@ -87,7 +87,7 @@ extension Replica {
             reads.gather(.init(deadline: write.deadline, completion: .write(write)))
             return beginReads(now)
         }
-        guard takeTime(toList: write.write, in: compiler.tree) else {
+        guard takeTime(toList: write, in: compiler.tree) else {
             return end(write, .unavailable(.busy))
         }
         let compiled: RequestCompiler.Compiled
@@ -141,8 +141,14 @@ extension Replica {
     /// subtree of thousands of waiting deletes large, and all of them are then compiled again.
     ///
     /// - Returns: False if the write needs much time, and none is left.
-    private func takeTime(toList write: Write, in tree: DataTree) -> Bool {
-        guard case .delete(let path, _, recursive: true) = write else { return true }
+    private func takeTime(toList write: PendingWrite, in tree: DataTree) -> Bool {
+        guard case .delete(let path, _, recursive: true) = write.write, let top = tree.find(path)
+        else { return true }
+        // A forbidden delete lists nothing. It must not use up the time of other clients.
+        let isAllowed = [tree.parent(of: top) ?? top, top].allSatisfy {
+            AccessPolicy.allows(.delete, to: write.caller.identities, by: tree.acl(of: $0))
+        }
+        guard isAllowed else { return true }
         let isUsedUp = listedBytes >= Replica.mostListedBytes
         let bytes = tree.pathBytes(
             below: path, extra: RequestCompiler.deleteBytes,
