@@ -31,7 +31,7 @@ extension Certificate {
                 code = gnutls_x509_dn_get_rdn_ava(name, part, Int32(attributes.count), &attribute)
                 if code == 0 { attributes.append(Self.text(of: attribute)) }
             } while code == 0
-            // If something were left out, the rest could be the subject of somebody else.
+            // If something were left out, the rest could be the subject of another client.
             guard code == GNUTLS_E_ASN1_ELEMENT_NOT_FOUND, !attributes.isEmpty else { return nil }
             parts.append(attributes.joined(separator: "+"))
         }
