@@ -66,7 +66,7 @@ def test_a_bit_that_rots_on_one_node_is_mended(make_ensemble, seed):
         else:
             victim.kill()
         file = chance.choice(needed_files(victim))
-        rotten = flip_somewhere(file, chance)
+        rotten = flip_somewhere(victim, file, chance)
         ensemble.wait_ready()
         writes.add(chance.randint(0, 10), ensemble.leader())
         victim.start().wait_ready()

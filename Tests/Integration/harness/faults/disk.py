@@ -43,19 +43,25 @@ def flip(file, offset, bit):
     return bytes(data)
 
 
-def flip_somewhere(file, random):
-    """Lets a bit rot, anywhere between the file's header and its last byte that is not zero."""
+def flip_somewhere(member, file, random):
+    """Lets a bit rot that a start reads: after the header, and up to the last byte that is not
+    zero. A start does not read the records of a log that the newest snapshot contains."""
+    base = _newest_snapshot(member)
+    skipped = [r for r in records(file) if r.zxid <= base] if file.name.startswith("log.") else []
+    start = skipped[-1].end + 1 if skipped else _HEADER
     end = len(file.read_bytes().rstrip(b"\0"))
-    return flip(file, random.randrange(_HEADER, end), random.randrange(8))
+    return flip(file, random.randrange(start, end), random.randrange(8))
+
+
+def _newest_snapshot(member):
+    return int(member.snapshot_files()[-1].name.partition(".")[2], 16)
 
 
 def needed_files(member):
-    """What a start reads: the newest snapshot, and the logs from the one that goes on behind it."""
-    snapshot = member.snapshot_files()[-1]
-    logs = [log for log in member.log_files() if records(log)]
-    base = int(snapshot.name.partition(".")[2], 16)
-    first = max((i for i, log in enumerate(logs) if records(log)[0].zxid <= base + 1), default=0)
-    return [snapshot, *logs[first:]]
+    """What a start reads: the newest snapshot, and the logs with later transactions."""
+    base = _newest_snapshot(member)
+    logs = [log for log in member.log_files() if records(log) and records(log)[-1].zxid > base]
+    return [member.snapshot_files()[-1], *logs]
 
 
 def kept_aside(member, file, content):
