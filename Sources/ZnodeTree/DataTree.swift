@@ -106,12 +106,12 @@ package struct DataTree: Sendable {
     @discardableResult
     mutating func insert(
         _ path: UnsafeRawBufferPointer, slash: Int, parent: UInt32, data: UnsafeRawBufferPointer?,
-        acl: UInt32, stat: StoredStat, isLast: Bool = false
+        acl: UInt32, stat: StoredStat, isInOrder: Bool = false
     ) -> UInt32 {
         let isEphemeral = Self.isEphemeral(owner: stat.ephemeralOwner)
         let number = store.insert(
             path: path, nameStart: slash + 1, parent: parent, data: data, stat: stat,
-            isEphemeral: isEphemeral, isLast: isLast)
+            isEphemeral: isEphemeral, isInOrder: isInOrder)
         store[number].acl = acl
         digest &+= store[number].digest
         if isEphemeral {

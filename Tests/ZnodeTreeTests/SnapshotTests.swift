@@ -151,28 +151,48 @@ import ZnodeTree
         }
         let znodes: [UInt8] = ([""] + parents + paths).reduce(into: []) { $0 += Self.znode($1) }
         let end = hex("00000001 2F")
-        let size = znodes.count + end.count
         let expected = (0..<1_500).map { Array("n\($0)".utf8) }
             .sorted { $0.lexicographicallyPrecedes($1) }
-        // What is known of the size does not have to be right.
-        for told in [nil, size, 1, size / 5, size * 3] {
-            var loader = SnapshotLoader(sizeBytes: told)
-            let bytes = hex("00000000 00000000") + znodes + end
-            #expect(try loader.consume(bytes) == .complete(unused: 0))
-            let tree = try loader.finish(lastApplied: .zero)
-            #expect(tree.digest == tree.recomputedDigest())
-            #expect(paths.allSatisfy { tree.find(ZnodePath($0)) != nil })
-            for parent in parents {
-                let names = try #require(tree.names(below: ZnodePath(parent)))
-                #expect(names == expected)
-            }
+        var loader = SnapshotLoader()
+        let bytes = hex("00000000 00000000") + znodes + end
+        #expect(try loader.consume(bytes) == .complete(unused: 0))
+        let tree = try loader.finish(lastApplied: .zero)
+        #expect(tree.digest == tree.recomputedDigest())
+        #expect(paths.allSatisfy { tree.find(ZnodePath($0)) != nil })
+        for parent in parents {
+            let names = try #require(tree.names(below: ZnodePath(parent)))
+            #expect(names == expected)
         }
         let twice = try #require(paths.randomElement(using: &random))
-        var loader = SnapshotLoader(sizeBytes: size)
+        loader = SnapshotLoader()
         #expect(throws: SnapshotError.repeatedPath(ZnodePath(twice))) {
             try loader.consume(
                 hex("00000000 00000000") + znodes + Self.znode(twice) + end)
         }
+    }
+
+    @Test(
+        arguments: [
+            ("/a/b/d", nil), ("/a/c", nil), ("/b", nil), ("/a/a", nil), ("/a/b/c/x", nil),
+            ("/a/b", .repeatedPath(ZnodePath("/a/b"))),
+            ("/a/b/c", .repeatedPath(ZnodePath("/a/b/c"))),
+            ("/a/bb/d", .badPath(ZnodePath("/a/bb/d"))),
+            ("/a/b/c/x/y", .badPath(ZnodePath("/a/b/c/x/y"))),
+            ("/a//d", .badPath(ZnodePath(bytes: Array("/a//d".utf8)))),
+            ("//d", .badPath(ZnodePath(bytes: Array("//d".utf8)))),
+        ] as [(String, SnapshotError?)])
+    func `a znode after sorted ones is checked`(path: String, error: SnapshotError?) throws {
+        let paths = ["/a", "/a/b", "/a/b/c", path]
+        let znodes: [UInt8] = ([""] + paths).reduce(into: []) { $0 += Self.znode($1) }
+        let bytes = hex("00000000 00000000") + znodes + hex("00000001 2F")
+        var loader = SnapshotLoader()
+        if let error {
+            #expect(throws: error) { try loader.consume(bytes) }
+            return
+        }
+        _ = try loader.consume(bytes)
+        let tree = try loader.finish(lastApplied: .zero)
+        #expect(paths.allSatisfy { tree.find(ZnodePath($0)) != nil })
     }
 
     @Test func `only ACLs in use are written`() throws {

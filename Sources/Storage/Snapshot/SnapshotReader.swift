@@ -13,7 +13,10 @@ struct SnapshotReader {
     /// The offset of the next bytes to read.
     private var position = 0
 
-    private static let pieceSize = 256 << 10
+    /// Reads the piece at `position` while the previous one is processed.
+    private var next: ReadAhead?
+
+    private static let pieceSize = 1 << 20
 
     /// Opens a snapshot file and checks its header.
     init(_ name: SnapshotName, on disk: any Disk, in directory: String) throws(StorageError) {
@@ -146,9 +149,15 @@ struct SnapshotReader {
     private mutating func fill(_ count: Int, _ what: String) throws(StorageError) {
         if buffer.count - taken >= count { return }
         guard remaining >= count else { throw damaged("it ends inside \(what)") }
-        let more = try file.read(max(count, SnapshotReader.pieceSize), at: position)
+        let more =
+            if let next = next.take() {
+                try next.piece()
+            } else {
+                try file.read(Self.pieceSize, at: position)
+            }
         position += more.count
-        buffer = Array(buffer[taken...]) + more
+        if size - position > Self.pieceSize { next = ReadAhead(file, Self.pieceSize, at: position) }
+        buffer = taken == buffer.count ? more : buffer[taken...] + more
         taken = 0
         if buffer.count < count { throw damaged("it ends inside \(what)") }
     }

@@ -31,15 +31,9 @@ struct TreeReader {
     /// Nil until the body has been read to its end.
     private(set) var tree: DataTree?
 
-    init(
-        _ name: SnapshotName, in store: SnapshotStore,
-        _ options: DataTree.Options = DataTree.Options()
-    ) {
+    init(_ name: SnapshotName, _ options: DataTree.Options = DataTree.Options()) {
         self.name = name
-        // The size only helps to allocate memory early, so an error is ignored here. If the file
-        // cannot be read, `SnapshotStore.read` throws the error.
-        let sizeBytes = try? store.disk.size(of: store.path(of: name))
-        loader = SnapshotLoader(options: options, sizeBytes: sizeBytes)
+        loader = SnapshotLoader(options: options)
     }
 
     /// Reads the next bytes. Returns nil if more bytes are needed. At the end of the body, returns
@@ -68,7 +62,7 @@ extension DataDirectory {
         var reader: TreeReader?
         let state = try recover(
             beginSnapshot: { name in
-                reader = name.map { TreeReader($0, in: snapshots, options) }
+                reader = name.map { TreeReader($0, options) }
             },
             body: { bytes in try reader?.consume(bytes) }, record: record)
         return (reader?.tree ?? DataTree(options: options), state)

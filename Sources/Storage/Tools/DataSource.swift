@@ -140,7 +140,7 @@ extension SnapshotStore {
     /// - Returns: The tree, which gets the zxid in `name`, and the summary.
     /// - Throws: `.damagedSnapshot`, `.compressedSnapshot`, `.disk`.
     func load(_ name: SnapshotName) throws(StorageError) -> LoadedSnapshot {
-        var reader = TreeReader(name, in: self)
+        var reader = TreeReader(name)
         let summary = try read(name) { bytes in try reader.consume(bytes) }
         guard let tree = reader.tree else {
             throw .damagedSnapshot(path: name.fileName, problem: "its body has no end")

@@ -59,41 +59,14 @@ package struct SnapshotLoader: Sendable {
     private var rest: [UInt8] = []
     /// Maps the numbers of ACLs in the snapshot to their numbers in the tree.
     private var aclNumbers: [Int64: UInt32] = [:]
-    private var siblings: Siblings?
-    private var extent: Extent?
+    /// The znode that was read last, as long as the znodes come in order: each one before its
+    /// children, and siblings sorted by name. Aviary writes its snapshots in this order. Such znodes
+    /// need no search, so the index of the paths is built only at the end, which is much faster.
+    private var previous: UInt32? = ZnodeStore.root
+    private var previousPath: [UInt8] = []
 
-    /// The parent of the znode that was read last. The next znode often has the same parent.
-    private struct Siblings: Sendable {
-        var parent: UInt32
-        /// The parent's path with a slash at the end.
-        var path: [UInt8]
-        /// The largest name of its children so far; empty if it is unknown.
-        var lastName: [UInt8]
-
-        func owns(_ child: UnsafeRawBufferPointer) -> Bool {
-            guard path.count < child.count, let start = child.baseAddress else { return false }
-            let rest = child.count - path.count
-            return memcmp(path, start, path.count) == 0
-                && memchr(start + path.count, Int32(ZnodeStore.slash), rest) == nil
-        }
-    }
-
-    /// The size of the snapshot, and how much was read. Used to estimate the number of znodes.
-    private struct Extent: Sendable {
-        let bytes: Int
-        var read = 0
-        var znodes = 0
-
-        /// After this many znodes, their average size is known well enough for the estimate.
-        static let sample = 4_096
-    }
-
-    /// - Parameters:
-    ///   - options: The options of the tree.
-    ///   - sizeBytes: The size of the snapshot, if it is known. It helps to allocate memory early.
-    package init(options: DataTree.Options = DataTree.Options(), sizeBytes: Int? = nil) {
+    package init(options: DataTree.Options = DataTree.Options()) {
         tree = DataTree(bareRootWith: options)
-        extent = sizeBytes.map { Extent(bytes: $0) }
     }
 
     package mutating func consume(_ bytes: [UInt8]) throws(SnapshotError) -> Progress {
@@ -134,6 +107,7 @@ package struct SnapshotLoader: Sendable {
     /// - Throws: `.incomplete` if the end has not been read.
     package consuming func finish(lastApplied: Zxid) throws(SnapshotError) -> DataTree {
         guard case .complete = phase else { throw .incomplete }
+        endOrder()
         for number in aclNumbers.values { tree.acls.release(number) }
         tree.restoreQuotas()
         tree.lastApplied = lastApplied
@@ -189,7 +163,6 @@ package struct SnapshotLoader: Sendable {
     private mutating func readZnode(
         _ reader: inout RawReader, rootSeen: Bool
     ) throws(SnapshotError) {
-        let start = reader.offset
         guard let path = try reader.buffer() else { throw .malformed(.unexpectedNull) }
         if path.count == 1, path[0] == ZnodeStore.slash {
             guard rootSeen else { throw .noRoot }
@@ -210,7 +183,6 @@ package struct SnapshotLoader: Sendable {
             phase = .znodes(rootSeen: true)
         }
         tree.acls.retain(number: acl)
-        measure(reader.offset - start)
     }
 
     /// Finds the number that an ACL of the snapshot has in the tree.
@@ -225,60 +197,53 @@ package struct SnapshotLoader: Sendable {
         return number
     }
 
-    private mutating func measure(_ bytes: Int) {
-        extent?.read += bytes
-        extent?.znodes += 1
-        guard let known = extent, known.znodes == Extent.sample else { return }
-        tree.store.reserve(known.bytes / (known.read / known.znodes))
-        extent = nil
+    /// The parent of a path that continues the order; nil for any other path.
+    private func parentInOrder(of path: UnsafeRawBufferPointer, slash: Int) -> UInt32? {
+        guard var sibling = previous, slash <= previousPath.count, let start = path.baseAddress,
+            memcmp(previousPath, start, slash) == 0
+        else { return nil }
+        if slash == previousPath.count { return sibling }
+        // Go up from the previous znode, to the child of the new znode's parent.
+        var slashOfSibling = previousPath.count - tree.store[sibling].nameLength - 1
+        while slashOfSibling > slash {
+            sibling = tree.store[sibling].parent
+            slashOfSibling -= tree.store[sibling].nameLength + 1
+        }
+        let name = UnsafeRawBufferPointer(rebasing: path[(slash + 1)...])
+        guard slashOfSibling == slash, NameOrder.isLess(tree.store.name(of: sibling), name) else {
+            return nil
+        }
+        return tree.store[sibling].parent
     }
 
-    /// The parent of a path, and the index of the last slash. Siblings often follow each other, so
-    /// the parent is often the same as for the previous znode.
-    private func parent(of path: UnsafeRawBufferPointer) -> (slash: Int, parent: UInt32)? {
-        if let siblings, siblings.owns(path) {
-            return (siblings.path.count - 1, siblings.parent)
-        }
-        return tree.parent(ofPath: path)
-    }
-
-    /// Remembers the name of a znode in `siblings`. Returns whether the name is known to be larger
-    /// than the names of all siblings so far.
-    private mutating func note(
-        _ name: UnsafeRawBufferPointer, of path: UnsafeRawBufferPointer, _ slash: Int,
-        under parent: UInt32
-    ) -> Bool {
-        if siblings?.parent != parent {
-            let isFirst = tree.store[parent].childCount == 0
-            siblings = Siblings(
-                parent: parent, path: Array(path[...slash]), lastName: isFirst ? Array(name) : [])
-            return isFirst
-        }
-        guard let last = siblings?.lastName, !last.isEmpty,
-            last.withUnsafeBytes({ NameOrder.isLess($0, name) })
-        else { return false }
-        siblings?.lastName.removeAll(keepingCapacity: true)
-        siblings?.lastName.append(contentsOf: name)
-        return true
+    private mutating func endOrder() {
+        if previous.take() != nil { tree.store.buildIndex() }
     }
 
     private mutating func insert(
         _ path: UnsafeRawBufferPointer, data: UnsafeRawBufferPointer?, acl: UInt32,
         stat: StoredStat
     ) throws(SnapshotError) {
-        guard let (slash, parent) = parent(of: path), slash + 1 < path.count else {
-            throw .badPath(ZnodePath(bytes: Array(path)))
+        var named: ZnodePath { ZnodePath(bytes: Array(path)) }
+        guard let slash = path.lastIndex(of: ZnodeStore.slash), slash + 1 < path.count else {
+            throw .badPath(named)
         }
-        let name = UnsafeRawBufferPointer(rebasing: path[(slash + 1)...])
-        let isLast = note(name, of: path, slash, under: parent)
-        guard isLast || tree.store.find(path) == nil else {
-            throw .repeatedPath(ZnodePath(bytes: Array(path)))
+        let inOrder = parentInOrder(of: path, slash: slash)
+        if inOrder == nil {
+            endOrder()
+            guard tree.store.find(path) == nil else { throw .repeatedPath(named) }
         }
-        guard !tree.store[parent].flags.contains(.ephemeral) else {
-            throw .ephemeralParent(ZnodePath(bytes: Array(path)))
+        guard let parent = inOrder ?? tree.parent(ofPath: path)?.parent else {
+            throw .badPath(named)
         }
-        tree.insert(
-            path, slash: slash, parent: parent, data: data, acl: acl, stat: stat, isLast: isLast)
+        guard !tree.store[parent].flags.contains(.ephemeral) else { throw .ephemeralParent(named) }
+        let number = tree.insert(
+            path, slash: slash, parent: parent, data: data, acl: acl, stat: stat,
+            isInOrder: inOrder != nil)
+        guard inOrder != nil else { return }
+        previous = number
+        previousPath.removeAll(keepingCapacity: true)
+        previousPath.append(contentsOf: path)
     }
 }
 

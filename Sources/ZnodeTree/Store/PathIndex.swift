@@ -15,26 +15,24 @@ struct PathIndex: Sendable {
     /// the same hash.
     private static let deepest = 22
 
-    /// Prepares the index for this many records. It splits all buckets at once, which is faster
-    /// than splitting them one by one later.
-    mutating func reserve(_ count: Int, in records: PagedArray<ZnodeRecord>) {
-        let wanted = count / (PathIndex.bucketCapacity * 5 / 8)
-        let bits = min(Self.deepest, Int.bitWidth - wanted.leadingZeroBitCount)
-        guard bits > depth, buckets.allSatisfy({ $0.capacity == Self.bucketCapacity }) else {
-            return
+    init() {}
+
+    /// The index of all znodes except the root.
+    init(of records: PagedArray<ZnodeRecord>) {
+        let wanted = records.count / (Self.bucketCapacity * 5 / 8)
+        depth = min(Self.deepest, Int.bitWidth - wanted.leadingZeroBitCount)
+        buckets = (0..<1 << depth).map { [depth] _ in
+            HashBucket(capacity: Self.bucketCapacity, depth: depth)
         }
-        let fine = (0..<1 << bits).map { _ in
-            HashBucket(capacity: Self.bucketCapacity, depth: bits)
+        directory = Array(0..<UInt32(1 << depth))
+        // The znodes are grouped by the first bits of their hashes. A group goes to only a few
+        // buckets, which stay in the processor's cache.
+        var groups = [[(number: UInt32, hash: UInt32)]](repeating: [], count: 64)
+        for number in 1..<records.count where records[number].flags.contains(.inUse) {
+            let hash = records[number].hash
+            groups[Int(hash >> 26)].append((UInt32(number), hash))
         }
-        for bucket in buckets {
-            bucket.forEach { number in
-                let hash = records[Int(number)].hash
-                fine[Int(hash >> UInt32(32 - bits))].insert(number, hash: hash)
-            }
-        }
-        buckets = fine
-        directory = Array(0..<UInt32(1 << bits))
-        depth = bits
+        for (number, hash) in groups.joined() { insert(number, hash: hash, in: records) }
     }
 
     /// The record with this hash for which `isMatch` is true.

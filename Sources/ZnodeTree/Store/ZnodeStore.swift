@@ -32,8 +32,8 @@ struct ZnodeStore: Sendable {
         _modify { yield &records[Int(number)] }
     }
 
-    /// Prepares the index for this many znodes.
-    mutating func reserve(_ count: Int) { index.reserve(count, in: records) }
+    /// Builds the index again, with the znodes that were inserted with `isInOrder`.
+    mutating func buildIndex() { index = PathIndex(of: records) }
 
     var isNearlyFull: Bool { payloads.isNearlyFull }
 
@@ -122,11 +122,12 @@ struct ZnodeStore: Sendable {
     ///   - data: The data; nil if the znode has null instead of data.
     ///   - stat: The stat to store.
     ///   - isEphemeral: Whether the caller will link the znode to a session.
-    ///   - isLast: Whether the name is known to be larger than the names of all siblings.
+    ///   - isInOrder: For a snapshot. If true, the name must be larger than the names of all
+    ///     siblings, and `find` does not find the znode until `buildIndex` is called.
     /// - Returns: The number of the record.
     mutating func insert(
         path: UnsafeRawBufferPointer, nameStart: Int, parent: UInt32,
-        data: UnsafeRawBufferPointer?, stat: StoredStat, isEphemeral: Bool, isLast: Bool = false
+        data: UnsafeRawBufferPointer?, stat: StoredStat, isEphemeral: Bool, isInOrder: Bool = false
     ) -> UInt32 {
         let number = freshRecord()
         let name = UnsafeRawBufferPointer(rebasing: path[nameStart...])
@@ -146,8 +147,12 @@ struct ZnodeStore: Sendable {
         record.contentCRC = Self.contentCRC(path: path, data: data)
         self[number] = record
 
-        index.insert(number, hash: record.hash, in: records)
-        if isLast { linkLast(number, under: parent) } else { link(number, under: parent) }
+        if isInOrder {
+            linkLast(number, under: parent)
+        } else {
+            index.insert(number, hash: record.hash, in: records)
+            link(number, under: parent)
+        }
         nodeCount += 1
         dataBytes += data?.count ?? 0
         compactSome()
