@@ -3,7 +3,7 @@ internal import Glibc
 internal import Synchronization
 internal import TLS
 
-/// The event loop of a server: a thread that runs libmicrohttpd. It waits until a socket is ready
+/// An event loop of a server: a thread that runs libmicrohttpd. It waits until a socket is ready
 /// or a request has an answer. It also closes the connections of clients that are too slow.
 ///
 /// `@unchecked Sendable` is correct: after `start`, the variables belong to the loop's thread.
@@ -89,8 +89,7 @@ final class EventLoop: @unchecked Sendable {
         self.handler = handler
         self.counters = counters
         hasTLS = configuration.tls != nil
-        admission = Admission(
-            limit: counters.connectionLimit, perAddress: configuration.connectionsPerAddress)
+        admission = Admission(configuration, counters)
         gate = FramingGate(limits: configuration, keepsLayout: Daemon.keepsLayout)
         guard wakeDescriptor >= 0, deadSocket >= 0, hangups.descriptor >= 0 else {
             throw .cannotStart(reason: systemError())
@@ -153,10 +152,14 @@ final class EventLoop: @unchecked Sendable {
         write(wakeDescriptor, &one, MemoryLayout<UInt64>.size)
     }
 
-    /// Ends the thread, and waits until it has ended. Called once.
+    /// Tells the thread to end.
     func stop() {
         isStopRequested.store(true, ordering: .releasing)
         wake()
+    }
+
+    /// Waits until the thread has ended. Called once, after `stop`.
+    func join() {
         if let thread { pthread_join(thread, nil) }
     }
 

@@ -7,6 +7,9 @@ package struct HTTPHeaders: Sendable {
 
     private(set) var bytes: [UInt8] = []
     private var fields: [Field] = []
+    /// A bit for the length of each name. A request has few of the many fields that the handler
+    /// looks for, so most searches end here.
+    private var nameLengths: UInt64 = 0
 
     /// The size of the target and of all names and values.
     package var byteCount: Int { bytes.count }
@@ -25,24 +28,29 @@ package struct HTTPHeaders: Sendable {
         bytes.append(contentsOf: name)
         let middle = Int32(bytes.count)
         bytes.append(contentsOf: value)
+        nameLengths |= 1 &<< UInt64(middle - start)
         fields.append((start..<middle, middle..<Int32(bytes.count)))
     }
 
     /// The value of the first field with this name. The name is case-insensitive.
     package subscript(_ name: StaticString) -> ArraySlice<UInt8>? {
-        fields.first { matches($0, name) }.map(value)
+        mayHave(name) ? fields.first { matches($0, name) }.map(value) : nil
     }
 
     package func values(_ name: StaticString) -> [ArraySlice<UInt8>] {
-        fields.compactMap { matches($0, name) ? value($0) : nil }
+        mayHave(name) ? fields.compactMap { matches($0, name) ? value($0) : nil } : []
     }
 
     package func contains(_ name: StaticString) -> Bool {
-        fields.contains { matches($0, name) }
+        mayHave(name) && fields.contains { matches($0, name) }
     }
 
     package func containsName(where matches: (ArraySlice<UInt8>) -> Bool) -> Bool {
         fields.contains { matches(bytes[Int($0.name.lowerBound)..<Int($0.name.upperBound)]) }
+    }
+
+    private func mayHave(_ name: StaticString) -> Bool {
+        nameLengths & 1 &<< UInt64(name.utf8CodeUnitCount) != 0
     }
 
     private func value(_ field: Field) -> ArraySlice<UInt8> {
@@ -56,6 +64,7 @@ package struct HTTPHeaders: Sendable {
 }
 
 /// Whether both texts are equal, ignoring the case of ASCII letters.
+@inlinable
 package func isSame(_ text: some Collection<UInt8>, as wanted: StaticString) -> Bool {
     text.count == wanted.utf8CodeUnitCount
         && wanted.withUTF8Buffer { bytes in

@@ -1,14 +1,16 @@
+internal import Glibc
 internal import Synchronization
 
-/// Serves HTTP/1.1 and 1.0 on one port, with libmicrohttpd in our own event loop.
+/// Serves HTTP/1.1 and 1.0 on one port, with libmicrohttpd in our own event loops.
 ///
-/// The handler is called on the thread of the event loop. Before that, the server has checked the
-/// framing, size and speed of the request.
+/// All loops accept connections from the same socket, and a connection stays with its loop. The
+/// handler is called on the thread of this loop. Before that, the server has checked the framing,
+/// size and speed of the request.
 package final class HTTPServer: Sendable {
     private let configuration: HTTPServerConfiguration
     private let handler: any HTTPHandler
     private let counters: Counters
-    private let running = Mutex<(port: Int, loop: EventLoop)?>(nil)
+    private let running = Mutex<(port: Int, loops: [EventLoop])?>(nil)
 
     package init(_ configuration: HTTPServerConfiguration, handler: any HTTPHandler) {
         self.configuration = configuration
@@ -31,15 +33,27 @@ package final class HTTPServer: Sendable {
     /// The version of libmicrohttpd that is loaded.
     package static var libraryVersion: String { Daemon.libraryVersion }
 
-    /// Listens and starts the loop.
+    /// Listens and starts the loops.
     ///
-    /// - Throws: The reason, as a text for the user. The loop is not running then.
+    /// - Throws: The reason, as a text for the user. No loop is running then.
     package func start() throws(HTTPServerError) {
-        let loop = try EventLoop(
-            configuration: configuration, handler: handler, counters: counters)
         let (socket, port) = try listen(on: configuration.address, port: configuration.port)
-        try loop.start(socket: socket)
-        running.withLock { $0 = (port, loop) }
+        defer { close(socket) }
+        var loops: [EventLoop] = []
+        do throws(HTTPServerError) {
+            while loops.count < configuration.loops {
+                let loop = try EventLoop(
+                    configuration: configuration, handler: handler, counters: counters)
+                let copy = fcntl(socket, F_DUPFD_CLOEXEC, 0)
+                guard copy >= 0 else { throw .cannotStart(reason: systemError()) }
+                try loop.start(socket: copy)
+                loops.append(loop)
+            }
+        } catch {
+            stop(loops)
+            throw error
+        }
+        running.withLock { $0 = (port, loops) }
     }
 
     /// The port on which the server listens; 0 before `start` and after `stop`.
@@ -48,18 +62,23 @@ package final class HTTPServer: Sendable {
     /// Sends everything that `HTTPExchange.respond(_:flush:)` and `HTTPBodyStream.write(_:flush:)`
     /// have queued with `flush: false`. If nothing is queued, this is very fast.
     package func flush() {
-        running.withLock { $0 }?.loop.flush()
+        for loop in running.withLock({ $0?.loops }) ?? [] { loop.flush() }
     }
 
     /// Refuses new connections, and serves one more request on each connection that is in use. Then
     /// answers waiting requests with 503, and finishes all streams. Waits until writes are finished
-    /// and all answers are sent, and then ends the thread. This takes at most a little longer than
+    /// and all answers are sent, and then ends the threads. This takes at most a little longer than
     /// `drainTime` and `stopGrace` together.
     ///
-    /// - Precondition: Do not call this on the thread of the event loop, because it waits for this
-    ///   thread.
+    /// - Precondition: Do not call this on the thread of an event loop, because it waits for these
+    ///   threads.
     package func stop() {
-        running.withLock { $0.take() }?.loop.stop()
+        stop(running.withLock { $0.take()?.loops } ?? [])
+    }
+
+    private func stop(_ loops: [EventLoop]) {
+        for loop in loops { loop.stop() }
+        for loop in loops { loop.join() }
     }
 
     package var statistics: HTTPServerStatistics {
@@ -91,9 +110,10 @@ package struct HTTPServerStatistics: Equatable, Sendable {
     package let refused: Int
 }
 
-/// Numbers that the loop counts, and that every thread may read.
+/// Numbers that the loops count, and that every thread may read.
 final class Counters: Sendable {
     let connectionLimit: Int
+    let admitted = Mutex(Admission.Tally())
     let connections = Atomic(0)
     let waiting = Atomic(0)
     let outside = Atomic(0)

@@ -5,6 +5,8 @@ package struct HTTPServerConfiguration: Sendable {
     package var address = "127.0.0.1"
     /// If the port is 0, the system chooses a free one.
     package var port = 0
+    /// How many event loops serve the connections, each on its own thread. From 1 to 16.
+    package var loops = 1
     /// The certificate of the port, and what it demands of clients; nil for plain HTTP.
     package var tls: TLSProfile?
     /// Replaces `tls` for other members; see `TLSSession.memberName`.

@@ -43,11 +43,17 @@ package struct JSONWriter: Sendable {
 
     /// Writes the name of a member. The name must not contain characters that need escaping.
     package mutating func key(_ name: StaticString) {
-        separate()
-        bytes.append(UInt8(ascii: "\""))
-        name.withUTF8Buffer { bytes.append(contentsOf: $0) }
-        bytes.append(UInt8(ascii: "\""))
-        endKey()
+        // Each append to an array has a fixed cost, so the parts are joined first.
+        let count = name.utf8CodeUnitCount
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: count + 4) { text in
+            (text[0], text[1]) = (UInt8(ascii: ","), UInt8(ascii: "\""))
+            name.withUTF8Buffer { _ = text[2...].initialize(fromContentsOf: $0) }
+            (text[count + 2], text[count + 3]) = (UInt8(ascii: "\""), UInt8(ascii: ":"))
+            bytes.append(
+                contentsOf: UnsafeMutableBufferPointer(
+                    rebasing: text[(needsComma ? 0 : 1)..<count + 4]))
+        }
+        needsComma = false
     }
 
     package mutating func key(text: String) {
@@ -88,12 +94,14 @@ package struct JSONWriter: Sendable {
 
     // MARK: Members
 
+    @inlinable
     package mutating func member(_ name: StaticString, _ value: some JSONWritable) {
         key(name)
         value.write(to: &self)
     }
 
     /// Leaves the member out if `value` is nil, instead of writing null.
+    @inlinable
     package mutating func member(_ name: StaticString, ifPresent value: (some JSONWritable)?) {
         if let value { member(name, value) }
     }
@@ -220,12 +228,15 @@ package protocol JSONWritable {
     func write(to json: inout JSONWriter)
 }
 
-extension BinaryInteger {
+extension Int: JSONWritable {
     package func write(to json: inout JSONWriter) { json.integer(Int64(self)) }
 }
-extension Int: JSONWritable {}
-extension Int32: JSONWritable {}
-extension Int64: JSONWritable {}
+extension Int32: JSONWritable {
+    package func write(to json: inout JSONWriter) { json.integer(Int64(self)) }
+}
+extension Int64: JSONWritable {
+    package func write(to json: inout JSONWriter) { json.integer(self) }
+}
 
 extension Bool: JSONWritable {
     package func write(to json: inout JSONWriter) { json.literal(self ? "true" : "false") }

@@ -269,6 +269,9 @@ package final class Node: NodeInterface {
         }
     }
 
+    /// How many cores this process may use. In a container, its limit counts.
+    package static var coreCount: Int { System.coreCount }
+
     /// Milliseconds since 1970.
     package static var wallClock: Int64 { WallClock.now.milliseconds }
 

@@ -1,10 +1,10 @@
 import Jute
-import Synchronization
+package import Synchronization
 package import ZnodeTree
 
 /// The committed state, read by many threads and written by one.
 package final class ServedTree: Sendable {
-    private let tree: Mutex<DataTree>
+    @usableFromInline let tree: Mutex<DataTree>
     /// The lineage that was last read, and the mzxid of its znode at that time.
     private let knownLineage = Mutex<(mzxid: Zxid, lineage: Lineage?)?>(nil)
 
@@ -39,6 +39,7 @@ package final class ServedTree: Sendable {
     package static let secretBytes = 32
 
     /// Runs `body` under the lock. `body` must be short, and must not call other components.
+    @inlinable
     package func read<Answer, Failure: Error>(
         _ body: (borrowing DataTree) throws(Failure) -> sending Answer
     ) throws(Failure) -> sending Answer {

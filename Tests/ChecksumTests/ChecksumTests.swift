@@ -1,5 +1,6 @@
-import Jute
 import Testing
+
+@testable import Jute
 
 /// "123456789" is the customary check input; the values are those of the catalogues.
 @Suite struct ChecksumTests {
@@ -22,6 +23,15 @@ import Testing
         #expect(CRC32C.checksum(of: Array(repeating: 0, count: 32)) == 0x8A91_36AA)
         #expect(CRC32C.checksum(of: Array(repeating: 0xFF, count: 32)) == 0x62A8_AB43)
         #expect(CRC32C.checksum(of: Array(0..<32)) == 0x46DD_794E)
+    }
+
+    @Test func `CRC-32C is the same without the processor's instruction`() {
+        for length in 0..<100 {
+            let bytes = (0..<length).map { UInt8(truncatingIfNeeded: 37 * $0 + length) }
+            var crc = CRC32C()
+            bytes.withUnsafeBytes { crc.updateByTables($0) }
+            #expect(crc.value == CRC32C.checksum(of: bytes))
+        }
     }
 
     @Test func `Adler-32 of a long run of the largest byte`() {

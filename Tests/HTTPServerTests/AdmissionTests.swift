@@ -18,6 +18,19 @@ import Testing
         }
     }
 
+    @Test func `a second loop serves while the first is busy, and both count together`() throws {
+        try withServer({ ($0.loops, $0.connectionsPerAddress) = (2, 2) }) { server, handler in
+            let blocking = try Client(port: server.port, from: "127.0.0.2")
+            try blocking.send("GET /blocking HTTP/1.1\r\nHost: x\r\n\r\n")
+            try eventually { handler.parkedCount == 1 }
+            defer { _ = handler.release() }
+            let second = try Client(port: server.port, from: "127.0.0.2")
+            #expect(try status(second) == 200)
+            #expect(try status(Client(port: server.port, from: "127.0.0.2")) == 429)
+            withExtendedLifetime((blocking, second)) {}
+        }
+    }
+
     @Test func `a health check is answered when strangers hold all connections`() throws {
         try withServer({ $0.connectionLimit = 16 }) { server, handler in
             let parked = try (0..<16).map { _ in try Client(port: server.port) }

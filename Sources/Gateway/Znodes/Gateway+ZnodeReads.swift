@@ -20,6 +20,7 @@ extension Gateway {
         let path = call.path
         let form = try Representation(headers: call.headers, query: call.query)
         let condition = try ReadCondition(headers: call.headers)
+        if let response = try readAtOnce(path, form, condition, call) { return response }
         let until = try call.query.choice("until", Until.self)
         if let point = try call.query.point("at") {
             return try readZnode(path, at: point, form, condition, call)
@@ -51,6 +52,25 @@ extension Gateway {
             if occasion == .anything, !isReached { return nil }
             return .answer(try self.znode(path, form, condition, call))
         }
+    }
+
+    /// A shortcut for the most frequent request: a small znode, as this node has it now. Gives the
+    /// same answer as the long way, without preparing for a wait.
+    ///
+    /// - Returns: Nil for any other request.
+    private func readAtOnce(
+        _ path: ZnodePath, _ form: Representation, _ condition: ReadCondition, _ call: Call
+    ) throws(Problem) -> HTTPResponse? {
+        guard call.wait == nil, call.query.count == (call.query.contains("raw") ? 1 : 0),
+            !call.headers.contains("Aviary-Min-Zxid"), node.standing.hasServed
+        else { return nil }
+        noteAge(call)
+        let (found, zxid) = node.served.read { tree in
+            (PastZnode(path, in: tree, upTo: Self.shortWorkBytes), tree.lastApplied)
+        }
+        guard let found else { return nil }
+        try check(.read, on: path, found.attributes.acl, call.credentials)
+        return try represent(found, path, form, condition, call, zxid: zxid)
     }
 
     func exists(_ path: ZnodePath) -> Bool { node.served.read { $0.find(path) != nil } }

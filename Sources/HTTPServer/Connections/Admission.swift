@@ -1,27 +1,33 @@
-/// Applies the limits of connections: one for the server, and one for each address.
+internal import Synchronization
+
+/// Applies the limits of connections: one for the server, and one for each address. Each event loop
+/// has its own `Admission`, and all of them count together.
 ///
 /// A connection above a limit is a *surplus* connection. It is accepted for one request, so that
 /// the client learns why it is refused, and so that health checks still work. There is room for
 /// only some surplus connections. A new one replaces the oldest, so clients cannot keep this room
 /// occupied.
 struct Admission {
-    private let limit: Int
-    private let perAddress: Int
-    /// The number of connections that are not surplus.
-    private var count = 0
-    /// Like `count`, for each `HTTPRequestHead.peerNetwork`. Empty if there is no limit for
-    /// addresses.
-    private var counts: [String: Int] = [:]
-    /// The surplus connections, the oldest first.
-    private var surplus: [Connection] = []
-
-    init(limit: Int, perAddress: Int) {
-        self.limit = limit
-        self.perAddress = perAddress
+    /// The connections of all loops that are not surplus.
+    struct Tally {
+        fileprivate var count = 0
+        /// Like `count`, for each `HTTPRequestHead.peerNetwork`. Empty if there is no limit for
+        /// addresses.
+        fileprivate var counts: [String: Int] = [:]
     }
 
-    /// The largest number of surplus connections.
-    var room: Int { 64 + limit / 16 }
+    private let counters: Counters
+    private let perAddress: Int
+    /// The largest number of surplus connections of this loop.
+    let room: Int
+    /// The surplus connections of this loop, the oldest first.
+    private var surplus: [Connection] = []
+
+    init(_ configuration: HTTPServerConfiguration, _ counters: Counters) {
+        self.counters = counters
+        perAddress = configuration.connectionsPerAddress
+        room = (64 + counters.connectionLimit / 16) / configuration.loops
+    }
 
     /// Counts a new connection, or marks it as surplus.
     ///
@@ -31,27 +37,31 @@ struct Admission {
     /// - Returns: An old surplus connection that must be closed now.
     mutating func admit(_ connection: Connection, makeRoom: () -> Bool) -> Connection? {
         let address = address(of: connection)
-        if let address, counts[address, default: 0] >= perAddress {
-            connection.surplus = .tooManyOfAddress
-        } else if count >= limit, !makeRoom() {
-            connection.surplus = .busy
-        } else {
-            count += 1
-            if let address { counts[address, default: 0] += 1 }
+        connection.surplus = counters.admitted.withLock { tally in
+            if let address, tally.counts[address, default: 0] >= perAddress {
+                return .tooManyOfAddress
+            }
+            if tally.count >= counters.connectionLimit, !makeRoom() { return .busy }
+            tally.count += 1
+            if let address { tally.counts[address, default: 0] += 1 }
             return nil
         }
+        guard connection.surplus != nil else { return nil }
         surplus.append(connection)
         return surplus.count > room ? surplus.removeFirst() : nil
     }
 
     mutating func release(_ connection: Connection) {
         guard connection.surplus == nil else { return surplus.removeAll { $0 === connection } }
-        count -= 1
-        guard let address = address(of: connection), let before = counts[address] else { return }
-        counts[address] = before > 1 ? before - 1 : nil
+        let address = address(of: connection)
+        counters.admitted.withLock { tally in
+            tally.count -= 1
+            guard let address, let before = tally.counts[address] else { return }
+            tally.counts[address] = before > 1 ? before - 1 : nil
+        }
     }
 
     private func address(of connection: Connection) -> String? {
-        perAddress < limit ? network(of: connection.peerAddress) : nil
+        perAddress < counters.connectionLimit ? network(of: connection.peerAddress) : nil
     }
 }

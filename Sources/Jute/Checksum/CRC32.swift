@@ -33,8 +33,13 @@ package struct CRC32C: StreamingChecksum, Equatable {
 
     package var value: UInt32 { ~register }
 
-    /// Takes sixteen bytes at a time, and then the remaining bytes one by one.
     package mutating func update(_ bytes: UnsafeRawBufferPointer) {
+        if !CDeflateCRC32C(&register, bytes.baseAddress, bytes.count) { updateByTables(bytes) }
+    }
+
+    /// For processors without an instruction for this checksum. Takes sixteen bytes at a time, and
+    /// then the remaining bytes one by one.
+    mutating func updateByTables(_ bytes: UnsafeRawBufferPointer) {
         let (tables, whole) = (CRC32C.tables, bytes.count / 16 * 16)
         for offset in stride(from: 0, to: whole, by: 16) {
             let first = bytes.loadUnaligned(fromByteOffset: offset, as: UInt32.self)

@@ -8,9 +8,12 @@ package struct PastZnode: Equatable, Sendable {
 }
 
 extension PastZnode {
-    package init?(_ path: ZnodePath, in tree: borrowing DataTree) {
+    /// Nil if the znode does not exist, or if its value has more than `limit` bytes.
+    package init?(_ path: ZnodePath, in tree: borrowing DataTree, upTo limit: Int = .max) {
         guard let znode = tree.find(path) else { return nil }
-        self.init(attributes: tree.attributes(of: znode), data: tree.data(of: znode))
+        let attributes = tree.attributes(of: znode)
+        guard attributes.stat.dataLength <= limit else { return nil }
+        self.init(attributes: attributes, data: tree.data(of: znode))
     }
 }
 
