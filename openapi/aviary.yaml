@@ -3152,7 +3152,7 @@ components:
         - `cut`: this node does not hear it, but another member does.
         - `one-way`: packets between this node and the member arrive in only one direction.
 
-        `gone` is detected at once, the other failures within `syncLimit` ticks.
+        `gone` is detected at once, a silent leader in a second, the rest in `syncLimit` ticks.
       enum: [gone, silent, cut, one-way]
     Traffic:
       description: >-

@@ -34,6 +34,8 @@ package struct NodeStatus: Sendable {
     package var connected: Set<PeerID>
     /// When this node last received a message of the protocol from each other server.
     package var heardAt: [PeerID: ContinuousClock.Instant]
+    /// When this node last gave up each server as its leader, because heartbeats were lost.
+    package var silentLeaders: [PeerID: ContinuousClock.Instant] = [:]
     /// Voters that have the data of another ensemble.
     package var strangers: [PeerID]
     /// How long this node has been without a leader that has a quorum; nil if it has such a leader.

@@ -23,6 +23,8 @@ package final class LeaderConnection {
     package var onSnapshotChunk: ([UInt8]) -> Int? = { _ in nil }
     /// Called when the whole snapshot and the signature after it have arrived.
     package var onSnapshotEnd: () -> Void = {}
+    /// Called when only a part of a packet has arrived.
+    package var onPart: () -> Void = {}
     /// Called when all received packets were delivered. The receiver should now `flush` its
     /// answers.
     package var onReadComplete: () -> Void = {}
@@ -103,6 +105,10 @@ extension LeaderConnection: QuorumConnectionOwner {
             if let unused = onSnapshotChunk(bytes) { connection.endSnapshot(unused: unused) }
         case .snapshotEnd: onSnapshotEnd()
         }
+    }
+
+    func connectionReceivedPart(_ connection: QuorumConnection) {
+        onPart()
     }
 
     func connectionFinishedReading(_ connection: QuorumConnection) {

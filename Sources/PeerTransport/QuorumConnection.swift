@@ -5,6 +5,8 @@ internal import NIOCore
 protocol QuorumConnectionOwner: AnyObject {
     func connection(
         _ connection: QuorumConnection, received element: LearnerStreamDecoder.Element)
+    /// Called when bytes have arrived that complete no element.
+    func connectionReceivedPart(_ connection: QuorumConnection)
     /// Called when all received elements were delivered.
     func connectionFinishedReading(_ connection: QuorumConnection)
     /// Called when the connection has ended, but not if the owner has called `close`. This is the
@@ -270,11 +272,14 @@ extension QuorumConnection {
 
     private func process() {
         do throws(JuteError) {
+            var hasDelivered = false
             // The owner can pause or close the connection in this loop. A failed write also closes
             // the connection, but packets that arrived before are still delivered.
             while !isPaused, let owner, let element = try decoder.next() {
+                hasDelivered = true
                 owner.connection(self, received: element)
             }
+            if !hasDelivered { owner?.connectionReceivedPart(self) }
         } catch {
             fail(.malformed(error))
         }

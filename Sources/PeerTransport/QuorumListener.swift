@@ -18,6 +18,8 @@ package typealias ConnectionID = Int
 package final class QuorumListener {
     package var onConnected: (ConnectionID) -> Void = { _ in }
     package var onPacket: (ConnectionID, QuorumPacket) -> Void = { _, _ in }
+    /// Called when only a part of a packet has arrived.
+    package var onPart: (ConnectionID) -> Void = { _ in }
     /// Called when all received packets were delivered. The receiver should now `flush` its
     /// answers.
     package var onReadComplete: () -> Void = {}
@@ -164,6 +166,10 @@ extension QuorumListener: QuorumConnectionOwner {
         // The other side is a learner. Learners send no snapshots, so the decoder returns only
         // packets.
         if case .packet(let packet) = element { onPacket(connection.id, packet) }
+    }
+
+    func connectionReceivedPart(_ connection: QuorumConnection) {
+        onPart(connection.id)
     }
 
     func connectionFinishedReading(_ connection: QuorumConnection) {

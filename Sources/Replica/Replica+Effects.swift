@@ -224,7 +224,7 @@ extension Replica {
             let state = unused.map { Array(chunk.dropLast($0)) } ?? chunk
             receivedBytes = (receivedBytes ?? 0) + state.count
             environment.receive(state)
-            peer.step(.snapshotProgressed, now: now)
+            peer.step(.leaderHeard, now: now)
         } catch {
             loader = nil
             peer.step(

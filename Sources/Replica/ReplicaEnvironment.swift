@@ -41,9 +41,10 @@ package protocol ReplicaEnvironment: AnyObject {
     ///     lacks.
     func installReceived(
         _ zxid: Zxid, digest: UInt64?, _ ends: EpochEnds, losesTransactions: Bool)
-    /// Waits until everything appended to the log is on the disk.
+    /// Waits until everything appended to the log is on the disk. If this takes long, the
+    /// environment may return false, and send `Input.drained` itself later.
     ///
-    /// - Returns: False if the log could not be written, or if the node has left the ensemble.
+    /// - Returns: Whether the log is on the disk. Also false if the node has left the ensemble.
     func drainLog() -> Bool
     /// Whether a snapshot is being written. There is only one at a time.
     var isSavingSnapshot: Bool { get }

@@ -26,6 +26,8 @@ struct Faults {
     let beginsEmpty: Bool
     /// The longest pause of a client between two requests.
     let pause: Int64
+    /// Whether the servers send heartbeats. Without them, a leader keeps its role much longer.
+    let hasHeartbeats: Bool
 
     init(using random: inout SeededGenerator) {
         delay = .random(in: 1...40, using: &random)
@@ -42,5 +44,6 @@ struct Faults {
         snapshotInterval = .random(in: 10...100, using: &random)
         beginsEmpty = random.oneIn(3)
         pause = .random(in: 20...200, using: &random)
+        hasHeartbeats = random.oneIn(2)
     }
 }

@@ -13,7 +13,8 @@ package enum Happening: Int, CaseIterable, Sendable {
     case packetHeldBack, packetDamaged, connectionBrokenSilently
 
     // Disks.
-    case diskFailed, diskFull, diskHung, diskRotted, diskEmptied, logLost, epochsLost
+    case diskFailed, diskFull, diskHung, logDrainedLate, diskRotted, diskEmptied, logLost,
+        epochsLost
     case lossNoted, diskSetBack
     case stateDistrusted, strangeDisk, digestsWrong, outvotedStateRepaired
 
@@ -27,7 +28,7 @@ package enum Happening: Int, CaseIterable, Sendable {
 
     // Packets.
     case followerInfo, observerInfo, leaderInfo, ackEpoch, diff, trunc, snap, newLeader, upToDate
-    case proposal, ack, commit, inform, ping, request, revalidate, sync
+    case proposal, ack, commit, inform, ping, heartbeat, request, revalidate, sync
 
     // Clients.
     case writeAcknowledged, writeDenied, writeUnknown, clientGaveUp
@@ -39,6 +40,7 @@ package enum Happening: Int, CaseIterable, Sendable {
 
     // Progress that is required after the disturbances.
     case bareQuorumWentOn, outsiderMeddled, portFiltered, allCameBack, sessionOutlivedPause
+    case silentLeaderReplaced
 
     /// The case's name as words.
     package var text: String {
@@ -64,6 +66,7 @@ package enum Happening: Int, CaseIterable, Sendable {
         case .commit: self = .commit
         case .inform: self = .inform
         case .ping: self = .ping
+        case .heartbeat: self = .heartbeat
         case .request: self = .request
         case .revalidate: self = .revalidate
         case .sync: self = .sync

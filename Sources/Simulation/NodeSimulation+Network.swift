@@ -134,7 +134,7 @@ extension NodeSimulation {
     private func noteSent(_ packet: QuorumPacket, on number: Int, toLeader: Bool) {
         if let happening = Happening(packet.kind) { count(happening) }
         // Packets of these kinds are too frequent for the trace.
-        if [.ping, .proposal, .ack, .commit, .inform].contains(packet.kind) { return }
+        if [.ping, .heartbeat, .proposal, .ack, .commit, .inform].contains(packet.kind) { return }
         guard let link = network.connections[number]?.link(toLeader: toLeader) else { return }
         note("\(link.from) sends \(packet.kind) of \(packet.zxid) to \(link.to)")
     }

@@ -105,6 +105,7 @@ extension NodeSimulation {
             try demandSmoothChanges()
         }
         if random.oneIn(4) { try demandSessionOutlivesPause() }
+        if faults.hasHeartbeats, random.oneIn(4) { try demandQuickFailover() }
         for node in nodes where node.id != stranger { try checkEnd(of: node) }
         if let version = committedMembers.keys.sorted().first(where: { !chronicle.contains($0) }) {
             throw BrokenPromise("the members of \(version) were used, but never committed")
@@ -205,7 +206,10 @@ extension NodeSimulation {
         open(client, at: node, timeout: 4_000)
         try run(for: 1_000)
         guard let session = client.session, !client.isOpening else { return }
-        (random.oneIn(2) ? leader : node).standStill(for: 5_000)
+        let paused = random.oneIn(2) ? leader : node
+        // A paused leader is replaced. Its clients must then move to another node.
+        if faults.hasHeartbeats, paused === leader, node === leader { return }
+        paused.standStill(for: 5_000)
         for _ in 0..<14 {
             if client.waitsFor == nil { confirm(client, at: node) }
             try run(for: 500)
@@ -214,6 +218,38 @@ extension NodeSimulation {
             throw BrokenPromise("session \(session) has ended, but its client was still there")
         }
         count(.sessionOutlivedPause)
+        try demandProgress(of: Set(ids))
+    }
+
+    /// Requires that a healthy leader stays, and that a silent one is replaced quickly.
+    private func demandQuickFailover() throws(BrokenPromise) {
+        guard let old = leader, let epoch = old.replica?.status.epoch else { return }
+        let others = members.filter { $0 !== old }
+        guard old.replica?.peer.state.ensemble.quorum.isQuorum(Set(others.map(\.id))) == true
+        else { return }
+        // In this time, the nodes forget the delays that they have seen.
+        try run(for: 50_000)
+        guard old.replica?.status.epoch == epoch, areInLine(members) else {
+            throw BrokenPromise("\(old.id) was healthy, but has lost its followers")
+        }
+        let began = now
+        note("\(old.id) falls silent")
+        switch Int.random(in: 0..<5, using: &random) {
+        case 0: old.standStill(for: 5_000)
+        case 1: cut([old.id])
+        case 2: cut([old.id], oneWay: true)
+        case 3: for other in others { network.blocked.insert(Link(from: other.id, to: old.id)) }
+        default: old.diskHangsUntil = now + 5_000
+        }
+        // An election and a synchronization take some round trips, and a few syncs.
+        let limit = began + 900 + 16 * faults.delay + 4 * faults.syncDelay
+        while !others.contains(where: { $0.replica?.status.epoch ?? epoch > epoch }) {
+            guard now < limit else { throw BrokenPromise("\(old.id) is silent, but not replaced") }
+            write(.putAnything, at: others[0]) { _ in }
+            try run(for: 50)
+        }
+        count(.silentLeaderReplaced)
+        try demandProgress(of: Set(ids))
     }
 
     private func checkEnd(of node: SimulatedNode) throws(BrokenPromise) {

@@ -86,7 +86,19 @@ extension SimulatedNode {
         }
     }
 
-    func drainLog() -> Bool { acts() && drain() }
+    func drainLog() -> Bool {
+        guard acts() else { return false }
+        let hang = diskHangsUntil - world.now
+        guard hang > 0 else { return drain() }
+        let life = life
+        world.after(hang) { [self] in
+            take(life) { [self] replica, now in
+                world.count(.logDrainedLate)
+                if drain() { replica.step(.drained, now: now) }
+            }
+        }
+        return false
+    }
 
     /// Writes and syncs all records that were appended.
     ///

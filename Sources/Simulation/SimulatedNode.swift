@@ -122,6 +122,7 @@ final class SimulatedNode {
         settings.membership = world.configuredMembers
         settings.allowsChanges = world.memberChanges != nil
         settings.replica = options
+        if !world.faults.hasHeartbeats { settings.timing.silenceLimit = nil }
         // With a short history in memory, learners are synchronized from the log files.
         settings.recentHistory = History.Limits(
             count: world.faults.recentTransactions,

@@ -47,8 +47,9 @@ package enum Input: Sendable {
     /// The connection to the leader has ended, or it could not be made.
     case disconnectedFromLeader
     case fromLeader(QuorumPacket)
-    /// A part of the leader's state has arrived.
-    case snapshotProgressed
+    /// A part of a packet or of the leader's state has arrived. The driver also sends this while it
+    /// leaves the leader's bytes unread.
+    case leaderHeard
     /// The leader's state has arrived completely.
     case snapshotReceived
     /// The leader's state cannot be read or written.
@@ -61,6 +62,8 @@ package enum Input: Sendable {
     case learnerConnected(LearnerConnection)
     case learnerClosed(LearnerConnection)
     case fromLearner(QuorumPacket, LearnerConnection)
+    /// A part of a packet has arrived from a learner.
+    case learnerHeard(LearnerConnection)
     /// A learner is receiving the data that was sent to it.
     case learnerProgressed(LearnerConnection)
     /// A learner has received almost everything that was sent to it.

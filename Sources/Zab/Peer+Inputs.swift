@@ -45,8 +45,8 @@ extension Peer {
             withLearner { learner, state throws(RoleEnded) in try learner.disconnected(&state) }
         case .fromLeader(let packet):
             withLearner { learner, state throws(RoleEnded) in try learner.receive(packet, &state) }
-        case .snapshotProgressed:
-            withLearner { learner, state in learner.heard(state) }
+        case .leaderHeard:
+            withLearner { learner, state in learner.heard(&state) }
         case .snapshotReceived:
             withLearner { learner, state throws(RoleEnded) in try learner.snapshotReceived(&state) }
         case .snapshotFailed(let reason):
@@ -63,6 +63,8 @@ extension Peer {
             withLeader { leader, state throws(RoleEnded) in
                 try leader.receive(packet, from: connection, &state)
             }
+        case .learnerHeard(let connection):
+            withLeader { leader, state in leader.heard(connection, state) }
         case .learnerProgressed(let connection):
             withLeader { leader, state in leader.progressed(connection, &state) }
         case .learnerReady(let connection):

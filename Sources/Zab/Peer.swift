@@ -89,7 +89,7 @@ package struct Peer: Sendable {
         switch role {
         case .draining, .held: .max
         case .looking(let election): min(election.nextDeadline, emptinessPoll?.reportAt ?? .max)
-        case .following(let learner): learner.nextDeadline
+        case .following(let learner): learner.nextDeadline(state)
         case .leading(let leader): leader.nextDeadline
         }
     }
@@ -210,6 +210,8 @@ package struct Peer: Sendable {
             // Perhaps the leader has crashed. So this server forgets the leader's earlier messages.
             // Otherwise it could vote for the crashed leader again.
             state.reachability.lost(learner.leader)
+            // The next election does not wait for the vote of a leader that may hang.
+            if learner.watch != nil, error.successor == nil { state.absent.insert(learner.leader) }
             if learner.statusPhase == .broadcast {
                 state.leaderlessSince = state.now
                 state.lastLeadershipEnd = nil

@@ -77,7 +77,7 @@ package struct PeerState: Sendable {
     package internal(set) var strangers: [PeerID: EnsembleID] = [:]
     /// For each voter with an empty disk, the number of its last question, see `EmptinessPoll`.
     var emptinessQuestions: [PeerID: UInt64] = [:]
-    /// Voters that are disconnected, and have sent nothing since they disconnected.
+    /// Voters that are disconnected, or were lost as the leader, and have sent no vote since then.
     var absent: Set<PeerID> = []
     /// When this server last left a working quorum, as its leader or as a learner. If it has not
     /// been in one since its start, this is the time of the start.
@@ -97,6 +97,7 @@ package struct PeerState: Sendable {
     /// When a leader last closed the connection instead of sending its epoch.
     var refusedAt: Milliseconds?
     var reachability = Reachability()
+    var rhythm = Rhythm()
     /// The time between a learner's last report and its disconnection, see `Peer.takeSilence`.
     var silence: Milliseconds = 0
     package internal(set) var now: Milliseconds
@@ -231,6 +232,8 @@ package struct RoleEnded: Error, Equatable, Sendable {
     package var reason: String
     /// The server that the leader has named as the next one; nil if an election follows.
     package var successor: PeerID?
+    /// The leader, if this server has given it up because heartbeats were lost.
+    package var silentLeader: PeerID?
 
     init(_ reason: String, successor: PeerID? = nil) {
         self.reason = reason

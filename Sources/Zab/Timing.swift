@@ -11,6 +11,9 @@ package struct Timing: Equatable, Sendable {
     package var initLimit: Int64 = 10
     /// A server counts as disconnected if it has sent nothing for this many ticks.
     package var syncLimit: Int64 = 5
+    /// A learner gives up an Aviary leader that is silent for this time, or for longer after recent
+    /// delays (`Rhythm`). Nil means that no heartbeats are sent, so only `syncLimit` applies.
+    package var silenceLimit: Milliseconds? = 500
     /// The first interval between repeated votes. Each further interval is twice as long as the one
     /// before.
     package var minNotificationInterval: Milliseconds = 200
@@ -19,7 +22,7 @@ package struct Timing: Equatable, Sendable {
     package var maxNotificationInterval: Milliseconds = 1600
     /// When a quorum agrees, the election waits this long for a better vote.
     package var finalizeWait: Milliseconds = 200
-    /// Pause between two attempts to connect to a leader that may not be listening yet.
+    /// The longest pause between two attempts to connect to a leader that may not be listening yet.
     package var leaderConnectDelay: Milliseconds = 25
 
     /// How long a learner tries to connect to a leader that refuses connections. Perhaps the leader

@@ -70,7 +70,10 @@ import Zab
             "recovery.maxLost=1",
             "there is no such key; known keys: recovery.maxLostTransactions, recovery.scrub"
         ),
-        ("cluster.name=a", "there is no such key; known keys: cluster.id, cluster.alarmTime"),
+        (
+            "cluster.name=a",
+            "there is no such key; known keys: cluster.id, cluster.silenceLimit, cluster.alarmTime"
+        ),
         ("ssl.quorum.clientAuth=none", "is not supported yet with a value other than need"),
         ("http.anonymous=admin", "must be one of none, read, write"),
         ("digest.enabled=false", "is not supported yet with a value other than true"),

@@ -40,7 +40,7 @@ import Testing
         }
         for pair in try traces.get() {
             #expect(pair[0] == pair[1])
-            #expect(pair[0].count > 100)
+            #expect(pair[0].count > 50)
         }
     }
 

@@ -51,7 +51,9 @@ import Testing
 
     @Test func `a worse vote changes nothing`() {
         var server = PeerHarness(log: log(1, 1...5), accepted: 1, current: 1)
-        let effects = server.hear(.looking, for: 3, at: zxid(1, 4), epoch: 1, from: 3)
+        var effects = server.hear(.looking, for: 3, at: zxid(1, 4), epoch: 1, from: 3)
+        #expect(effects.notifications(to: 3).map(\.leader) == [1])
+        effects = server.hear(.looking, for: 3, at: zxid(1, 4), epoch: 1, from: 3)
         #expect(effects.isEmpty)
     }
 
@@ -408,7 +410,7 @@ import Testing
     }
 
     @Test func `a candidate that asks for a pause loses to one with the same history only`() {
-        for (counter, leaders) in [(1, []), (2, [3])] as [(UInt32, [PeerID])] {
+        for (counter, leaders) in [(1, [2]), (2, [3])] as [(UInt32, [PeerID])] {
             var server = PeerHarness(id: 2, log: log(1, 1...1), accepted: 1, current: 1)
             server.drain()
             let vote = Vote(leader: 3, zxid: zxid(1, counter), peerEpoch: 1)

@@ -66,6 +66,9 @@ struct PeerHarness {
         return all
     }
 
+    /// Time passes, and the server is not told.
+    mutating func standStill(for duration: Milliseconds) { now += duration }
+
     // MARK: Election
 
     @discardableResult

@@ -29,6 +29,8 @@ package struct QuorumPacket: Equatable, Sendable {
         package static let leaderInfo = Kind(rawValue: 17)
         package static let ackEpoch = Kind(rawValue: 18)
         package static let informAndActivate = Kind(rawValue: 19)
+        /// Only Aviary servers send this, and only to each other.
+        package static let heartbeat = Kind(rawValue: 100)
     }
 
     package var kind: Kind
@@ -67,6 +69,7 @@ extension QuorumPacket.Kind: CustomStringConvertible {
     ]
 
     package var description: String {
+        if self == .heartbeat { return "HEARTBEAT" }
         let index = Int(rawValue) - 1
         return QuorumPacket.Kind.names.indices.contains(index)
             ? QuorumPacket.Kind.names[index] : "packet \(rawValue)"

@@ -12,7 +12,7 @@ extension NodeLoop {
     func connectTransports() {
         election?.onMessage = { [unowned self] sender, message in
             // Any host can send messages with new ids, so only configured members are remembered.
-            if election?.peers[sender] != nil { heardInElections[sender] = now }
+            if election?.peers[sender] != nil { heardFromServers[sender] = now }
             do throws(JuteError) {
                 let notification = try Notification(message: message)
                 step(.notification(notification, from: sender))
@@ -34,6 +34,7 @@ extension NodeLoop {
             heardFromLearners[learner] = now
             replica?.step(.fromLearner(packet, learner), now: now)
         }
+        listener.onPart = { [unowned self] learner in step(.learnerHeard(learner)) }
         listener.onReadComplete = { [unowned self] in batch { _, _ in } }
         listener.onClosed = { [unowned self] learner, reason in
             heardFromLearners[learner] = nil
@@ -60,6 +61,7 @@ extension NodeLoop {
             if packet.kind == .ping { drainMailbox() }
             replica?.step(.fromLeader(packet), now: now)
         }
+        connection.onPart = { [unowned self] in step(.leaderHeard) }
         connection.onSnapshotChunk = { [unowned self] chunk in
             replica?.receiveSnapshot(chunk, now: now)
         }
@@ -97,7 +99,7 @@ extension NodeLoop {
         ) { task in
             let (loop, connection) = bound.value
             guard loop.leaderConnection === connection, !loop.hasLeft else { return task.cancel() }
-            guard loop.storage.hasCaughtUp else { return }
+            guard loop.storage.hasCaughtUp else { return loop.step(.leaderHeard) }
             connection.resumeReading()
             task.cancel()
         }
@@ -221,6 +223,10 @@ extension NodeLoop: ReplicaEnvironment {
         case .discardSnapshot:
             storage.discardReceived()
         case .roleEnded(let ending):
+            if let leader = ending.silentLeader {
+                heardFromServers[leader] = heardFromLeader
+                silentLeaders[leader] = .now
+            }
             logger.log(level: ending.successor == nil ? .warning : .notice, "\(ending.reason)")
         case .membersChanged(let servers):
             membersChanged(servers)
@@ -296,8 +302,15 @@ extension NodeLoop: ReplicaEnvironment {
 
     func drainLog() -> Bool {
         if hasLeft { return false }
-        store("the log cannot be written") { () throws(StorageError) in try storage.drain() }
-        return !hasLeft
+        var isDrained = false
+        store("the log cannot be written") { () throws(StorageError) in
+            isDrained = try storage.drain { [shared] in
+                shared.post { loop, replica in
+                    if !loop.hasLeft { replica.step(.drained, now: loop.now) }
+                }
+            }
+        }
+        return isDrained && !hasLeft
     }
 
     func truncateLog(after zxid: Zxid) -> TruncationOutcome {

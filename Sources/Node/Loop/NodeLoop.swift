@@ -53,11 +53,13 @@ final class NodeLoop {
     private var nextPublication: Milliseconds = 0
     private(set) var hasServed = false
     private var leaderlessSince: Milliseconds?
-    /// When the last message arrived from each server in elections, from each learner, and from the
-    /// leader.
-    var heardInElections: [PeerID: Milliseconds] = [:]
+    /// When the last message arrived from each server (in an election, or as an earlier leader),
+    /// from each learner, and from the leader.
+    var heardFromServers: [PeerID: Milliseconds] = [:]
     var heardFromLearners: [LearnerConnection: Milliseconds] = [:]
     var heardFromLeader: Milliseconds?
+    /// See `NodeStatus.silentLeaders`.
+    var silentLeaders: [PeerID: ContinuousClock.Instant] = [:]
     /// Whether the node has left the ensemble, see `storageFailed`.
     var hasLeft = false
     /// Whether the node has left because its disk has failed. The process is then about to end.
@@ -336,7 +338,7 @@ final class NodeLoop {
                 isOutOfSpace: spaceGuard.isFullHere, hasDiskFailed: hasDiskFailed,
                 learners: hasLeft ? [] : peer.learners,
                 connected: hasLeft ? [] : election?.connectedPeers ?? [],
-                heardAt: heardAt(now, replica),
+                heardAt: heardAt(now, replica), silentLeaders: silentLeaders,
                 strangers: peer.state.strangers.keys.sorted(),
                 leaderlessFor: leaderlessSince.map { .milliseconds(now - $0) },
                 receivedBytes: replica.receivedBytes, integrity: peer.state.integrity,
@@ -347,7 +349,7 @@ final class NodeLoop {
     private func heardAt(
         _ now: Milliseconds, _ replica: Replica
     ) -> [PeerID: ContinuousClock.Instant] {
-        var latest = heardInElections
+        var latest = heardFromServers
         for (connection, time) in heardFromLearners {
             if let id = replica.peer.peer(of: connection) {
                 latest[id] = max(latest[id] ?? 0, time)

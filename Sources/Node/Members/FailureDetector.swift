@@ -36,6 +36,8 @@ struct PeerEvidence: Sendable {
     var hasAddress = false
     /// Whether this node has an open election connection to the member.
     var isConnected = false
+    /// When this node last gave up the member as its leader, because heartbeats were lost.
+    var givenUpAt: ContinuousClock.Instant?
     /// When another member last received anything from the member.
     var heardByOthersAt: ContinuousClock.Instant?
     /// When the member last received anything from this node, as other members report.
@@ -161,9 +163,9 @@ package struct FailureDetector: Sendable {
             return PeerHealth(failure: .gone)
         }
         // Members are polled four times within `patience`. After three missing answers, a member
-        // counts as failed.
-        if silence >= patience * 3 / 4 {
-            let heard = found.heardAt ?? memory.knownSince
+        // counts as failed. A leader fails much earlier, when its heartbeats stop.
+        let heard = found.heardAt ?? memory.knownSince
+        if silence >= patience * 3 / 4 || found.givenUpAt.map({ $0 >= heard }) == true {
             // The silent member still runs if another member has heard it much more recently than
             // this node has. A small difference shows nothing, because the members poll at
             // different moments.

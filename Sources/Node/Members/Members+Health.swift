@@ -29,7 +29,7 @@ extension Members {
     ) -> PeerEvidence {
         var evidence = PeerEvidence(
             isRefused: poller.reports[peer]?.isRefused ?? false, hasAddress: hasAddress,
-            isConnected: status.connected.contains(peer))
+            isConnected: status.connected.contains(peer), givenUpAt: status.silentLeaders[peer])
         // Usually, followers send each other no messages. If HTTP does not work either, an open
         // connection is the only sign that the member runs.
         if reports[peer] == nil, evidence.isConnected { evidence.heardAt = .now }

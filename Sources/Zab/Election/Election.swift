@@ -177,15 +177,10 @@ struct Election: Sendable {
             propose(initialVote)
         }
         choose(among: [initialVote, statement.vote], now)
-        // With its vote, a server also sends a list of the voters that it receives messages from.
-        // When the first vote of its candidate arrives in this round, this server sends its own
-        // vote again, with the new list. If the election takes long and this server votes for
-        // itself, it does the same when the first vote of any voter arrives.
-        if received[sender] == nil,
-            sender == proposal.leader || (proposal.leader == id && now >= patienceEnds)
-        {
-            mustBroadcast = true
-        }
+        // When the first vote of a server arrives in this round, this server sends its own vote
+        // again, for two reasons. The sender may still have followed its leader when the vote came
+        // before. And the vote includes a list of the voters that this server hears, which is new.
+        if received[sender] == nil { mustBroadcast = true }
         received[sender] = statement
         check(now)
     }

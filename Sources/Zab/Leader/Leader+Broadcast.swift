@@ -22,6 +22,8 @@ extension Leader {
             forward(packet, connection, &state) { data throws(JuteError) in
                 .touched(try SessionTouch.list(data: data))
             }
+        case .heartbeat:
+            followers[connection]?.sendsHeartbeats = true
         case .revalidate:
             forward(packet, connection, &state) { data throws(JuteError) in
                 var reader = JuteReader(data ?? [])

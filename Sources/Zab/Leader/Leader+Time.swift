@@ -15,6 +15,7 @@ extension Leader {
             throw RoleEnded("no quorum joined within the initLimit")
         }
         try checkHandover(&state)
+        try beat(&state)
         if state.now >= nextPing {
             nextPing = state.now + state.timing.pingInterval
             pingFollowers(&state)
@@ -121,9 +122,12 @@ extension Leader {
         }
     }
 
-    func checkQuorum(_ state: PeerState) throws(RoleEnded) {
+    func checkQuorum(
+        _ state: PeerState, without silent: Set<LearnerConnection> = []
+    ) throws(RoleEnded) {
         var present: Set<PeerID> = [state.id]
-        for follower in followers.values where !follower.observes {
+        for (connection, follower) in followers
+        where !follower.observes && !silent.contains(connection) {
             switch follower.stage {
             // These followers do not count. Perhaps they connect again and again, and never receive
             // LEADERINFO.

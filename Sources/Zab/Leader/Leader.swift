@@ -50,6 +50,9 @@ struct Leader: Sendable {
         /// Whether the learner has given a promise that can count for the quorum of a new epoch.
         var hasPromised = false
         var deadline: Milliseconds
+        /// When bytes last arrived from the learner, or when it became active.
+        var heardAt: Milliseconds = 0
+        var sendsHeartbeats = false
         /// The last transaction that was sent before NEWLEADER. The ACK of NEWLEADER also
         /// acknowledges all transactions up to this one.
         var synchronizedThrough = Zxid.zero
@@ -108,6 +111,10 @@ struct Leader: Sendable {
     /// Set when this leader begins to give its role to another server.
     var handover: Handover?
 
+    /// Nil before this leader is established, and without a `silenceLimit`.
+    var pulse: Pulse?
+    var stall: Stall?
+
     var phaseDeadline: Milliseconds
     var nextPing: Milliseconds
     var nextQuorumCheck: Milliseconds
@@ -153,7 +160,8 @@ struct Leader: Sendable {
     }
 
     var nextDeadline: Milliseconds {
-        min(nextPing, nextQuorumCheck, isEstablished ? handover?.deadline ?? .max : phaseDeadline)
+        let end = isEstablished ? handover?.deadline ?? .max : phaseDeadline
+        return min(nextPing, nextQuorumCheck, pulse?.nextBeat ?? .max, end)
     }
 
     /// Connections in a fixed order. The order of a dictionary differs in every process.
@@ -199,6 +207,12 @@ struct Leader: Sendable {
         state.perform(.readsAbandoned)
     }
 
+    /// Called when a part of a packet has arrived. On a slow network, a large packet can delay the
+    /// learner's heartbeats.
+    mutating func heard(_ connection: LearnerConnection, _ state: PeerState) {
+        followers[connection]?.heardAt = state.now
+    }
+
     /// Extends the deadline of a learner that is receiving the leader's state.
     mutating func progressed(_ connection: LearnerConnection, _ state: inout PeerState) {
         guard let follower = followers[connection], case .loading = follower.stage else { return }
@@ -230,8 +244,8 @@ struct Leader: Sendable {
         case .synchronizing:
             acknowledgeNewLeader(packet, connection, &state)
         case .acknowledged, .active:
-            let period = state.timing.syncPeriod
-            followers[connection]?.deadline = state.now + period
+            followers[connection]?.deadline = state.now + state.timing.syncPeriod
+            heard(connection, state)
             return receiveBroadcast(packet, connection, &state)
         case .introduced, .promised, .loading:
             close(connection, "\(packet.kind) before its turn", &state)
@@ -298,6 +312,7 @@ struct Leader: Sendable {
 
     private mutating func establish(_ epoch: Epoch, _ state: inout PeerState) {
         phase = .broadcast(epoch)
+        pulse = state.timing.silenceLimit.map { Pulse(limit: $0, now: state.now) }
         while state.history.hasUncommitted {
             state.deliverNext()
         }
@@ -320,6 +335,8 @@ struct Leader: Sendable {
             followers[connection]?.reportedAt = state.now
             followers[connection]?.deadline = state.now + state.timing.syncPeriod
             state.perform(.send(QuorumPacket(.upToDate, zxid: .untrusted), connection))
+            heard(connection, state)
+            sendHeartbeat(connection, &state)
         }
     }
 

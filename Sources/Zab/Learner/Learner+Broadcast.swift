@@ -4,7 +4,7 @@ import Jute
 extension Learner {
     mutating func beginBroadcast(_ epoch: Epoch, _ state: inout PeerState) {
         phase = .broadcast(epoch)
-        heard(state)
+        heard(&state)
         let committed = max(commitReceived, Zxid(epoch: epoch, counter: 0))
         state.updateMembers { [leaderMembers] members in
             // A ZooKeeper leader also sends a change that it has only proposed.
@@ -36,6 +36,8 @@ extension Learner {
             state.perform(
                 .answerPing(
                     QuorumPacket(.ping, zxid: packet.zxid, identities: packet.identities)))
+        case .heartbeat:
+            try receiveHeartbeat(packet, &state)
         case .revalidate:
             try receiveRevalidation(packet, &state)
         case .sync:

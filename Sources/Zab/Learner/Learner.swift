@@ -61,6 +61,7 @@ struct Learner: Sendable {
     /// Why this server cannot follow the leader. The role ends at `deadline`.
     var refusal: RoleEnded?
     var connectUntil: Milliseconds
+    var watch: Watch?
 
     init(leader: PeerID, state: inout PeerState) {
         self.leader = leader
@@ -72,9 +73,9 @@ struct Learner: Sendable {
         state.perform(.connect(to: leader))
     }
 
-    var nextDeadline: Milliseconds {
+    func nextDeadline(_ state: PeerState) -> Milliseconds {
         if case .connecting(let retryAt?) = phase { return min(retryAt, deadline) }
-        return deadline
+        return min(deadline, nextWatch(state))
     }
 
     var statusPhase: Status.Phase {
@@ -99,6 +100,7 @@ struct Learner: Sendable {
         guard state.now < deadline else {
             throw refusal ?? RoleEnded("leader \(leader) is silent")
         }
+        try watchLeader(&state)
         if case .connecting(let retryAt?) = phase, state.now >= retryAt {
             guard state.ensemble.voters.contains(leader) else {
                 throw RoleEnded("server \(leader) is no longer a voter")
@@ -108,9 +110,10 @@ struct Learner: Sendable {
         }
     }
 
-    /// Extends the deadline, because the leader has sent something, perhaps only a part of its
-    /// state.
-    mutating func heard(_ state: PeerState) {
+    /// Extends the deadline, because the leader has sent something, perhaps only a part of a
+    /// packet or of its state.
+    mutating func heard(_ state: inout PeerState) {
+        noteRhythm(&state)
         // A ZooKeeper leader sends no PINGs before a quorum has acknowledged NEWLEADER. So until
         // UPTODATE, the longer time limit applies (rule 7 in quorum-protocol.md).
         if case .broadcast = phase {
@@ -123,7 +126,7 @@ struct Learner: Sendable {
     mutating func connected(_ state: inout PeerState) throws(RoleEnded) {
         guard case .connecting = phase else { throw RoleEnded("connected twice") }
         phase = .discovery
-        heard(state)
+        heard(&state)
         // A version with the counter 0 is no change. After a restore, it may be above the leader's.
         let version = state.memberships?.committed.version ?? .zero
         var info = LearnerInfo(
@@ -150,13 +153,16 @@ struct Learner: Sendable {
         guard case .connecting = phase, state.now < connectUntil else {
             throw RoleEnded("lost the connection to leader \(leader)")
         }
-        phase = .connecting(retryAt: state.now + state.timing.leaderConnectDelay)
+        // Usually the leader listens a millisecond later. So the first pauses are short.
+        let waited = state.timing.leaderConnectPeriod - (connectUntil - state.now)
+        phase = .connecting(
+            retryAt: state.now + min(max(1, waited), state.timing.leaderConnectDelay))
     }
 
     // MARK: Packets
 
     mutating func receive(_ packet: QuorumPacket, _ state: inout PeerState) throws(RoleEnded) {
-        heard(state)
+        heard(&state)
         switch phase {
         case .connecting:
             throw RoleEnded("\(packet.kind) before the connection")

@@ -70,6 +70,9 @@ extension Configuration {
         /// After this number of ticks without a message, a peer counts as disconnected
         /// (`syncLimit`).
         var syncLimit = 5
+        /// After this time without a heartbeat, a leader is replaced (`cluster.silenceLimit`). Nil
+        /// means that only `syncLimit` applies.
+        var silenceLimit: Duration? = .milliseconds(500)
         /// For how many ticks a learner tries to connect to its leader
         /// (`connectToLearnerMasterLimit`). Nil means the default of the protocol.
         var connectToLeaderLimit: Int?
@@ -122,6 +125,8 @@ extension Configuration {
         var maximumWaits = 8000
         /// How many connections may be open at the same time.
         var maximumConnections = 10_000
+        /// How many threads serve HTTP. Nil means that the number of cores decides.
+        var loops: Int?
         /// The same two limits for each address of a client; nil for the defaults.
         var waitsPerAddress: Int?
         var connectionsPerAddress: Int?

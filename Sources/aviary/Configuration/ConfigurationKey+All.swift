@@ -70,6 +70,9 @@ extension ConfigurationKey {
             "syncLimit", .ticks, \.timing.syncLimit, default: "5",
             "ticks without a message after which a server counts as disconnected"),
         .init(
+            "cluster.silenceLimit", .silence, \.timing.silenceLimit, default: "500ms",
+            "time without a heartbeat after which an Aviary leader is replaced; off: syncLimit"),
+        .init(
             "connectToLearnerMasterLimit", .orNone(.number(0...1_000_000)),
             \.timing.connectToLeaderLimit, default: "0",
             "ticks during which a server tries to connect to its leader; 0: 2 s"),
@@ -149,6 +152,9 @@ extension ConfigurationKey {
         .init(
             "http.connections.max", .number(1...100_000_000), \.http.maximumConnections,
             default: "10000", "connections that may be open at the same time"),
+        .init(
+            "http.loops", .orNone(.number(0...16)), \.http.loops, default: "0",
+            "threads that serve HTTP; 0: one for every two cores, at most four"),
     ]
 
     private static let history: [ConfigurationKey] = [

@@ -43,6 +43,7 @@ extension NodeSettings {
         timing.tickTime = configuration.timing.tick.milliseconds
         timing.initLimit = Int64(configuration.timing.initLimit)
         timing.syncLimit = Int64(configuration.timing.syncLimit)
+        timing.silenceLimit = configuration.timing.silenceLimit?.milliseconds
         if let limit = configuration.timing.connectToLeaderTimeout {
             timing.leaderConnectPeriod = limit.milliseconds
         }
@@ -97,6 +98,9 @@ extension HTTPServerConfiguration {
         port = http.address.port
         tls = security.https
         memberTLS = security.members?.anyMember
+        // All loops read the tree under one lock, and send their writes to one thread. So more
+        // loops than a few would mainly wait for each other.
+        loops = http.loops ?? min(4, max(1, Node.coreCount / 2))
         connectionLimit = http.maximumConnections
         connectionsPerAddress = http.connectionLimitPerAddress
         bodyMemoryBytes = http.memoryBytes / 2

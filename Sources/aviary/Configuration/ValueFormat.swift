@@ -81,6 +81,18 @@ extension ValueFormat where Value == Int? {
     }
 }
 
+extension ValueFormat where Value == Duration? {
+    static var silence: Self {
+        ValueFormat(allowed: "off, or a duration from 100ms to 1m") { text in
+            if text == "off" { return .some(nil) }
+            guard let limit = Duration(parsing: text), limit >= .milliseconds(100),
+                limit <= .seconds(60)
+            else { return nil }
+            return limit
+        }
+    }
+}
+
 extension ValueFormat where Value == PeerID {
     static var id: Self { ValueFormat<Int>.number(0...254).map(PeerID.init) }
 }

@@ -72,6 +72,13 @@ class Network:
     def heal(self, sender, receiver, port=None):
         self._rule("del", sender, receiver, port)
 
+    def unplug(self, number):
+        """The switch passes nothing to or from this place any more."""
+        self._switch("link", "set", f"to{number}", "nomaster")
+
+    def plug(self, number):
+        self._switch("link", "set", f"to{number}", "master", "bridge")
+
     def lose_route(self, sender, receiver):
         """As `drop`, by a blackhole route like those that routing programs leave behind."""
         self._at(sender, "route", "add", "blackhole", f"{self.address(receiver)}/32")

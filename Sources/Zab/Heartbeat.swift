@@ -1,0 +1,84 @@
+import Jute
+
+/// A packet that an Aviary leader and each of its Aviary learners send each other several times
+/// within `Timing.silenceLimit`. It gets no answer. Only the time of a failover depends on
+/// heartbeats, not the safety of the protocol.
+///
+/// - Source: docs/internals/zab.md, "Heartbeats".
+struct Heartbeat: Equatable {
+    /// The sender's `silenceLimit`.
+    var limit: Milliseconds
+    /// For how long the sender has received nothing on this connection.
+    var silence: Milliseconds
+
+    /// The time between two heartbeats.
+    static func interval(for limit: Milliseconds) -> Milliseconds { max(1, limit / 5) }
+
+    var packet: QuorumPacket {
+        var data = JuteWriter(reserving: 8)
+        data.write(int: Int32(clamping: limit))
+        data.write(int: Int32(clamping: silence))
+        return QuorumPacket(.heartbeat, zxid: .zero, data: data.bytes)
+    }
+}
+
+extension Heartbeat {
+    init(_ packet: QuorumPacket) throws(JuteError) {
+        var reader = JuteReader(packet.data ?? [])
+        limit = Milliseconds(try reader.readInt())
+        silence = Milliseconds(try reader.readInt())
+    }
+}
+
+/// Tells when this server's next heartbeat is due, and notices if this server itself was paused.
+/// While it is paused, it hears nothing, so this time must not count as the silence of others.
+struct Pulse: Sendable {
+    let interval: Milliseconds
+    private(set) var nextBeat: Milliseconds
+    /// When this server last continued after a pause.
+    private var awakeSince: Milliseconds
+
+    init(limit: Milliseconds, now: Milliseconds) {
+        interval = Heartbeat.interval(for: limit)
+        (nextBeat, awakeSince) = (now, now)
+    }
+
+    /// Returns whether a heartbeat is due. The caller must then send it.
+    mutating func beat(_ now: Milliseconds) -> Bool {
+        guard now >= nextBeat else { return false }
+        if isLate(now) { awakeSince = now }
+        nextBeat = now + interval
+        return true
+    }
+
+    /// How much of the time since `start` has passed after this server's last pause.
+    func awake(since start: Milliseconds, _ now: Milliseconds) -> Milliseconds {
+        isLate(now) ? 0 : now - max(start, awakeSince)
+    }
+
+    private func isLate(_ now: Milliseconds) -> Bool { now - nextBeat > interval }
+}
+
+/// The longest recent gap between two messages from a leader. After long gaps, a learner waits
+/// longer before it gives up its leader. So a slow network or a busy machine does not cause one
+/// election after another.
+struct Rhythm: Sendable {
+    private var longestGap: Milliseconds = 0
+    private var seenAt: Milliseconds = 0
+
+    /// After each such time, a gap counts half as much.
+    private static let halfLife: Milliseconds = 10_000
+
+    mutating func note(gap: Milliseconds, _ now: Milliseconds) {
+        if gap > self.gap(now) { (longestGap, seenAt) = (gap, now) }
+    }
+
+    /// For how long a leader may be silent.
+    func patience(atLeast limit: Milliseconds, _ now: Milliseconds) -> Milliseconds {
+        max(limit, 2 * gap(now))
+    }
+
+    private func gap(_ now: Milliseconds) -> Milliseconds {
+        longestGap >> max(0, (now - seenAt) / Self.halfLife)
+    }
+}

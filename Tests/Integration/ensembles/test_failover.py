@@ -1,0 +1,154 @@
+"""With the default settings, a silent leader is replaced within a second, and a busy one stays."""
+
+import socket
+import threading
+import time
+
+import pytest
+from harness.client import znode
+from harness.load import Load
+from harness.waiting import eventually
+
+pytestmark = pytest.mark.timing
+
+DEFAULTS = {"cluster.silenceLimit": "500ms"}
+
+
+def seen(observer, peer):
+    members = observer.http.get("/v1/cluster").expect(200).json["members"]
+    return next(member for member in members if member["id"] == peer.id)
+
+
+def epochs(ensemble):
+    return {member.http.get("/v1/node").expect(200).json["epoch"] for member in ensemble}
+
+
+def replace_leader(ensemble, silence, is_down=True):
+    """Calls `silence` with the leader while the others get writes, and checks the failover."""
+    leader, others = ensemble.leader(), ensemble.followers()
+    with Load(others, count=2) as load:
+        eventually(lambda: load.acknowledged > 50, "writes work")
+        began = time.monotonic()
+        silence(leader)
+        eventually(lambda: any(other.role() == "leader" for other in others), "a new leader", 15)
+        for other in others if is_down else []:
+            eventually(lambda o=other: seen(o, leader)["role"] == "down", "the old one is down")
+        elapsed = time.monotonic() - began
+        before = load.acknowledged
+        eventually(lambda: load.acknowledged > before + 50, "writes work again")
+    print(f"known after {elapsed:.3f} s, no writes for {load.longest_gap(began):.3f} s")
+    assert elapsed < 1
+    assert load.longest_gap(began) < 1
+    return leader, load
+
+
+def test_a_frozen_leader_is_replaced(make_ensemble):
+    ensemble = make_ensemble(settings=DEFAULTS)
+    old, load = replace_leader(ensemble, lambda leader: leader.process.pause())
+    old.process.resume()
+    ensemble.wait_ready().wait_equal()
+    load.check(old.http)
+
+
+@pytest.mark.parametrize("lost", ["all packets", "packets from it", "packets to it"])
+def test_a_leader_that_is_cut_off_is_replaced(make_networked_ensemble, lost):
+    ensemble = make_networked_ensemble(settings=DEFAULTS)
+    leader, others = ensemble.leader(), ensemble.followers()
+    links = [(leader.id, other.id) for other in others if lost != "packets to it"]
+    links += [(other.id, leader.id) for other in others if lost != "packets from it"]
+    _, load = replace_leader(ensemble, lambda _: [ensemble.network.drop(*link) for link in links])
+    eventually(lambda: leader.role() == "looking", "it knows that it no longer leads", 4)
+    for link in links:
+        ensemble.network.heal(*link)
+    ensemble.wait_ready().wait_equal()
+    load.check(leader.http)
+
+
+def test_a_leader_whose_disk_hangs_is_replaced(make_faulty_ensemble):
+    ensemble = make_faulty_ensemble(DEFAULTS)
+    old, load = replace_leader(
+        ensemble, lambda leader: (leader.folder / "sync").write_text("6000"), is_down=False
+    )
+    # It still answers, although it waits for its disk.
+    eventually(lambda: old.role() == "looking", "it says that it no longer leads", 2)
+    old.http.put(znode("/late"), "x", Request_Timeout="500ms").expect(503)
+    (old.folder / "sync").write_text("0")
+    ensemble.wait_ready().wait_equal()
+    load.check(old.http)
+
+
+def test_a_leader_stays_when_all_disks_hang_for_a_second(make_faulty_ensemble):
+    ensemble = make_faulty_ensemble(DEFAULTS)
+    before = epochs(ensemble)
+    with Load(ensemble, count=2) as load:
+        eventually(lambda: load.acknowledged > 50, "writes work")
+        for delay in ("1200", "0"):
+            for member in ensemble:
+                (member.folder / "sync").write_text(delay)
+            count = load.acknowledged
+            eventually(lambda count=count: load.acknowledged > count + 4, "writes go on")
+    assert epochs(ensemble) == before
+
+
+def test_a_leader_stays_when_it_gets_only_half_of_the_time(make_ensemble):
+    ensemble = make_ensemble(settings=DEFAULTS)
+    before = epochs(ensemble)
+    with Load(ensemble, count=4):
+        for victims in ([ensemble.leader()], ensemble.followers(), list(ensemble)):
+            for pause in [0.02] * 25 + [0.2] * 6:
+                for victim in victims:
+                    victim.process.pause()
+                time.sleep(pause)
+                for victim in victims:
+                    victim.process.resume()
+                time.sleep(pause)
+        # A pause of the whole machine.
+        for member in ensemble:
+            member.process.pause()
+        time.sleep(3)
+        for member in ensemble:
+            member.process.resume()
+        time.sleep(1)
+    assert epochs(ensemble) == before
+
+
+def test_a_leader_stays_under_far_more_writes_than_it_can_take(make_ensemble):
+    """1,500 connections each have 200 writes waiting, and the tree is large enough that its
+    snapshots take time."""
+    ensemble = make_ensemble(settings={**DEFAULTS, "http.connections.perAddress": 2_000})
+    before = epochs(ensemble)
+    leader = ensemble.leader()
+    for first in range(0, 1_000_000, 2_000):
+        parent = f"/p{first}"
+        operations = [{"op": "create", "path": parent}]
+        operations += [{"op": "create", "path": f"{parent}/{n}"} for n in range(1_999)]
+        leader.http.post("/v1/transactions", {"operations": operations}).expect(200)
+    write = b"PUT /v1/znodes/hot HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx"
+    connections = [
+        socket.create_connection(("127.0.0.1", member.seat.http))
+        for member in ensemble
+        for _ in range(500)
+    ]
+    try:
+        for connection in connections:
+            connection.sendall(write * 200)
+
+        def snapshot(member):
+            with member.client(timeout=60) as client:
+                client.post("/v1/snapshots")
+
+        threads = [threading.Thread(target=snapshot, args=(member,)) for member in ensemble]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
+        eventually(
+            lambda: leader.http.get(znode("/hot")).json["stat"]["version"] > 50_000,
+            "many writes are done",
+            60,
+        )
+    finally:
+        for connection in connections:
+            connection.close()
+    assert "wrote snapshot" in leader.process.output()
+    assert epochs(ensemble) == before

@@ -1,0 +1,171 @@
+import Jute
+import Testing
+
+@testable import Zab
+
+extension PeerHarness {
+    /// A follower of server 3 that has received its first heartbeat.
+    fileprivate static func watching(limit: Milliseconds = 500) -> PeerHarness {
+        var server = PeerHarness()
+        server.follow(epoch: 1)
+        server.beat(limit: limit)
+        return server
+    }
+
+    @discardableResult
+    fileprivate mutating func beat(limit: Milliseconds = 500, silence: Milliseconds = 0) -> [Effect]
+    {
+        step(.fromLeader(Heartbeat(limit: limit, silence: silence).packet))
+    }
+
+    /// For how long the leader can be silent from now on, before this server leaves it.
+    fileprivate var patience: Milliseconds {
+        var server = self
+        while !server.pass(10).endsRole {}
+        return server.now - now
+    }
+
+    /// A leader with two Aviary followers that send heartbeats.
+    fileprivate static func leading() -> (PeerHarness, [LearnerConnection]) {
+        var server = PeerHarness()
+        _ = server.lead(with: [2])
+        let followers = [2, 3].map { server.admit($0, last: .zero, ends: epochEnds()) }
+        server.hearHeartbeats(on: followers)
+        return (server, followers)
+    }
+
+    fileprivate mutating func hearHeartbeats(on connections: [LearnerConnection]) {
+        for each in connections {
+            step(.fromLearner(Heartbeat(limit: 500, silence: 0).packet, each))
+        }
+    }
+
+    /// Proposes a transaction every 100 ms for two seconds, and syncs nothing.
+    ///
+    /// - Returns: After how long the role has ended; nil if it has not.
+    fileprivate mutating func stall(
+        _ followers: [LearnerConnection], acknowledging count: Int
+    ) -> Milliseconds? {
+        let start = now
+        for number in 0..<20 {
+            propose()
+            for each in followers where number < count { acknowledge(history.lastLogged, on: each) }
+            hearHeartbeats(on: followers)
+            if pass(100).endsRole { return now - start }
+        }
+        return nil
+    }
+}
+
+@Suite struct HeartbeatTests {
+    @Test func aSilentLeaderIsGivenUpAfterTheLimit() {
+        var server = PeerHarness.watching()
+        #expect(server.pass(499).toLeader == Array(repeating: "HEARTBEAT 0|0", count: 5))
+        #expect(server.pass(1).endsRole)
+    }
+
+    @Test func aLeaderWithoutHeartbeatsKeepsTheSyncLimit() {
+        var server = PeerHarness()
+        server.follow(epoch: 1)
+        #expect(server.patience == 10_000)
+        #expect(server.pass(5_000).toLeader.isEmpty)
+    }
+
+    @Test func theHigherLimitOfTheTwoServersCounts() {
+        #expect(PeerHarness.watching(limit: 3_000).patience == 3_000)
+        #expect(PeerHarness.watching(limit: 100).patience == 500)
+    }
+
+    @Test func aLeaderThatDoesNotHearThisServerIsGivenUp() {
+        var server = PeerHarness.watching()
+        for silence: Milliseconds in [100, 200, 300, 400] {
+            server.pass(100)
+            #expect(!server.beat(silence: silence).endsRole)
+        }
+        server.pass(100)
+        #expect(server.beat(silence: 500).endsRole)
+    }
+
+    @Test func aPauseOfThisServerIsNotTheLeadersFault() {
+        var server = PeerHarness.watching()
+        server.standStill(for: 3_000)
+        #expect(!server.beat(silence: 2_900).endsRole)
+        #expect(!server.step(.tick).endsRole)
+        #expect(!server.beat(silence: 3_000).endsRole)
+        #expect(server.patience == 500)
+    }
+
+    @Test func partsOfALargePacketShowThatTheLeaderRuns() {
+        var server = PeerHarness.watching()
+        for _ in 0..<30 {
+            #expect(!server.pass(200).endsRole)
+            server.step(.leaderHeard)
+        }
+    }
+
+    @Test func longGapsMakeAServerMorePatientForSomeTime() {
+        var server = PeerHarness.watching()
+        server.pass(400)
+        server.beat()
+        #expect(server.patience == 800)
+        for _ in 0..<100 {
+            server.pass(100)
+            server.beat()
+        }
+        #expect(server.patience == 500)
+    }
+
+    @Test func eachSilentLeaderGivesTheNextOneMoreTime() {
+        var server = PeerHarness.watching()
+        for (epoch, patience): (Epoch, Milliseconds) in [(2, 750), (3, 1_130)] {
+            server.pass(server.patience)
+            server.drain()
+            server.follow(epoch: epoch)
+            server.beat()
+            #expect(server.patience == patience)
+        }
+    }
+
+    @Test func theElectionDoesNotWaitForTheSilentLeader() {
+        var server = PeerHarness.watching()
+        server.pass(500)
+        server.drain()
+        let effects = server.hear(
+            .looking, for: 1, epoch: 1, round: server.peer.logicalClock, from: 2)
+        #expect(server.status.role == .leading)
+        // Server 2 may have ignored the first vote, because it still followed the leader.
+        #expect(effects.notifications(to: 2).count == 1)
+    }
+
+    @Test func zooKeeperServersGetNoHeartbeats() {
+        var server = PeerHarness()
+        let original = server.lead(with: [2])[0]
+        let aviary = server.admit(3, last: .zero, ends: epochEnds())
+        let effects = server.pass(999)
+        #expect(effects.to(aviary).count { $0.hasPrefix("HEARTBEAT") } == 10)
+        #expect(effects.to(original).isEmpty)
+        server.hearHeartbeats(on: [aviary])
+        #expect(!server.pass(8_000).endsRole)
+    }
+
+    @Test func aLeaderThatHearsNoQuorumGivesUp() {
+        var (server, followers) = PeerHarness.leading()
+        for _ in 0..<30 {
+            #expect(!server.pass(100).endsRole)
+            server.step(.learnerHeard(followers[0]))
+        }
+        #expect(!server.pass(1_900).endsRole)
+        #expect(server.pass(200).endsRole)
+    }
+
+    @Test func aLeaderWhoseDiskHangsGivesUp() throws {
+        var (server, followers) = PeerHarness.leading()
+        let end = try #require(server.stall(followers, acknowledging: .max) as Milliseconds?)
+        #expect((500...800).contains(end))
+    }
+
+    @Test func aLeaderStaysIfTheDisksOfItsFollowersHangToo() {
+        var (server, followers) = PeerHarness.leading()
+        #expect(server.stall(followers, acknowledging: 1) == nil)
+    }
+}
