@@ -143,12 +143,13 @@ exactly-once: release ## Repeat writes with keys while leaders fail: 500,000, or
 	export AVIARY_BINARY="$(CURDIR)/$(RELEASE)" AVIARY_KEYED_WRITES=$(or $(WRITES),500000)
 	exec $(PYTEST) -s -o faulthandler_timeout=0 Tests/Integration/ensembles/test_exactly_once.py
 
-bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/performance.md; 20 minutes.
+bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/performance.md; 25 minutes.
 	"$$(scripts/python bench)" Benchmarks/run.py --json docs/performance.json \
 		--page docs/performance.md --plot docs/performance.svg
 
-bench-quick: bench-build ## Print the most important rows of that comparison; 3 minutes.
-	"$$(scripts/python bench)" Benchmarks/run.py --quick
+bench-quick: bench-build ## Is anything slower than in the last commit, or in `BASE=…`? 3 minutes.
+	earlier=$$(scripts/build-commit $(BASE))
+	python3 Benchmarks/builds.py "$$earlier"
 
 .PHONY: bench-micro
 bench-micro: ## Measure the hot paths, each alone; 6 minutes for the first build.

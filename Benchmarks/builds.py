@@ -5,17 +5,22 @@
 
 Both builds run at the same time, each with three nodes, and do the same work in turn. The ratio is
 later build ÷ earlier build, for the requests per second and for the CPU time that the three nodes
-use for one request. On a machine with other work, the CPU time varies much less. Two processes of the same program can differ by 10 %, depending on
-where their memory is. So both builds are started several times. The table has the median of all
-rounds, and the median of each start.
+use for one request. On a machine with other work, the CPU time varies much less. Two processes of
+the same program can differ by 10 %, depending on where their memory is. So both builds are started
+several times. The table has the median of all rounds, and the median of each start.
+
+The later build counts as slower if it is worse after every start, and by more than 5 % in all. The
+exit status is then 1.
 """
 
 import argparse
 import shutil
 import statistics
+import sys
 import tempfile
 from pathlib import Path
 
+import noise
 from systems import AVIARY, Aviary, load
 
 KEYS = ["--keys", "1000"]
@@ -27,26 +32,44 @@ def main():
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("earlier", type=Path)
-    parser.add_argument("--starts", type=int, default=6)
-    parser.add_argument("--rounds", type=int, default=9, help="after each start")
-    parser.add_argument("--seconds", default="0.5")
+    parser.add_argument("--starts", type=int, default=5)
+    parser.add_argument("--rounds", type=int, default=5, help="after each start")
+    parser.add_argument("--seconds", default="0.4")
     options = parser.parse_args()
-    found = {}
+    found, steal, is_slower = {}, noise.Steal(), False
     for number in range(options.starts):
         binaries = [options.earlier.resolve(), AVIARY]
         compare(binaries, number, options, found)
-    print("| work | earlier | later | ratio | of each start | CPU: earlier | later | ratio |")
-    print("|---|---|---|---|---|---|---|---|")
+    print("| work | earlier | later | ratio | of each start | CPU: earlier | later | ratio | |")
+    print("|" + "---|" * 9)
     for (work, connections), starts in found.items():
         rounds = [each for start in starts for each in start]
         rates, cpu = ([[build[i] for build in each] for each in rounds] for i in (0, 1))
         ratios = ", ".join(f"{ratio([[b[0] for b in each] for each in s]):.2f}" for s in starts)
         what = f"{work}, {connections} connection{'s' if connections > 1 else ''}"
+        verdict = judge(starts)
+        is_slower |= verdict == "**slower**"
         print(
             f"| {what} | {median(rates, 0):,.0f}/s | {median(rates, 1):,.0f}/s "
             f"| {ratio(rates):.2f} | {ratios} "
-            f"| {median(cpu, 0) * 1e6:.1f} µs | {median(cpu, 1) * 1e6:.1f} µs | {ratio(cpu):.2f} |"
+            f"| {median(cpu, 0) * 1e6:.1f} µs | {median(cpu, 1) * 1e6:.1f} µs | {ratio(cpu):.2f} "
+            f"| {verdict} |"
         )
+    print(f"\nThe host took {100 * steal.share:.1f} % of the CPU time away.")
+    sys.exit(1 if is_slower else 0)
+
+
+def judge(starts):
+    """Compares the time and the CPU time for a request."""
+    costs = (
+        [1 / ratio([[build[0] for build in each] for each in start]) for start in starts],
+        [ratio([[build[1] for build in each] for each in start]) for start in starts],
+    )
+    if any(min(cost) > 1 and statistics.median(cost) > 1.05 for cost in costs):
+        return "**slower**"
+    if any(max(cost) < 1 and statistics.median(cost) < 0.95 for cost in costs):
+        return "faster"
+    return "no clear change"
 
 
 def median(rounds, build):
@@ -70,8 +93,8 @@ def compare(binaries, number, options, found):
         for build in builds.values():
             build.servers = build.leader_last()
             load(build.servers[:1], build.preload(), "--sequential", *KEYS)
-            load(build.servers, build.write(), "--seconds", "2", *KEYS)
-            load(build.servers, build.read(), "--seconds", "2", *KEYS)
+            load(build.servers, build.write(), "--seconds", "1", *KEYS)
+            load(build.servers, build.read(), "--seconds", "0.5", *KEYS)
         for work, all_connections in CONNECTIONS.items():
             for connections in all_connections:
                 rounds = []

@@ -1,22 +1,25 @@
-"""Measures how long writes fail after a leader was killed, and how long a start takes."""
+"""Measures how long writes fail after a leader has failed, and how long a start takes."""
 
+import base64
+import signal
 import socket
 import struct
 import threading
 import time
 from pathlib import Path
 
-from systems import VALUE, Aviary, load
+from systems import VALUE, Aviary, Etcd, ZooKeeper, load
 
-# After this many seconds without an answer, a client connects again.
-TIMEOUT = 1
+# After this many seconds without an answer, a client connects again. It is short, because etcd
+# does not answer a write that it has forwarded to a failed leader.
+TIMEOUT = 0.2
 
 
 class Writer:
     """Sets one znode through one server as often as it can; connects again after a failure."""
 
     def __init__(self, system, server):
-        self.is_http = isinstance(system, Aviary)
+        self.system = system
         host, _, port = server.partition(":")
         self.address = (host, int(port))
         self.done = []
@@ -34,7 +37,7 @@ class Writer:
                 time.sleep(0.002)
 
     def write_on(self, connection):
-        once = self.http if self.is_http else self.zookeeper(connection)
+        once = self.zookeeper(connection) if isinstance(self.system, ZooKeeper) else self.http
         while not self.ended:
             if once(connection):
                 self.done.append(time.monotonic())
@@ -42,8 +45,12 @@ class Writer:
                 time.sleep(0.002)
 
     def http(self, connection):
-        body = f"Host: localhost\r\nContent-Length: {len(VALUE)}\r\n\r\n{VALUE}"
-        connection.sendall(f"PUT /v1/znodes/bench/00000000 HTTP/1.1\r\n{body}".encode())
+        request, body = "PUT /v1/znodes/bench/00000000", VALUE
+        if isinstance(self.system, Etcd):
+            value = base64.b64encode(VALUE.encode()).decode()
+            request, body = "POST /v3/kv/put", Etcd.body(value=value).replace("{}", "0" * 8)
+        head = f"{request} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}"
+        connection.sendall(f"{head}\r\n\r\n{body}".encode())
         answer = b""
         while b"\r\n\r\n" not in answer:
             part = connection.recv(65_536)
@@ -95,34 +102,54 @@ class Writer:
         self.thread.join()
 
 
-def after_kill(system, rounds):
-    """Kills one leader after the other; returns the seconds without a write after each."""
-    gaps = []
-    for _ in range(rounds):
-        leader = system.leader()
-        writers = [
-            Writer(system, server)
-            for index, server in enumerate(system.servers)
-            if index != leader
-            for _ in range(3)
-        ]
-        time.sleep(1)
-        killed = time.monotonic()
+def kill(system, leader):
+    system.kill(leader)
+
+
+def stop(system, leader):
+    system.processes[leader].send_signal(signal.SIGTERM)
+
+
+def freeze(system, leader):
+    system.processes[leader].send_signal(signal.SIGSTOP)
+
+
+def cut(system, leader):
+    system.network.unplug(leader + 1)
+
+
+def after(fault, system):
+    """Lets the leader fail, and returns the longest time without a write, in seconds. Then starts
+    the leader again."""
+    leader = system.leader()
+    writers = [
+        Writer(system, server)
+        for index, server in enumerate(system.servers)
+        if index != leader
+        for _ in range(3)
+    ]
+    time.sleep(1)
+    began = time.monotonic()
+    fault(system, leader)
+    if fault is stop:
+        system.processes[leader].wait()
+    failed = time.monotonic() + 0.1
+    while sum(done > failed for writer in writers for done in writer.done[-50:]) < 100:
+        if time.monotonic() > failed + 60:
+            break
+        time.sleep(0.05)
+    ended = time.monotonic()
+    for writer in writers:
+        writer.end()
+    times = sorted([ended, *(t for writer in writers for t in writer.done if t > began - 0.5)])
+    if system.processes[leader].poll() is None:
         system.kill(leader)
-        end = killed + 60
-        while time.monotonic() < end:
-            if sum(done > killed + 0.05 for writer in writers for done in list(writer.done)) > 50:
-                break
-            time.sleep(0.05)
-        time.sleep(1)
-        for writer in writers:
-            writer.end()
-        times = sorted(done for writer in writers for done in writer.done if done > killed - 0.5)
-        gaps.append(max(later - earlier for earlier, later in zip(times, times[1:])))
-        system.start(leader)
-        system.wait_served(leader)
-        time.sleep(2)
-    return gaps
+    if fault is cut:
+        system.network.plug(leader + 1)
+    system.start(leader)
+    system.wait_served(leader)
+    time.sleep(1)
+    return max(later - earlier for earlier, later in zip(times, times[1:]))
 
 
 def newest_snapshot(folder):

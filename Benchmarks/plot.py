@@ -1,4 +1,4 @@
-"""Plots the ratios of a run: Aviary's figure divided by the peer's."""
+"""Plots how far each figure of a run is from its target."""
 
 import matplotlib
 
@@ -9,26 +9,39 @@ matplotlib.rcParams["svg.hashsalt"] = "aviary"
 
 from matplotlib import pyplot
 
-COLOURS = {"ZooKeeper": "#8a5a2b", "etcd": "#2b6c8a", "bare libmicrohttpd": "#888888"}
+MET, MISSED = "#2b6c8a", "#c8552b"
+# A bar ends at this multiple of its target, so that the others can still be read.
+LONGEST = 4
+
+
+def margin(target):
+    """How many times better than its target a figure is."""
+    ratio = target["ratio"] / target["factor"]
+    return ratio if target["is"] == ">=" else 1 / ratio
 
 
 def draw(rows, file):
-    bars = [
-        (f"{row['work']}", target)
-        for row in rows
-        for target in row["targets"]
-        if target["of"] is not None
-    ]
-    figure, axes = pyplot.subplots(figsize=(10, 0.32 * len(bars) + 1))
-    for position, (work, target) in enumerate(bars):
-        axes.barh(position, target["ratio"], color=COLOURS[target["of"]], height=0.7)
-        axes.plot([target["factor"]] * 2, [position - 0.4, position + 0.4], color="black")
-    axes.set_yticks(range(len(bars)), [f"{work} ({target['is']})" for work, target in bars])
-    axes.invert_yaxis()
+    bars = [(row, target) for row in rows for target in row["targets"]]
+    figure, axes = pyplot.subplots(figsize=(12, 0.24 * len(bars) + 1))
+    for position, (row, target) in enumerate(bars):
+        end = min(LONGEST, margin(target))
+        axes.barh(position, end - 1, left=1, color=MET if target["met"] else MISSED, height=0.7)
+        ratio = target["ratio"]
+        text = f"{ratio:,.0f}" if ratio >= 100 else f"{ratio:.2f}"
+        text += f" × {target['of']}" if target["of"] else f" {row['unit']}"
+        sign = "≥" if target["is"] == ">=" else "≤"
+        axes.text(
+            max(1, end) * 1.02, position, f"{text} ({sign} {target['factor']:,})",
+            va="center", size=8,
+        )
+    axes.set_yticks(range(len(bars)), [row["work"] for row, _ in bars], size=8)
+    axes.set_ylim(len(bars) - 0.4, -0.6)
     axes.set_xscale("log")
-    axes.axvline(1, color="#cccccc", zorder=0)
-    axes.set_xlabel("Aviary ÷ peer; the black mark is the target, at most (<=) or at least (>=)")
-    handles = [pyplot.Rectangle((0, 0), 1, 1, color=colour) for colour in COLOURS.values()]
-    axes.legend(handles, COLOURS, loc="best")
+    axes.set_xlim(0.45, LONGEST * 2.6)
+    axes.set_xticks([0.5, 1, 2, LONGEST], ["half as good", "target", "2 × as good", "4 × or more"])
+    axes.minorticks_off()
+    axes.axvline(1, color="black", linewidth=1)
+    met = sum(target["met"] for _, target in bars)
+    axes.set_title(f"Aviary reaches {met} of {len(bars)} targets")
     figure.tight_layout()
     figure.savefig(file, format="svg", metadata={"Date": None})

@@ -11,6 +11,7 @@ ratios are more reliable than the figures.
 """
 
 import argparse
+import contextlib
 import json
 import os
 import platform
@@ -25,8 +26,14 @@ import threading
 import time
 from pathlib import Path
 
+import noise
 import outages
-from systems import RELEASE, ROOT, Aviary, Bare, Etcd, ZooKeeper, etcd_binary, load
+from systems import (
+    RELEASE, ROOT, Aviary, Bare, BareWithAnswers, Etcd, ZooKeeper, etcd_binary, load,
+)
+
+sys.path.append(str(ROOT / "Tests/Integration"))
+from harness.faults.networks import Network, why_no_networks
 
 KEYS = 1000
 BARE, AVIARY, ZOOKEEPER, ETCD = (each.name for each in (Bare, Aviary, ZooKeeper, Etcd))
@@ -48,7 +55,8 @@ class Results:
         for system, values in figures.items():
             values = sorted(values)
             row["figures"][system] = {
-                "median": statistics.median(values), "least": values[0], "most": values[-1]
+                "median": statistics.median(values), "least": values[0], "most": values[-1],
+                "rounds": len(values), "spread": noise.spread(values),
             }
         ours = row["figures"][AVIARY]["median"]
         for system, relation, factor in targets:
@@ -89,6 +97,8 @@ def line(row):
         sign = {"<=": "≤", ">=": "≥"}[target["is"]]
         mark = "" if target["met"] else "**missed** "
         told.append(f"{mark}{number(target['ratio'])}{of} ({sign} {target['factor']})")
+    if any(each["spread"] > noise.TOLERATED_SPREAD for each in row["figures"].values()):
+        told.append(f"*varies*, {row['figures'][AVIARY]['rounds']} rounds")
     return f"| {row['work']} | {row['unit']} | " + " | ".join([*cells, "; ".join(told)]) + " |"
 
 
@@ -120,19 +130,19 @@ class Bench:
             print(f"{system.name}: {found['failures']} failures of {work}", file=sys.stderr)
         return found
 
-    def alternate(self, runs):
-        """Calls each system's function in turn, in every round, and returns all results."""
-        found = {name: [] for name in runs}
-        for _ in range(self.options.rounds):
-            for name, run in runs.items():
-                found[name].append(run())
-        return found
+    def alternate(self, runs, figure="rate"):
+        return noise.alternate(runs, self.options.rounds, lambda found: found[figure])
+
+    def add_cpu(self, work, found, *targets):
+        """Adds a row with the CPU time of all servers for one request."""
+        cpu = {name: [each["cpu"] * 1e6 for each in runs] for name, runs in found.items()}
+        self.results.add(f"{work}: CPU for a request", "µs", cpu, *targets)
 
     # MARK: Sections
 
     def floor(self):
-        """Measures the machine itself; not in the table."""
-        seconds = str(self.options.seconds)
+        """Measures the machine itself, before each section; not in the table."""
+        seconds = "0.5"
         disk = subprocess.run(
             [RELEASE / "Floor", "disk", self.folder, seconds], capture_output=True, check=True
         )
@@ -143,6 +153,7 @@ class Bench:
 
     def begin(self):
         self.bare, self.aviary = self.start(Bare), self.start(Aviary)
+        self.answers = self.start(BareWithAnswers)
         self.zookeeper, self.etcd = self.start(ZooKeeper), self.start(Etcd)
         self.systems = [self.aviary, self.zookeeper, self.etcd]
         # Puts the leader last. So all reads and a single client's writes go to a follower.
@@ -158,35 +169,35 @@ class Bench:
 
     def reads(self):
         """GET of one of 1,000 znodes from one node's memory, closed loop."""
-        best = 0
-        by_connections = {}
         for connections in (64, 1, 127, 128, 129, 256, 1000):
             systems = [self.bare, self.aviary]
             if connections == 64:
-                systems += [self.zookeeper, self.etcd]
+                systems += [self.zookeeper, self.etcd, self.answers]
             found = self.alternate(
                 {
                     system.name: lambda system=system: self.measure(
-                        system, system.servers[:1], system.read(), connections
+                        system, system.servers[:1], system.read(), connections,
+                        seconds=self.options.seconds / (1 if connections == 64 else 2),
                     )
                     for system in systems
                 }
             )
+            answers = found.pop(self.answers.name, None)
             rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
-            by_connections[connections] = rates
-            best = max(best, statistics.median(rates[AVIARY]))
-            if connections == 64:
-                self.peaks["GET"] = {
-                    name: statistics.median(values) for name, values in rates.items()
-                }
-        for connections, rates in by_connections.items():
-            targets = [(None, ">=", round(best / 2))] if connections > 1 else []
-            if connections in (1, 64):
-                targets = [(BARE, ">=", 0.65)]
-            if connections == 64:
-                targets += [(ETCD, ">=", 4), (ZOOKEEPER, ">=", 1.2)]
             what = f"GET, local, {connections:,} connection" + "s" * (connections > 1)
-            self.results.add(what, "/s", rates, *targets)
+            if connections == 1:
+                self.results.add(what, "/s", rates)
+            elif connections != 64:
+                self.results.add(what, "/s", rates, (None, ">=", round(self.peaks["GET"][AVIARY] / 2)))
+            else:
+                self.peaks["GET"] = {name: statistics.median(each) for name, each in rates.items()}
+                targets = (BARE, ">=", 0.65), (ETCD, ">=", 4.5), (ZOOKEEPER, ">=", 1.5)
+                self.results.add(what, "/s", rates, *targets)
+                self.add_cpu(what, found)
+                what += ", and the bare server sends Aviary's answer"
+                same = {AVIARY: rates[AVIARY], BARE: [each["rate"] for each in answers]}
+                self.results.add(what, "/s", same)
+                self.add_cpu(what, {AVIARY: found[AVIARY], BARE: answers})
 
     def linearizable(self):
         found = self.alternate(
@@ -198,7 +209,8 @@ class Bench:
             }
         )
         rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
-        self.results.add("GET, linearizable, 64 connections", "/s", rates, (ETCD, ">=", 3))
+        self.results.add("GET, linearizable, 64 connections", "/s", rates, (ETCD, ">=", 3.5))
+        self.add_cpu("GET, linearizable, 64 connections", found)
 
     def writes(self):
         """Sets of one of 1,000 znodes, through all three nodes."""
@@ -216,18 +228,13 @@ class Bench:
                 median = {name: [each["p50"] for each in runs] for name, runs in found.items()}
                 targets = (ETCD, "<=", 0.6), (ZOOKEEPER, "<=", 0.9)
                 self.results.add("PUT, 1 connection, p50", "µs", median, *targets)
+                self.add_cpu("PUT, 1 connection", found)
                 continue
-            targets = (ETCD, ">=", 3), (ZOOKEEPER, ">=", 1)
-            self.results.add(f"PUT, {connections} connections", "/s", rates, *targets)
+            what = f"PUT, {connections} connections"
+            self.results.add(what, "/s", rates, (ETCD, ">=", 2.8), (ZOOKEEPER, ">=", 1.4))
+            self.add_cpu(what, found, (ZOOKEEPER, "<=", 0.5))
             if connections == 64:
-                self.peaks["PUT"] = {
-                    name: statistics.median(values) for name, values in rates.items()
-                }
-                cpu = {
-                    name: [each["cpu"] * 1e6 for each in runs] for name, runs in found.items()
-                }
-                targets = (ZOOKEEPER, "<=", 0.5), (ETCD, "<=", 0.25)
-                self.results.add("CPU of the three nodes for 1,000 writes", "ms", cpu, *targets)
+                self.peaks["PUT"] = {name: statistics.median(each) for name, each in rates.items()}
 
     def transactions(self):
         """Compares transactions of ten sets with single sets."""
@@ -258,7 +265,6 @@ class Bench:
                     system.servers[:1] if read else system.servers,
                     system.read() if read else system.write(),
                     64, "--rate", str(rate),
-                    seconds=2 * self.options.seconds,
                 )
 
             def run_beside_snapshot(run=run):
@@ -269,7 +275,7 @@ class Bench:
                 return found
 
             runs = {system.name: lambda system=system: run(system) for system in self.systems}
-            found = self.alternate(runs | {"snapshot": run_beside_snapshot})
+            found = self.alternate(runs | {"snapshot": run_beside_snapshot}, "p50")
             for name, key in (("p99", "p99"), ("p99.9", "p99.9")):
                 values = {
                     system: [each[key] for each in each_runs]
@@ -322,6 +328,9 @@ class Bench:
             system = self.start(kind)
             load(system.servers[:1], system.preload(), "--sequential", "--keys", str(KEYS))
             load(system.servers, system.write(), "--seconds", "5", "--keys", str(KEYS))
+            if kind is Aviary:
+                system.fill_windows()
+                time.sleep(2)
             heap = system.live_heap if kind is ZooKeeper else system.resident
             empty = [heap(index) for index in range(3)]
             small = self.rates(system)
@@ -334,15 +343,13 @@ class Bench:
             found[system.name] = {
                 "bytes": [(after - before) / count for before, after in zip(empty, full)],
                 "growth": {work: large[work] / small[work] for work in small},
-                "outage": outages.after_kill(system, self.options.rounds),
+                "outage": [outages.after(outages.kill, system) for _ in range(self.options.rounds)],
                 "start": outages.starts(system, self.options.rounds, self.options.tail),
             }
             self.end(system)
         figures = {name: each["bytes"] for name, each in found.items()}
-        targets = (None, "<=", 250), (ZOOKEEPER, "<=", 0.4)
-        self.results.add(
-            f"memory for each of {count:,} znodes of 100 bytes", "bytes", figures, *targets
-        )
+        what = f"memory for each of {count:,} znodes of 100 bytes"
+        self.results.add(what, "bytes", figures, (None, "<=", 250))
         for work in ("GET", "PUT"):
             figures = {name: [each["growth"][work]] for name, each in found.items()}
             what = f"{work} speed: {count:,} znodes ÷ 1,000 znodes"
@@ -354,6 +361,56 @@ class Bench:
         size = f"{count:,} znodes and {self.options.tail:,} log records"
         what = f"time to start a follower with {size}"
         self.results.add(what, "ms", figures, (ZOOKEEPER, "<=", 0.3))
+
+    def failovers(self):
+        """The time without writes after the leader has failed. Each server has its own network
+        namespace, so that it can be cut off."""
+        if reason := why_no_networks():
+            return print(f"no failovers, because no network can be made: {reason}", file=sys.stderr)
+        with contextlib.ExitStack() as stack:
+            systems = []
+            for kind in (Aviary, ZooKeeper, Etcd):
+                network = Network()
+                stack.callback(network.remove)
+                for number in (1, 2, 3):
+                    network.add(number)
+                with network.at():
+                    system = self.start(kind, network=network)
+                    load(system.servers[:1], system.preload(), "--sequential", "--keys", "1")
+                stack.callback(self.end, system)
+                systems.append(system)
+            for fault, name, limit in (
+                (outages.kill, "is killed", 300), (outages.stop, "stops in order", 50),
+                (outages.freeze, "freezes", 1000), (outages.cut, "is cut off", 1000),
+            ):
+                figures = {system.name: [] for system in systems}
+                for system in systems * self.options.rounds:
+                    with system.network.at():
+                        figures[system.name].append(1e3 * outages.after(fault, system))
+                what = f"time without writes when the leader {name}"
+                self.results.add(what, "ms", figures, (None, "<=", limit))
+
+    def loops(self):
+        """GET with more HTTP loops. On a machine with few cores, only the CPU time tells how they
+        would scale."""
+        systems = {n: self.start(Aviary, settings=[f"http.loops={n}"]) for n in (1, 2, 4)}
+        for system in systems.values():
+            load(system.servers[:1], system.preload(), "--sequential", "--keys", str(KEYS))
+        # In their first ten seconds, the members poll each other more often.
+        time.sleep(10)
+        found = self.alternate(
+            {
+                count: lambda system=system: self.measure(
+                    system, system.servers[:1], system.read(), 256
+                )
+                for count, system in systems.items()
+            }
+        )
+        self.end(*systems.values())
+        for count, runs in found.items():
+            what = f"GET, 256 connections, {count} HTTP loop" + "s" * (count > 1)
+            self.results.add(what, "/s", {AVIARY: [each["rate"] for each in runs]})
+            self.add_cpu(what, {AVIARY: runs})
 
     def rates(self, system):
         return {
@@ -389,7 +446,6 @@ class Bench:
                 before = system.cpu(leader)
                 found = self.measure(
                     system, system.servers, system.write(), 6, "--rate", str(rate),
-                    seconds=2 * self.options.seconds,
                 )
                 found["leader"] = (system.cpu(leader) - before) / max(1, found["all"])
                 return found
@@ -440,7 +496,7 @@ class Bench:
 
 
 QUICK = ("reads", "linearizable", "writes", "transactions", "latencies")
-FULL = (*QUICK, "syncs", "million", "nodes", "children", "waits")
+FULL = (*QUICK, "loops", "syncs", "failovers", "million", "nodes", "children", "waits")
 
 
 def machine():
@@ -457,17 +513,23 @@ def machine():
     }
 
 
-def page(results, about, floor):
+def page(results, about, floors):
     """The table as Markdown."""
+
+    def floor(kind):
+        times = sorted(each[kind]["p50"] for each in floors)
+        return f"{statistics.median(times):.0f} µs ({times[0]:.0f}–{times[-1]:.0f})"
+
     return "\n".join(
         [
             f"{about['cores']} cores of {about['processor']}, {about['memoryGiB']} GiB, Linux "
             f"{about['kernel']}; {about['etcd']}; ZooKeeper 3.8.0; {about['date']}; "
-            f"{about['rounds']} rounds of {about['seconds']} s.",
+            f"at least {about['rounds']} rounds of {about['seconds']} s.",
             "",
-            f"On this machine, it takes {floor['disk']['p50']:.0f} µs to write and sync a block of "
-            f"4 KiB (p99 {floor['disk']['p99']:.0f} µs), and {floor['loopback']['p50']:.0f} µs to "
-            "send a byte over TCP on loopback and back.",
+            f"On this machine, it takes {floor('disk')} to write and sync a block of 4 KiB, and "
+            f"{floor('loopback')} to send a byte over TCP on loopback and back. Both were measured "
+            f"before each section. The host took {100 * about['steal']:.1f} % of the CPU time away "
+            "(steal time).",
             "",
             HEAD,
             *map(line, results.rows),
@@ -479,7 +541,7 @@ def main():
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("--quick", action="store_true", help="under three minutes")
+    parser.add_argument("--quick", action="store_true", help="only the most important rows")
     parser.add_argument("--only", nargs="+", choices=FULL, help="run only these sections")
     parser.add_argument("--seconds", type=float, help="the length of each measurement")
     parser.add_argument("--rounds", type=int)
@@ -496,30 +558,29 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
     folder = Path(tempfile.mkdtemp(prefix="aviary-bench-"))
     bench = Bench(options, folder)
+    steal, floors = noise.Steal(), []
     try:
-        floor = bench.floor()
         print(HEAD, flush=True)
-        if set(sections) & set(QUICK):
-            bench.begin()
-            for section in sections:
-                if section in QUICK:
-                    getattr(bench, section)()
+        for names in ([s for s in sections if s in QUICK], [s for s in sections if s not in QUICK]):
+            if set(names) & set(QUICK):
+                bench.begin()
+            for name in names:
+                floors.append(bench.floor())
+                getattr(bench, name)()
             bench.end()
-        for section in sections:
-            if section not in QUICK:
-                getattr(bench, section)()
     finally:
         bench.end(*bench.running)
         shutil.rmtree(folder)
-    about = machine() | {"rounds": options.rounds, "seconds": options.seconds}
+    about = machine() | {"rounds": options.rounds, "seconds": options.seconds, "steal": steal.share}
+    print("\n" + page(Results(), about, floors).removesuffix(HEAD).strip())
     if options.json:
-        found = {"machine": about, "floor": floor, "rows": bench.results.rows}
+        found = {"machine": about, "floors": floors, "rows": bench.results.rows}
         options.json.write_text(json.dumps(found, indent=1, ensure_ascii=False) + "\n")
     if options.page:
         text = options.page.read_text()
         head, _, rest = text.partition("<!-- table -->\n")
         _, _, tail = rest.partition("<!-- end -->\n")
-        table = page(bench.results, about, floor)
+        table = page(bench.results, about, floors)
         options.page.write_text(f"{head}<!-- table -->\n{table}\n<!-- end -->\n{tail}")
     if options.plot:
         import plot

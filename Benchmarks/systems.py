@@ -67,15 +67,18 @@ def load(servers, work, *options):
 class System:
     """Servers as processes, each in a folder of its own below `folder`.
 
-    `voters` and `observers` are their numbers; etcd always has three voters.
+    `voters` and `observers` are their numbers; etcd always has three voters. With a `network`, each
+    server has its own address there, instead of loopback.
     """
 
     scheme = "http"
 
-    def __init__(self, folder, prefix=(), voters=3, observers=0):
+    def __init__(self, folder, prefix=(), voters=3, observers=0, network=None):
         self.folder = folder / self.name.lower().replace(" ", "-")
         self.folder.mkdir()
         self.voters, self.count = voters, voters + observers
+        self.network = network
+        self.hosts = [network.address(i + 1) if network else "127.0.0.1" for i in range(self.count)]
         self.commands = self.configure()
         self.prefix = list(prefix)
         self.processes = [None] * len(self.commands)
@@ -85,6 +88,8 @@ class System:
 
     def start(self, index):
         prefix = [each.replace("{}", str(index)) for each in self.prefix]
+        if self.network:
+            prefix = ["ip", "netns", "exec", self.network.namespace(index + 1), *prefix]
         self.processes[index] = subprocess.Popen(
             [*prefix, *map(str, self.commands[index])],
             stdout=(self.folder / f"log-{index}").open("a"),
@@ -117,11 +122,9 @@ class System:
 
     def cpu(self, *indices):
         """The CPU seconds of these processes so far; of all if there are no `indices`."""
-        ticks = 0
-        for pid in [self.pids[index] for index in indices] or self.pids:
-            stat = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-            ticks += int(stat[11]) + int(stat[12])
-        return ticks / os.sysconf("SC_CLK_TCK")
+        pids = [self.pids[index] for index in indices] or self.pids
+        # This is the number of a process's clock, as `clock_getcpuclockid` computes it.
+        return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
 
     def resident(self, index):
         """Bytes of memory of one process."""
@@ -133,17 +136,25 @@ class Bare(System):
     """libmicrohttpd alone, which answers every request with 100 bytes."""
 
     name = "bare libmicrohttpd"
+    mode = "http"
 
     def configure(self):
         self.port = free_ports(1)[0]
         self.servers = [f"127.0.0.1:{self.port}"]
-        return [[RELEASE / "Floor", "http", self.port]]
+        return [[RELEASE / "Floor", self.mode, self.port]]
 
     def prepare(self):
         wait_until(self.name, lambda: http("GET", f"http://{self.servers[0]}/"))
 
     def read(self, **_):
         return ["http", "--target", "/v1/znodes/bench"]
+
+
+class BareWithAnswers(Bare):
+    """libmicrohttpd alone, with answers of the size and the header fields of Aviary's."""
+
+    name = "libmicrohttpd with Aviary's answer"
+    mode = "answers"
 
 
 class Aviary(System):
@@ -156,11 +167,11 @@ class Aviary(System):
     def configure(self):
         count = self.count
         ports = free_ports(3 * count)
-        self.servers = [f"127.0.0.1:{port}" for port in ports[:count]]
+        self.servers = [f"{host}:{port}" for host, port in zip(self.hosts, ports)]
         self.urls = [f"{self.scheme}://{server}" for server in self.servers]
         members = [
-            f"server.{i + 1}=127.0.0.1:{ports[count + i]}:{ports[2 * count + i]}:{self.role(i)}"
-            for i in range(count)
+            f"server.{i + 1}={host}:{ports[count + i]}:{ports[2 * count + i]}:{self.role(i)}"
+            for i, host in enumerate(self.hosts)
         ]
         commands = []
         for i in range(count):
@@ -169,6 +180,9 @@ class Aviary(System):
             (data / "myid").write_text(f"{i + 1}\n")
             config = self.folder / f"{i}.cfg"
             lines = [f"dataDir={data}", f"http.port={ports[i]}", *self.settings, *members]
+            if self.network:
+                lines += [f"http.address={self.hosts[i]}", "http.anonymous=write"]
+                lines += ["http.insecure=true", "quorum.insecure=true"]
             config.write_text("\n".join(lines) + "\n")
             commands.append([self.binary, "serve", "--config", config])
         return commands
@@ -228,6 +242,14 @@ class Aviary(System):
             url = f"{self.urls[0]}/v1/transactions"
             http("POST", url, body, **{"Content-Type": "application/json"})
 
+    def fill_windows(self):
+        """Fills the memory of fixed size in which a node keeps its newest transactions."""
+        operations = [{"op": "set", "path": "/bench", "text": VALUE}] * 1000
+        body = json.dumps({"operations": operations}).encode()
+        for _ in range(300):
+            url = f"{self.urls[0]}/v1/transactions"
+            http("POST", url, body, **{"Content-Type": "application/json"})
+
     def wait_served(self, index):
         self.wait_ready(index)
 
@@ -239,11 +261,11 @@ class ZooKeeper(System):
     def configure(self):
         count = self.count
         ports = free_ports(3 * count)
-        self.servers = [f"127.0.0.1:{port}" for port in ports[:count]]
+        self.servers = [f"{host}:{port}" for host, port in zip(self.hosts, ports)]
         members = [
-            f"server.{i + 1}=127.0.0.1:{ports[count + i]}:{ports[2 * count + i]}:{self.role(i)}"
-            f";127.0.0.1:{ports[i]}"
-            for i in range(count)
+            f"server.{i + 1}={host}:{ports[count + i]}:{ports[2 * count + i]}:{self.role(i)}"
+            f";{self.servers[i]}"
+            for i, host in enumerate(self.hosts)
         ]
         jars = Path("/usr/share/java")
         named = ["zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-nop", "snappy-java"]
@@ -345,8 +367,9 @@ class Etcd(System):
 
     def configure(self):
         ports = free_ports(6)
-        self.servers = [f"127.0.0.1:{port}" for port in ports[:3]]
-        cluster = ",".join(f"n{i}=http://127.0.0.1:{ports[3 + i]}" for i in range(3))
+        self.servers = [f"{host}:{port}" for host, port in zip(self.hosts, ports)]
+        peers = [f"http://{host}:{port}" for host, port in zip(self.hosts, ports[3:])]
+        cluster = ",".join(f"n{i}={peer}" for i, peer in enumerate(peers))
         binary = etcd_binary()
         return [
             [
@@ -355,8 +378,8 @@ class Etcd(System):
                 "--data-dir", self.folder / f"data-{i}",
                 "--listen-client-urls", f"http://{self.servers[i]}",
                 "--advertise-client-urls", f"http://{self.servers[i]}",
-                "--listen-peer-urls", f"http://127.0.0.1:{ports[3 + i]}",
-                "--initial-advertise-peer-urls", f"http://127.0.0.1:{ports[3 + i]}",
+                "--listen-peer-urls", peers[i],
+                "--initial-advertise-peer-urls", peers[i],
                 "--initial-cluster", cluster,
                 "--initial-cluster-state", "new",
                 "--log-level", "error",
@@ -368,6 +391,10 @@ class Etcd(System):
         put = f"{self.scheme}://{self.servers[0]}/v3/kv/put"
         body = self.body(value=base64.b64encode(VALUE.encode()).decode()).replace("{}", "0" * 8)
         wait_until("etcd", lambda: http("POST", put, body.encode()) is not None)
+
+    def wait_served(self, index):
+        url = f"{self.scheme}://{self.servers[index]}/health"
+        wait_until(url, lambda: json.loads(http("GET", url))["health"] == "true")
 
     @staticmethod
     def body(**more):

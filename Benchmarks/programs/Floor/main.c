@@ -2,6 +2,8 @@
 //
 //     Floor http PORT            libmicrohttpd alone: answers every request with 100 bytes until
 //                                it is killed
+//     Floor answers PORT         the same, but makes a new answer for each request, with the size
+//                                and the header fields of Aviary's answer
 //     Floor disk FOLDER SECONDS  writes and syncs 4 KiB of an existing file, again and again
 //     Floor loopback SECONDS     sends one byte to another thread over TCP and back, repeatedly
 //
@@ -28,6 +30,32 @@ static void check(int succeeded, const char *what) {
 
 // MARK: HTTP
 
+// The header fields of Aviary's answer to a GET, and the size of its body for a value of 100 bytes.
+static const char *const fields[][2] = {
+    {"Aviary-Zxid", "00000001000003e8"},
+    {"Aviary-Node", "1"},
+    {"Aviary-Role", "follower"},
+    {"Request-Id", "5f0c3a9e1b000001"},
+    {"Cache-Control", "private, no-cache"},
+    {"Vary", "Accept, Accept-Encoding"},
+    {"ETag", "\"00000001000003e8-00000001000003e8-0\""},
+    {"Content-Type", "application/json"},
+    {"Aviary-Age-Ms", "500"},
+};
+static char json[420];
+static int isLikeAviary;
+
+static enum MHD_Result answerLikeAviary(struct MHD_Connection *connection) {
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(sizeof json, json, MHD_RESPMEM_MUST_COPY);
+    for (size_t index = 0; index < sizeof fields / sizeof *fields; index++) {
+        MHD_add_response_header(response, fields[index][0], fields[index][1]);
+    }
+    enum MHD_Result result = MHD_queue_response(connection, MHD_HTTP_OK, response);
+    MHD_destroy_response(response);
+    return result;
+}
+
 static enum MHD_Result answer(
     void *response, struct MHD_Connection *connection, const char *url, const char *method,
     const char *version, const char *body, size_t *size, void **state
@@ -39,6 +67,7 @@ static enum MHD_Result answer(
         return MHD_YES;
     }
     *size = 0;
+    if (isLikeAviary) return answerLikeAviary(connection);
     return MHD_queue_response(connection, MHD_HTTP_OK, response);
 }
 
@@ -155,7 +184,8 @@ static void connectBoth(void) {
 }
 
 int main(int count, char **arguments) {
-    if (count == 3 && strcmp(arguments[1], "http") == 0) serve(atoi(arguments[2]));
+    isLikeAviary = count == 3 && strcmp(arguments[1], "answers") == 0;
+    if (isLikeAviary || (count == 3 && strcmp(arguments[1], "http") == 0)) serve(atoi(arguments[2]));
     if (count == 4 && strcmp(arguments[1], "disk") == 0) {
         openZeroFile(arguments[2]);
         measure(atof(arguments[3]), writeAndSync);
@@ -166,6 +196,6 @@ int main(int count, char **arguments) {
         measure(atof(arguments[2]), thereAndBack);
         return 0;
     }
-    fprintf(stderr, "usage: Floor http PORT | disk FOLDER SECONDS | loopback SECONDS\n");
+    fprintf(stderr, "usage: Floor http PORT | answers PORT | disk FOLDER SECONDS | loopback SECONDS\n");
     return 64;
 }
