@@ -9,8 +9,8 @@ use for one request. On a machine with other work, the CPU time varies much less
 the same program can differ by 10 %, depending on where their memory is. So both builds are started
 several times. The table has the median of all rounds, and the median of each start.
 
-The later build counts as slower if it is worse after every start, and by more than 5 % in all. The
-exit status is then 1.
+The later build counts as slower if it is worse after every start, and by more than 5 % in all.
+Three more starts must confirm this. The exit status is then 1.
 """
 
 import argparse
@@ -37,8 +37,10 @@ def main():
     parser.add_argument("--seconds", default="0.4")
     options = parser.parse_args()
     found, steal, is_slower = {}, noise.Steal(), False
-    for number in range(options.starts):
-        binaries = [options.earlier.resolve(), AVIARY]
+    binaries = [options.earlier.resolve(), AVIARY]
+    for number in range(options.starts + 3):
+        if number >= options.starts and "**slower**" not in map(judge, found.values()):
+            break
         compare(binaries, number, options, found)
     print("| work | earlier | later | ratio | of each start | CPU: earlier | later | ratio | |")
     print("|" + "---|" * 9)

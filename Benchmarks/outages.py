@@ -4,6 +4,7 @@ import base64
 import signal
 import socket
 import struct
+import sys
 import threading
 import time
 from pathlib import Path
@@ -141,6 +142,8 @@ def after(fault, system):
     ended = time.monotonic()
     for writer in writers:
         writer.end()
+    if ended > failed + 60:
+        sys.exit(f"{system.name} has not recovered from {fault.__name__}")
     times = sorted([ended, *(t for writer in writers for t in writer.done if t > began - 0.5)])
     if system.processes[leader].poll() is None:
         system.kill(leader)

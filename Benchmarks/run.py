@@ -152,7 +152,8 @@ class Bench:
         return {"disk": json.loads(disk.stdout), "loopback": json.loads(loopback.stdout)}
 
     def begin(self):
-        self.bare, self.aviary = self.start(Bare), self.start(Aviary)
+        # The bare server has one thread, so Aviary gets one HTTP loop.
+        self.bare, self.aviary = self.start(Bare), self.start(Aviary, settings=["http.loops=1"])
         self.answers = self.start(BareWithAnswers)
         self.zookeeper, self.etcd = self.start(ZooKeeper), self.start(Etcd)
         self.systems = [self.aviary, self.zookeeper, self.etcd]
@@ -265,6 +266,7 @@ class Bench:
                     system.servers[:1] if read else system.servers,
                     system.read() if read else system.write(),
                     64, "--rate", str(rate),
+                    seconds=2 * self.options.seconds,
                 )
 
             def run_beside_snapshot(run=run):
@@ -275,7 +277,7 @@ class Bench:
                 return found
 
             runs = {system.name: lambda system=system: run(system) for system in self.systems}
-            found = self.alternate(runs | {"snapshot": run_beside_snapshot}, "p50")
+            found = self.alternate(runs | {"snapshot": run_beside_snapshot}, "p99")
             for name, key in (("p99", "p99"), ("p99.9", "p99.9")):
                 values = {
                     system: [each[key] for each in each_runs]
@@ -328,10 +330,10 @@ class Bench:
             system = self.start(kind)
             load(system.servers[:1], system.preload(), "--sequential", "--keys", str(KEYS))
             load(system.servers, system.write(), "--seconds", "5", "--keys", str(KEYS))
+            heap = system.live_heap if kind is ZooKeeper else system.resident
             if kind is Aviary:
                 system.fill_windows()
                 time.sleep(2)
-            heap = system.live_heap if kind is ZooKeeper else system.resident
             empty = [heap(index) for index in range(3)]
             small = self.rates(system)
             system.create_many(count)
@@ -342,6 +344,7 @@ class Bench:
             large = self.rates(system)
             found[system.name] = {
                 "bytes": [(after - before) / count for before, after in zip(empty, full)],
+                "fixed": [before / 2**20 for before in empty],
                 "growth": {work: large[work] / small[work] for work in small},
                 "outage": [outages.after(outages.kill, system) for _ in range(self.options.rounds)],
                 "start": outages.starts(system, self.options.rounds, self.options.tail),
@@ -350,6 +353,8 @@ class Bench:
         figures = {name: each["bytes"] for name, each in found.items()}
         what = f"memory for each of {count:,} znodes of 100 bytes"
         self.results.add(what, "bytes", figures, (None, "<=", 250))
+        figures = {name: each["fixed"] for name, each in found.items()}
+        self.results.add("memory of a node before that, with 1,000 znodes", "MiB", figures)
         for work in ("GET", "PUT"):
             figures = {name: [each["growth"][work]] for name, each in found.items()}
             what = f"{work} speed: {count:,} znodes ÷ 1,000 znodes"
@@ -513,8 +518,8 @@ def machine():
     }
 
 
-def page(results, about, floors):
-    """The table as Markdown."""
+def introduction(about, floors):
+    """The text above the table."""
 
     def floor(kind):
         times = sorted(each[kind]["p50"] for each in floors)
@@ -530,9 +535,6 @@ def page(results, about, floors):
             f"{floor('loopback')} to send a byte over TCP on loopback and back. Both were measured "
             f"before each section. The host took {100 * about['steal']:.1f} % of the CPU time away "
             "(steal time).",
-            "",
-            HEAD,
-            *map(line, results.rows),
         ]
     )
 
@@ -572,7 +574,7 @@ def main():
         bench.end(*bench.running)
         shutil.rmtree(folder)
     about = machine() | {"rounds": options.rounds, "seconds": options.seconds, "steal": steal.share}
-    print("\n" + page(Results(), about, floors).removesuffix(HEAD).strip())
+    print("\n" + introduction(about, floors))
     if options.json:
         found = {"machine": about, "floors": floors, "rows": bench.results.rows}
         options.json.write_text(json.dumps(found, indent=1, ensure_ascii=False) + "\n")
@@ -580,7 +582,7 @@ def main():
         text = options.page.read_text()
         head, _, rest = text.partition("<!-- table -->\n")
         _, _, tail = rest.partition("<!-- end -->\n")
-        table = page(bench.results, about, floors)
+        table = "\n".join([introduction(about, floors), "", HEAD, *map(line, bench.results.rows)])
         options.page.write_text(f"{head}<!-- table -->\n{table}\n<!-- end -->\n{tail}")
     if options.plot:
         import plot
