@@ -104,7 +104,9 @@ extension ClientService {
             of: operation, requestBytes: request.sizeBytes, as: connection.identities)
         if let refusal { return begin(refusal, request, on: connection, now) }
         // A follower sends the identities with each write.
-        let bytes = request.sizeBytes + connection.identities.sizeBytes
+        let bytes =
+            request.sizeBytes + connection.identities.sizeBytes
+            + operation.authBytes(for: connection.identities)
         guard hasRoom(forWriteOf: bytes, on: connection) else { return false }
         let cxid = replica.relay(
             operation, session: connection.session, identities: connection.identities, now: now)

@@ -11,6 +11,11 @@ extension ClientService {
     ) -> LocalRequest? {
         if mode == .readOnly { return .refused(.notReadOnly) }
         if replica.refusesGrowth, operation.grows { return .refused(.noSpace) }
+        // Each byte that is not UTF-8 has become three bytes. The leader would refuse such a packet,
+        // and close the connection to this node.
+        if operation.acls.reduce(0, { $0 + $1.sizeBytes }) > PacketInput.longestPacket {
+            return .refused(.marshallingError)
+        }
         // An Aviary leader checks the ACLs. A ZooKeeper leader would log a transaction of any size,
         // and could not read it again.
         let checksACLs = !replica.status.isLedByAviary
@@ -47,6 +52,18 @@ extension ClientService {
 }
 
 extension Operation {
+    /// An estimate of how much the transaction grows when the leader replaces each entry `auth` by
+    /// the client's identities.
+    func authBytes(for identities: [Identity]) -> Int {
+        let entries = acls.joined().count { $0.identity.scheme == "auth" }
+        return entries == 0 ? 0 : min(entries * identities.sizeBytes, juteMaximumLength)
+    }
+
+    /// The ACLs of this operation, or of its parts.
+    fileprivate var acls: [[ACL]] {
+        if case .multi(let parts) = self { parts.compactMap(\.acl) } else { acl.map { [$0] } ?? [] }
+    }
+
     fileprivate var acl: [ACL]? {
         switch self {
         case .create(let create): create.acl

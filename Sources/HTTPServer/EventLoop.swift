@@ -44,6 +44,8 @@ final class EventLoop: @unchecked Sendable {
     private var settled = ConnectionList()
     private var sweep = Sweep()
     private var admission: Admission
+    /// How many of `Counters.roomRequests` this loop has made or handled.
+    private var seenRoomRequests = 0
     /// libmicrohttpd frees a session of GnuTLS after it has called `closed`. Our objects for these
     /// sessions must exist until then, so they stay here until the library's run has ended.
     private var closedSessions: [TLSSession] = []
@@ -178,12 +180,21 @@ final class EventLoop: @unchecked Sendable {
         }
         counters.connections.add(1, ordering: .relaxed)
         let connection = Connection(handle, loop: self)
-        admission.admit(connection, makeRoom: makeRoom)?.shutDown()
+        admission.admit(connection, makeRoom: makeRoomOrAsk)?.shutDown()
         active.insert(connection)
         if let session = handle.session, let profile = configuration.tls {
             connection.use(TLSSession(session, profile, members: configuration.memberTLS))
         }
         return connection
+    }
+
+    /// Like `makeRoom`. If this loop has no idle connection, asks the other loops to close one. That
+    /// is too late for this client, but makes room for its next attempt.
+    private func makeRoomOrAsk() -> Bool {
+        if makeRoom() { return true }
+        counters.roomRequests.add(1, ordering: .relaxed)
+        seenRoomRequests += 1
+        return false
     }
 
     /// Closes an idle connection, so that idle clients do not prevent others from connecting. This
@@ -195,7 +206,8 @@ final class EventLoop: @unchecked Sendable {
         let all = active.connections
         guard let start = all.indices.randomElement() else { return false }
         let few = (all[start...].prefix(64) + all[..<start].suffix(64)).filter {
-            $0.isIdle && $0.surplus == nil && now > $0.progress.idleSince + 1_000_000_000
+            $0.isIdle && !$0.isClosing && $0.surplus == nil
+                && now > $0.progress.idleSince + 1_000_000_000
         }
         guard let longest = few.min(by: { $0.progress.idleSince < $1.progress.idleSince })
         else { return false }
@@ -338,6 +350,10 @@ extension EventLoop {
         hangups.notice()
         let range = sweep.take(of: active.connections.count, now: now)
         for connection in Array(active.connections[range]) { connection.inspect() }
+        let requests = counters.roomRequests.load(ordering: .relaxed)
+        for _ in exchange(&seenRoomRequests, with: requests)..<requests {
+            guard makeRoom() else { break }
+        }
         giveBack(to: daemon)
         // libmicrohttpd must also run to report the connections that were given back to it.
         if mustRun || !handedOver.isEmpty { turn(daemon) }

@@ -1,5 +1,5 @@
-/// Answers the requests of a server. The methods are called on the thread of the event loop, so
-/// they must never block.
+/// Answers the requests of a server. The methods are called on the threads of the event loops,
+/// so they must never block, and several calls can run at the same time.
 package protocol HTTPHandler: AnyObject, Sendable {
     /// Decides how long the body of a request may be. Called when the head is complete and valid.
     func bodyPolicy(for head: HTTPRequestHead) -> BodyPolicy

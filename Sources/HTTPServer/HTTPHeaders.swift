@@ -7,8 +7,8 @@ package struct HTTPHeaders: Sendable {
 
     private(set) var bytes: [UInt8] = []
     private var fields: [Field] = []
-    /// A bit for the length of each name. A request has few of the many fields that the handler
-    /// looks for, so most searches end here.
+    /// A bit for the length of each name, modulo 64. A request has few of the many fields that the
+    /// handler looks for, so most searches end here.
     private var nameLengths: UInt64 = 0
 
     /// The size of the target and of all names and values.
@@ -50,7 +50,7 @@ package struct HTTPHeaders: Sendable {
     }
 
     private func mayHave(_ name: StaticString) -> Bool {
-        nameLengths & 1 &<< UInt64(name.utf8CodeUnitCount) != 0
+        nameLengths & (1 &<< UInt64(name.utf8CodeUnitCount)) != 0
     }
 
     private func value(_ field: Field) -> ArraySlice<UInt8> {

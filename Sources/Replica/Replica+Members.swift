@@ -62,9 +62,8 @@ extension Membership {
     fileprivate func changed(by request: ReconfigOperation, mayWrite: Bool) throws(ErrorCode)
         -> Membership
     {
-        let words = String(decoding: request.leaving?.filter { $0 > 0x20 } ?? [], as: UTF8.self)
-            .split(separator: ",")
-        let leaving = words.compactMap { PeerID($0) }
+        let words = (request.leaving ?? []).filter { $0 > 0x20 }.split(separator: UInt8(ascii: ","))
+        let leaving = words.compactMap { PeerID(String(decoding: $0, as: UTF8.self)) }
         guard leaving.count == words.count else { throw .marshallingError }
         do throws(MembershipError) {
             if let members = request.members { return try Membership(parsing: members) }

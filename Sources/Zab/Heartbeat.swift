@@ -6,7 +6,7 @@ import Jute
 ///
 /// - Source: docs/internals/zab.md, "Heartbeats".
 struct Heartbeat: Equatable {
-    /// The sender's `silenceLimit`.
+    /// The `silenceLimit` that the sender uses. Only learners read the fields of a heartbeat.
     var limit: Milliseconds
     /// For how long the sender has received nothing on this connection.
     var silence: Milliseconds
@@ -27,6 +27,7 @@ extension Heartbeat {
         var reader = JuteReader(packet.data ?? [])
         limit = Milliseconds(try reader.readInt())
         silence = Milliseconds(try reader.readInt())
+        guard limit > 0 else { throw .badLength(Int32(limit)) }
     }
 }
 

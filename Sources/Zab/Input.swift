@@ -47,9 +47,11 @@ package enum Input: Sendable {
     /// The connection to the leader has ended, or it could not be made.
     case disconnectedFromLeader
     case fromLeader(QuorumPacket)
-    /// A part of a packet or of the leader's state has arrived. The driver also sends this while it
-    /// leaves the leader's bytes unread.
+    /// A part of a packet or of the leader's state has arrived.
     case leaderHeard
+    /// The driver does not read from the leader now, so heartbeats cannot arrive. The `syncLimit`
+    /// still applies.
+    case leaderUnread
     /// The leader's state has arrived completely.
     case snapshotReceived
     /// The leader's state cannot be read or written.

@@ -47,6 +47,8 @@ extension Peer {
             withLearner { learner, state throws(RoleEnded) in try learner.receive(packet, &state) }
         case .leaderHeard:
             withLearner { learner, state in learner.heard(&state) }
+        case .leaderUnread:
+            withLearner { learner, state in learner.noteRhythm(&state) }
         case .snapshotReceived:
             withLearner { learner, state throws(RoleEnded) in try learner.snapshotReceived(&state) }
         case .snapshotFailed(let reason):

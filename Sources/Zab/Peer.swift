@@ -211,7 +211,9 @@ package struct Peer: Sendable {
             // Otherwise it could vote for the crashed leader again.
             state.reachability.lost(learner.leader)
             // The next election does not wait for the vote of a leader that may hang.
-            if learner.watch != nil, error.successor == nil { state.absent.insert(learner.leader) }
+            if learner.monitor != nil, error.successor == nil {
+                state.absent.insert(learner.leader)
+            }
             if learner.statusPhase == .broadcast {
                 state.leaderlessSince = state.now
                 state.lastLeadershipEnd = nil
@@ -337,6 +339,22 @@ package struct Peer: Sendable {
 
     var isLooking: Bool {
         if case .looking = role { true } else { false }
+    }
+
+    /// Heartbeats that the driver can send at any moment, even between two effects, if it is too
+    /// busy for `Input.tick`.
+    package var heartbeatsWhileBusy: [Effect] {
+        switch role {
+        case .following(let learner):
+            guard let limit = learner.monitor?.limit else { return [] }
+            return [.sendToLeader(Heartbeat(limit: limit, silence: 0).packet)]
+        case .leading(let leader):
+            guard let limit = state.timing.silenceLimit else { return [] }
+            return leader.connections.filter { leader.followers[$0]?.sendsHeartbeats == true }
+                .map { .send(Heartbeat(limit: limit, silence: 0).packet, $0) }
+        case .draining, .held, .looking:
+            return []
+        }
     }
 
     var isSynchronizedLearner: Bool {

@@ -31,6 +31,32 @@ import Testing
         }
     }
 
+    @Test func `idle connections of one loop make room for the clients of another`() throws {
+        try withServer({ ($0.loops, $0.connectionLimit) = (2, 16) }) { server, handler in
+            func block(_ client: Client) throws {
+                try client.send("GET /blocking HTTP/1.1\r\nHost: x\r\n\r\n")
+                try eventually { handler.parkedCount == 1 }
+            }
+            // While one loop is blocked, the other one accepts all connections.
+            let first = try Client(port: server.port)
+            try block(first)
+            let idle = try (0..<15).map { _ in try Client(port: server.port) }
+            #expect(try idle.allSatisfy { try status($0) == 200 })
+            _ = handler.release()
+            _ = try first.response()
+            try first.send("GET /stream HTTP/1.1\r\nHost: x\r\n\r\n")
+            try eventually { handler.streams.count == 1 }
+            // Now the loop without idle connections gets the new client.
+            try block(idle[0])
+            let blockedAt = ContinuousClock.now
+            try eventually { .now - blockedAt > .milliseconds(1_100) }
+            #expect(try status(Client(port: server.port)) == 429)
+            _ = handler.release()
+            try eventually { server.statistics.connections < 16 }
+            withExtendedLifetime((first, idle)) {}
+        }
+    }
+
     @Test func `a health check is answered when strangers hold all connections`() throws {
         try withServer({ $0.connectionLimit = 16 }) { server, handler in
             let parked = try (0..<16).map { _ in try Client(port: server.port) }

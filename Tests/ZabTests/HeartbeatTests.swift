@@ -103,6 +103,21 @@ extension PeerHarness {
         }
     }
 
+    @Test func aLearnerThatReadsNothingKeepsTheSyncLimit() {
+        var learner = PeerHarness.watching()
+        var (leader, followers) = PeerHarness.leading()
+        var (hasLeft, isClosed) = (false, false)
+        for tenths in 1...125 {
+            hasLeft = learner.pass(100).endsRole || hasLeft
+            learner.step(.leaderUnread)
+            #expect(hasLeft == (tenths >= 100))
+            leader.hearHeartbeats(on: followers)
+            leader.receive(.ping, .zero, data: [], on: followers[1])
+            isClosed = leader.pass(100).to(followers[0]).contains("close") || isClosed
+        }
+        #expect(isClosed)
+    }
+
     @Test func longGapsMakeAServerMorePatientForSomeTime() {
         var server = PeerHarness.watching()
         server.pass(400)

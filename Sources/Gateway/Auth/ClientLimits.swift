@@ -28,6 +28,13 @@ struct Allowance {
         left -= 1
         return true
     }
+
+    /// Counts an event that has already happened. Several threads may each have been allowed the
+    /// last one. The next event then has to wait longer.
+    mutating func count(at now: ContinuousClock.Instant) {
+        _ = isUsedUp(at: now)
+        left -= 1
+    }
 }
 
 /// A state for each of the most recent clients. Older clients are forgotten, so strangers with many
@@ -106,9 +113,7 @@ final class GuessLimit: Sendable {
 
     func countGuess(_ head: HTTPRequestHead) {
         update(head) { state, hash in
-            if state.guesses.remember(hash) {
-                _ = state.allowance.take(at: head.receivedAt)
-            }
+            if state.guesses.remember(hash) { state.allowance.count(at: head.receivedAt) }
         }
     }
 
@@ -121,6 +126,8 @@ final class GuessLimit: Sendable {
     ) -> Result {
         var hasher = Hasher()
         for name: StaticString in ["Authorization", "Aviary-Auth"] {
+            // Without the lengths, each way to split one text into two headers has the same hash.
+            hasher.combine(head.headers[name]?.count)
             head.headers[name]?.withUnsafeBytes { hasher.combine(bytes: $0) }
         }
         let (hash, address) = (hasher.finalize(), head.peerNetwork)

@@ -156,7 +156,12 @@ struct EventReader: Sendable {
             if transaction.zxid == cursor.zxid { batch.next.position = nil }
             if mustEnd { break }
         }
-        if !mustEnd { batch.next.advance(through: through) }
+        if !mustEnd {
+            batch.next.advance(through: through)
+            // The cursor may point into a transaction that the history does not have, because it
+            // has changed nothing.
+            if batch.next.zxid == through { batch.next.position = nil }
+        }
         batch.hasMore = batch.next.zxid < gateway.node.history.last
         return batch
     }

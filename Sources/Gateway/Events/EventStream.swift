@@ -67,7 +67,11 @@ final class EventStream: Sendable {
         self.form = form
         self.reader = reader
         self.stream = stream
-        use = gateway.node.sessionUses.begin(call.session, silence: { stream.peerSilence })
+        // The stream of a revoked client ends only after its present piece, which the client can
+        // read very slowly. So the session is not renewed that long.
+        use = gateway.node.sessionUses.begin(call.session) { [credentials = call.credentials] in
+            gateway.authenticator.isCurrent(credentials) ? stream.peerSilence : nil
+        }
         state = Mutex(
             State(
                 cursor: start ?? gateway.cursor(gateway.node.history.last),

@@ -32,6 +32,7 @@ extension NodeLoop {
         listener.onPacket = { [unowned self] learner, packet in
             let now = now
             heardFromLearners[learner] = now
+            beatIfBusy(now)
             replica?.step(.fromLearner(packet, learner), now: now)
         }
         listener.onPart = { [unowned self] learner in step(.learnerHeard(learner)) }
@@ -99,7 +100,7 @@ extension NodeLoop {
         ) { task in
             let (loop, connection) = bound.value
             guard loop.leaderConnection === connection, !loop.hasLeft else { return task.cancel() }
-            guard loop.storage.hasCaughtUp else { return loop.step(.leaderHeard) }
+            guard loop.storage.hasCaughtUp else { return loop.step(.leaderUnread) }
             connection.resumeReading()
             task.cancel()
         }
@@ -332,6 +333,7 @@ extension NodeLoop: ReplicaEnvironment {
         shared.endedSessions.applied(result)
         shared.waits.applied(result)
         companion?.applied(result)
+        beatIfBusy(now)
     }
 
     func replacedState(through zxid: Zxid, insteadOf former: FormerState) {

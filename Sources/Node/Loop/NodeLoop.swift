@@ -50,6 +50,7 @@ final class NodeLoop {
     private var isBatchOpen = false
     var timer: Scheduled<Void>?
     private var timerAt = Milliseconds.max
+    private var nextBusyBeat: Milliseconds = 0
     private var nextPublication: Milliseconds = 0
     private(set) var hasServed = false
     private var leaderlessSince: Milliseconds?
@@ -249,7 +250,10 @@ final class NodeLoop {
         shared.mailbox.takeAll(into: &jobs)
         if !jobs.isEmpty {
             batch { replica, _ in
-                for job in jobs { job(self, replica) }
+                for job in jobs {
+                    job(self, replica)
+                    beatIfBusy(now)
+                }
             }
             jobs.removeAll(keepingCapacity: true)
         }
@@ -304,6 +308,21 @@ final class NodeLoop {
         timer = eventLoop.scheduleTask(in: .milliseconds(deadline - now)) { [bound] in
             bound.value.timerFired()
         }
+    }
+
+    /// Sends heartbeats in the middle of a long turn of the loop, in which the timer cannot fire.
+    /// Otherwise a burst of costly requests would cause an election. A turn that lasts for
+    /// `syncLimit` ticks should cause one.
+    func beatIfBusy(_ now: Milliseconds) {
+        guard now > timerAt, now >= nextBusyBeat, let limit = settings.timing.silenceLimit,
+            now - timerAt >= limit / 10,
+            now - timerAt < settings.timing.tickTime * settings.timing.syncLimit,
+            let replica, !hasLeft
+        else { return }
+        nextBusyBeat = now + limit / 5
+        for heartbeat in replica.peer.heartbeatsWhileBusy { perform(heartbeat) }
+        listener.flush()
+        leaderConnection?.flush()
     }
 
     private func timerFired() {

@@ -140,9 +140,12 @@ package final class ChangeHistory: Sendable {
         state.withLock { !$0.hasFailed && $0.unwritten.total > 2 * windowLimit }
     }
 
-    /// Whether a part of the history would soon be lost if clients continued to write.
+    /// Whether a part of the history would soon be lost if clients continued to write, or the disk
+    /// would fall far behind.
     package var isNearlyLost: Bool {
-        state.withLock { !$0.hasFailed && $0.unwritten.new > 8 * windowLimit }
+        state.withLock {
+            !$0.hasFailed && $0.unwritten.new + $0.unwritten.oldACLs > 8 * windowLimit
+        }
     }
 
     /// Starts a new part of the history, because a received state has replaced the served tree. The

@@ -41,10 +41,11 @@ extension HistoricTransaction {
             let isNew = change.kind == .created || change.kind == .aclChanged
             size.total +=
                 change.path.bytes.count + (change.data?.count ?? 0) + 560 + (isNew ? acl : 0)
-            size.shared +=
-                (change.replaced.data?.count ?? 0) + (isNew ? 0 : acl)
-                + newBytes(change.parent?.acl) + newBytes(change.replaced.acl)
+            size.oldACLs +=
+                (isNew ? 0 : acl) + newBytes(change.parent?.acl) + newBytes(change.replaced.acl)
+            size.shared += change.replaced.data?.count ?? 0
         }
+        size.shared += size.oldACLs
         size.total += size.shared
         return size
     }
@@ -62,17 +63,22 @@ struct TransactionSize: Sendable {
     /// The size of the data and ACLs that the tree had before the transaction; a part of `total`.
     /// They were already in memory, so they do not increase the memory in use.
     var shared = 0
+    /// The part of `shared` that is ACLs. Each transaction writes them to the disk again, however
+    /// small its request was.
+    var oldACLs = 0
     /// The memory that only the transaction needs.
     var new: Int { total - shared }
 
     static func += (size: inout TransactionSize, other: TransactionSize) {
         size.total += other.total
         size.shared += other.shared
+        size.oldACLs += other.oldACLs
     }
 
     static func -= (size: inout TransactionSize, other: TransactionSize) {
         size.total -= other.total
         size.shared -= other.shared
+        size.oldACLs -= other.oldACLs
     }
 }
 

@@ -178,8 +178,9 @@ struct Election: Sendable {
         }
         choose(among: [initialVote, statement.vote], now)
         // When the first vote of a server arrives in this round, this server sends its own vote
-        // again, for two reasons. The sender may still have followed its leader when the vote came
-        // before. And the vote includes a list of the voters that this server hears, which is new.
+        // again, for two reasons. The sender may have ignored the earlier vote, because it still
+        // followed its leader. And the vote lists the voters that this server hears, and this list
+        // has grown.
         if received[sender] == nil { mustBroadcast = true }
         received[sender] = statement
         check(now)

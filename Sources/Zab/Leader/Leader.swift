@@ -244,7 +244,10 @@ struct Leader: Sendable {
         case .synchronizing:
             acknowledgeNewLeader(packet, connection, &state)
         case .acknowledged, .active:
-            followers[connection]?.deadline = state.now + state.timing.syncPeriod
+            // A learner also sends heartbeats if it reads nothing.
+            if packet.kind != .heartbeat {
+                followers[connection]?.deadline = state.now + state.timing.syncPeriod
+            }
             heard(connection, state)
             return receiveBroadcast(packet, connection, &state)
         case .introduced, .promised, .loading:

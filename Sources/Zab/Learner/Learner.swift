@@ -61,7 +61,7 @@ struct Learner: Sendable {
     /// Why this server cannot follow the leader. The role ends at `deadline`.
     var refusal: RoleEnded?
     var connectUntil: Milliseconds
-    var watch: Watch?
+    var monitor: Monitor?
 
     init(leader: PeerID, state: inout PeerState) {
         self.leader = leader
@@ -75,7 +75,7 @@ struct Learner: Sendable {
 
     func nextDeadline(_ state: PeerState) -> Milliseconds {
         if case .connecting(let retryAt?) = phase { return min(retryAt, deadline) }
-        return min(deadline, nextWatch(state))
+        return min(deadline, nextCheck(state))
     }
 
     var statusPhase: Status.Phase {
@@ -100,7 +100,7 @@ struct Learner: Sendable {
         guard state.now < deadline else {
             throw refusal ?? RoleEnded("leader \(leader) is silent")
         }
-        try watchLeader(&state)
+        try checkLeader(&state)
         if case .connecting(let retryAt?) = phase, state.now >= retryAt {
             guard state.ensemble.voters.contains(leader) else {
                 throw RoleEnded("server \(leader) is no longer a voter")

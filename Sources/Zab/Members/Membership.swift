@@ -145,6 +145,10 @@ package struct MembershipLines: Sendable {
 
     /// Reads lines that are separated by newlines or commas.
     package mutating func read(_ text: [UInt8]) throws(MembershipError) {
+        // Splitting text with many combining characters would take minutes.
+        guard text.allSatisfy({ $0 < 0x80 }) else {
+            throw .init("server", "lines about members must be ASCII")
+        }
         for line in text.split(whereSeparator: { $0 == 0x0A || $0 == UInt8(ascii: ",") }) {
             let parts = String(decoding: line.filter { $0 > 0x20 }, as: UTF8.self)
                 .split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

@@ -20,10 +20,14 @@ package enum AccessPolicy {
         }
         if identities.contains(where: { $0.scheme == "super" }) { return true }
         let addresses = identities.filter { $0.scheme == "ip" }.compactMap { IPAddress($0.id) }
+        // A set, because both the client and the ACL can have a thousand identities.
+        let users = Set(identities.lazy.filter { isAuthentication(scheme: $0.scheme) })
+        let isSASLSuper = users.contains(Identity(scheme: "sasl", id: "super"))
         return acl.contains { entry in
             guard entry.permissions.contains(permission) else { return false }
             guard entry.identity.scheme == "ip" else {
-                return identities.contains { matches($0, entry.identity) }
+                return users.contains(entry.identity)
+                    || isSASLSuper && entry.identity.scheme == "sasl"
             }
             guard let range = IPRange(entry.identity.id) else { return false }
             return addresses.contains { range.contains($0) }
@@ -76,14 +80,6 @@ package enum AccessPolicy {
 
     private static func isAuthentication(scheme: String) -> Bool {
         scheme == "digest" || scheme == "x509" || scheme == "sasl"
-    }
-
-    private static func matches(_ identity: Identity, _ entry: Identity) -> Bool {
-        guard identity.scheme == entry.scheme, Self.isAuthentication(scheme: entry.scheme) else {
-            return false
-        }
-        return identity.id.hasSameBytes(as: entry.id)
-            || identity.scheme == "sasl" && identity.id == "super"
     }
 
     private static func isValid(_ identity: Identity) -> Bool {

@@ -1,5 +1,7 @@
 """With the default settings, a silent leader is replaced within a second, and a busy one stays."""
 
+import contextlib
+import json
 import socket
 import threading
 import time
@@ -109,6 +111,30 @@ def test_a_leader_stays_when_it_gets_only_half_of_the_time(make_ensemble):
         for member in ensemble:
             member.process.resume()
         time.sleep(1)
+    assert epochs(ensemble) == before
+
+
+def test_a_leader_stays_through_a_burst_of_costly_requests(make_ensemble):
+    ensemble = make_ensemble(settings=DEFAULTS)
+    before, leader = epochs(ensemble), ensemble.leader()
+    # Each check compares the client's address with a thousand others.
+    addresses = [*(f"1:2:3:4:5:6::{n:x}" for n in range(998)), "127.0.0.1"]
+    acl = [{"scheme": "ip", "id": address, "perms": ["read"]} for address in addresses]
+    paths = [f"/{number}" for number in range(60)]
+    for path in paths:
+        own = {"scheme": "digest", "id": f"{path}:x", "perms": []}
+        create = {"op": "create", "path": path, "acl": [own, *acl]}
+        leader.http.post("/v1/transactions", {"operations": [create]}).expect(200)
+    body = json.dumps({"operations": [{"op": "check", "path": path} for path in paths]})
+    head = f"POST /v1/transactions HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}"
+    # With this header, the client is no administrator, so the ACLs apply.
+    request = f"{head}\r\nVia: 1.1 proxy\r\n\r\n{body}".encode()
+    with contextlib.ExitStack() as stack:
+        address = ("127.0.0.1", leader.seat.http)
+        connections = [stack.enter_context(socket.create_connection(address)) for _ in range(150)]
+        for connection in connections:
+            connection.sendall(request)
+        assert {connection.recv(12) for connection in connections} == {b"HTTP/1.1 200"}
     assert epochs(ensemble) == before
 
 

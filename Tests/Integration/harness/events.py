@@ -54,6 +54,10 @@ class Held:
         response = self._connection.getresponse()
         return Answer(response.status, response.headers, response.read())
 
+    def read_some(self, count):
+        """Takes at most this many bytes of the answer from the connection."""
+        return self._connection.sock.recv(count)
+
     def stop_sending(self):
         self._connection.sock.shutdown(socket.SHUT_WR)
 

@@ -165,6 +165,25 @@ class TestTheTokensFile:
             assert [message.name for message in rest if message.name != "bookmark"] == ["bye"]
             assert len(list(itertools.islice(cluster.messages(), 20))) < 20
 
+    def test_a_revoked_client_loses_its_session_although_its_stream_is_not_finished(self, node, file):
+        value = b"\1" * 1_000_000
+        since = node.http.put(znode("/big"), value, **of("alice")).zxid
+        node.http.put(znode("/big"), value, **of("alice")).expect(200)
+        session = node.http.post("/v1/sessions", {"timeout": "4s"}, **of("alice")).json["token"]
+        own = {"Aviary_Session": session, **of("alice")}
+        node.http.put(znode("/mine") + "?mode=ephemeral", **own).expect(201)
+        target = events("/big", since=since, include="value,previous")
+        with Held(node, target, Accept="text/event-stream", **own) as slow:
+            slow.read_some(1)
+            write_tokens(file, bob="read")
+
+            def is_gone():
+                slow.read_some(16_384)
+                time.sleep(0.1)
+                return node.http.get(znode("/mine"), **of("bob")).status == 404
+
+            eventually(is_gone, "the session expires", 20)
+
     def test_a_stream_that_waits_in_a_queue_gets_nothing_after_its_revocation(self, node, file):
         node.http.put(znode("/s"), **of("alice")).expect(201)
         since = node.http.put(znode("/h"), **of("alice")).zxid

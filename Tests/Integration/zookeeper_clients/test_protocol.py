@@ -290,6 +290,19 @@ class TestAuthentication:
 
 
 class TestLimits:
+    def test_a_reconfig_with_many_combining_characters_is_refused_quickly(self, make_served):
+        client = make_served(settings={"reconfigEnabled": "true"}).wait_sessions()[1].connect()
+        text = "server.9=a" + "\u0301" * 400_000
+        # The socket's timeout ends the test if the leader needs minutes.
+        for fields in ((text, None, None), (None, text, None), (None, None, text)):
+            assert client.call(RECONFIG, *fields, Long(-1)).error != 0
+
+    def test_an_acl_that_grows_on_its_way_does_not_cut_off_a_follower(self, shared, base):
+        client = shared.followers()[0].connect()
+        acl = [(31, "digest", b"\xff" * 750_000)]
+        assert client.call(CREATE, f"{base}/a", b"", acl, 0).error != 0
+        client.create(f"{base}/a")
+
     @pytest.mark.parametrize(
         "packet",
         [encode(0), encode(-1), encode(0x10_0000), framed(b"short"), framed(encode(1, AUTH, 0, 9))],
