@@ -88,7 +88,8 @@ def _items(member):
 def test_every_write_is_applied_exactly_once(make_ensemble):
     seed = os.environ.get("AVIARY_RIVALS_SEED", str(random.getrandbits(32)))
     print(f"AVIARY_RIVALS_SEED={seed}")
-    ensemble = make_ensemble(settings={"tickTime": 400, "initLimit": 50})
+    settings = {"tickTime": 400, "initLimit": 50, "cluster.silenceLimit": None}
+    ensemble = make_ensemble(settings=settings)
     for path in ["/items"] + [f"/versions/{number}" for number in range(WRITERS)]:
         ensemble[1].http.put(znode(path, parents=True)).expect(201)
     writers = [Writer(number, ensemble, seed) for number in range(WRITERS)]

@@ -13,7 +13,8 @@ from harness.waiting import eventually
 
 pytestmark = pytest.mark.timing
 
-DEFAULTS = {"cluster.silenceLimit": "500ms"}
+# Without the longer limit of the other tests.
+DEFAULTS = {"cluster.silenceLimit": None}
 
 
 def seen(observer, peer):

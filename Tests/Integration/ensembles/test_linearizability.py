@@ -23,6 +23,7 @@ ROUND = 20
 SETTINGS = {
     "tickTime": 500, "initLimit": 20, "syncLimit": 4, "http.request.timeout": "3s",
     "snapCount": 3000, "preAllocSize": 1024, "history.retention.bytes": "200MiB",
+    "cluster.silenceLimit": None,
 }  # fmt: skip
 
 

@@ -67,7 +67,7 @@ def test_an_ensemble_goes_on(earlier, make_ensemble):
 @pytest.mark.old_binary
 def test_members_are_replaced_one_by_one_under_load(make_ensemble):
     executable = os.environ["AVIARY_OLD_BINARY"]
-    ensemble = make_ensemble(start=False)
+    ensemble = make_ensemble(settings={"cluster.silenceLimit": None}, start=False)
     for member in ensemble:
         runs(member, executable)
     ensemble.start().wait_ready()

@@ -74,11 +74,14 @@ class AviaryMember(ClientPort):
             "tickTime": 2000,
             "initLimit": 10,
             "syncLimit": 5,
+            # Many tests pause a leader to make requests wait, and need it to stay the leader.
+            "cluster.silenceLimit": "10s",
             "dataDir": self.data,
             "http.port": self.seat.http,
             **self._settings,
         }
-        lines = [f"{key}={value}" for key, value in settings.items()] + server_lines
+        lines = [f"{key}={value}" for key, value in settings.items() if value is not None]
+        lines += server_lines
         self.config.write_text("\n".join(lines) + "\n")
         if server_lines:
             (self.data / "myid").write_text(f"{self.seat.id}\n")

@@ -237,6 +237,20 @@ class System:
         return found
 
 
+def _compare(session, batch, requests, systems, seen):
+    """Sends the requests to both systems, and compares the replies."""
+    for system in systems:
+        system.send(session, batch)
+    java, aviary = [system.receive(session, batch) for system in systems]
+    for index, request in enumerate(batch):
+        assert aviary[index] == java[index], f"session {session}: {request!r:.900} after {batch!r:.900}"
+        events, _, _, error, body = java[index]
+        seen.update([("operation", request[0]), ("error", error)])
+        seen.update(("event", event.kind) for event in events)
+        if request[0] == CREATE and not error and body != request[1]:
+            requests.made.append(body)
+
+
 def _step(requests, systems, seen):
     """Lets both systems do the same thing. Returns how many requests that took."""
 
@@ -267,16 +281,7 @@ def _step(requests, systems, seen):
         batch = [requests.any(session) for _ in range(requests.one_of(1, 1, 2, 5, 20))]
         # ZooKeeper checks later writes against the old ACL until a setACL is applied.
         batch = batch[: [*(code for code, *_ in batch), SET_ACL].index(SET_ACL) + 1]
-        for system in systems:
-            system.send(session, batch)
-        java, aviary = [system.receive(session, batch) for system in systems]
-        for index, request in enumerate(batch):
-            assert aviary[index] == java[index], f"session {session}: {request!r:.900} after {batch!r:.900}"
-            events, _, _, error, body = java[index]
-            seen.update([("operation", request[0]), ("error", error)])
-            seen.update(("event", event.kind) for event in events)
-            if request[0] == CREATE and not error and body != request[1]:
-                requests.made.append(body)
+        _compare(session, batch, requests, systems, seen)
     for events in same(System.events, f"the events after {batch!r:.3000}"):
         seen.update(("event", event.kind) for event in events)
     return len(batch)
@@ -294,6 +299,9 @@ def test_random_requests_get_the_same_answers(make_served, tmp_path):
     try:
         systems = [System([java.start().wait_ready()]), System(list(nodes))]
         requests, seen, count = Requests(seed), Counter(), 0
+        # With some seeds, no random request tries to create a child of an ephemeral.
+        below = [(CREATE, path, b"", OPEN, 1) for path in ("/e", "/e/x")]
+        _compare(0, [*below, (DELETE, "/e", -1)], requests, systems, seen)
         while count < OPERATIONS:
             count += _step(requests, systems, seen)
         assert systems[1].tree() == systems[0].tree()
