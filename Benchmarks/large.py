@@ -9,6 +9,8 @@ Each node needs a quarter of its memory for the tree, so ten million znodes need
 import argparse
 import json
 import shutil
+import signal
+import sys
 import tempfile
 import time
 from pathlib import Path
@@ -50,6 +52,7 @@ def main():
     )
     parser.add_argument("--znodes", type=int, default=10_000_000)
     count = parser.parse_args().znodes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
     folder = Path(tempfile.mkdtemp(prefix="aviary-large-"))
     system = Aviary(folder)
     try:

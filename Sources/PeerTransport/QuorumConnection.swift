@@ -176,7 +176,9 @@ extension QuorumConnection {
     private func schedulePump() {
         guard !isPumpScheduled else { return }
         isPumpScheduled = true
-        channel.eventLoop.assumeIsolated().execute { [self] in
+        // NIO runs all tasks that are due before it reads from the sockets. Without a delay, this
+        // leader would read nothing for as long as the learner takes the snapshot fast enough.
+        channel.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(1)) { [self] in
             isPumpScheduled = false
             pump()
         }

@@ -55,8 +55,9 @@ extension Replica {
         tracker = SessionTracker(tickMs: Int64(options.tickMs))
         closings = ClosingQueue(ephemeralsAtOnce: options.ephemeralsAtOnce)
         let (sessions, orphans) = served.read { ($0.sessions, $0.orphanedOwners) }
+        let start = max(now, peer.state.lastLearnerLeavesAt)
         for session in sessions {
-            tracker.track(session.id, timeoutMs: session.timeoutMs, now: now)
+            tracker.track(session.id, timeoutMs: session.timeoutMs, now: start)
         }
         nextSweep = now + options.sweepIntervalMs
         let missing = missingSystemZnodes()

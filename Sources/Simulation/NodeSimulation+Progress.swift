@@ -207,8 +207,6 @@ extension NodeSimulation {
         try run(for: 1_000)
         guard let session = client.session, !client.isOpening else { return }
         let paused = random.oneIn(2) ? leader : node
-        // A paused leader is replaced. Its clients must then move to another node.
-        if faults.hasHeartbeats, paused === leader, node === leader { return }
         paused.standStill(for: 5_000)
         for _ in 0..<14 {
             if client.waitsFor == nil { confirm(client, at: node) }
@@ -234,7 +232,9 @@ extension NodeSimulation {
         }
         let began = now
         note("\(old.id) falls silent")
-        switch Int.random(in: 0..<5, using: &random) {
+        // A leader with a disk that hangs stays if the others are slow.
+        let areOthersFast = 2 * faults.delay + 2 * faults.syncDelay < 70
+        switch Int.random(in: 0..<(areOthersFast ? 7 : 4), using: &random) {
         case 0: old.standStill(for: 5_000)
         case 1: cut([old.id])
         case 2: cut([old.id], oneWay: true)

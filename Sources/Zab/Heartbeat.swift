@@ -36,28 +36,29 @@ extension Heartbeat {
 struct Pulse: Sendable {
     let interval: Milliseconds
     private(set) var nextBeat: Milliseconds
-    /// When this server last continued after a pause.
-    private var awakeSince: Milliseconds
+    /// The length of all pauses before the last beat.
+    private var paused: Milliseconds = 0
 
     init(limit: Milliseconds, now: Milliseconds) {
         interval = Heartbeat.interval(for: limit)
-        (nextBeat, awakeSince) = (now, now)
+        nextBeat = now
     }
 
     /// Returns whether a heartbeat is due. The caller must then send it.
     mutating func beat(_ now: Milliseconds) -> Bool {
         guard now >= nextBeat else { return false }
-        if isLate(now) { awakeSince = now }
+        paused += pause(now)
         nextBeat = now + interval
         return true
     }
 
-    /// How much of the time since `start` has passed after this server's last pause.
-    func awake(since start: Milliseconds, _ now: Milliseconds) -> Milliseconds {
-        isLate(now) ? 0 : now - max(start, awakeSince)
-    }
+    /// The time of a clock that stops while this server is paused. Silence is measured with it.
+    func clock(_ now: Milliseconds) -> Milliseconds { now - paused - pause(now) }
 
-    private func isLate(_ now: Milliseconds) -> Bool { now - nextBeat > interval }
+    /// A beat that is a little late shows no pause.
+    private func pause(_ now: Milliseconds) -> Milliseconds {
+        max(0, now - nextBeat - interval / 2)
+    }
 }
 
 /// The longest recent gap between two messages from a leader. After long gaps, a learner waits

@@ -98,6 +98,10 @@ package struct PeerState: Sendable {
     var refusedAt: Milliseconds?
     var reachability = Reachability()
     var rhythm = Rhythm()
+    /// After this server has given up a silent leader: until this time, other servers may still
+    /// follow that leader, because they get no heartbeats. Their clients do not know yet that they
+    /// must move, so the timeouts of sessions begin only then.
+    package internal(set) var lastLearnerLeavesAt = Milliseconds.min
     /// The time between a learner's last report and its disconnection, see `Peer.takeSilence`.
     var silence: Milliseconds = 0
     package internal(set) var now: Milliseconds

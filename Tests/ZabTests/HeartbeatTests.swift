@@ -95,6 +95,15 @@ extension PeerHarness {
         #expect(server.patience == 500)
     }
 
+    @Test func aServerThatIsOftenPausedStillNoticesASilentLeader() {
+        var server = PeerHarness.watching()
+        let rounds = (1...10).first { _ in
+            server.standStill(for: 300)
+            return server.pass(150).endsRole
+        }
+        #expect(rounds == 2)
+    }
+
     @Test func partsOfALargePacketShowThatTheLeaderRuns() {
         var server = PeerHarness.watching()
         for _ in 0..<30 {
@@ -177,6 +186,18 @@ extension PeerHarness {
         var (server, followers) = PeerHarness.leading()
         let end = try #require(server.stall(followers, acknowledging: .max) as Milliseconds?)
         #expect((500...800).contains(end))
+    }
+
+    @Test func aLeaderStaysIfTheDisksOfItsFollowersAreSlow() {
+        var (server, followers) = PeerHarness.leading()
+        for counter: UInt32 in 1...30 {
+            server.propose()
+            for each in followers where counter > 3 {
+                server.acknowledge(zxid(server.status.epoch, counter - 3), on: each)
+            }
+            server.hearHeartbeats(on: followers)
+            #expect(!server.pass(100).endsRole)
+        }
     }
 
     @Test func aLeaderStaysIfTheDisksOfItsFollowersHangToo() {

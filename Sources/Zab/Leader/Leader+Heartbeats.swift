@@ -5,9 +5,10 @@ extension Leader {
     /// A time in which the leader's disk has synced nothing, although transactions wait for it.
     struct Stall: Sendable {
         let durable: Zxid
+        /// By `Pulse.clock`.
         let since: Milliseconds
-        /// The last transaction at the moment when the stall had lasted for `silenceLimit`.
-        var overdue: Zxid?
+        /// The last transaction at the previous heartbeat.
+        var lastLogged: Zxid
     }
 
     /// A leader waits this many times `silenceLimit` for its quorum. It is more patient than its
@@ -22,11 +23,17 @@ extension Leader {
         for connection in connections {
             sendHeartbeat(connection, &state)
             guard let follower = followers[connection], follower.sendsHeartbeats else { continue }
-            if pulse.awake(since: follower.heardAt, state.now) >= Self.patienceWithQuorum * limit {
+            if pulse.clock(state.now) - follower.heardAt >= Self.patienceWithQuorum * limit {
                 silent.insert(connection)
             }
         }
-        if !silent.isEmpty { try checkQuorum(state, without: silent) }
+        do {
+            if !silent.isEmpty { try checkQuorum(state, without: silent) }
+        } catch {
+            // This counts as a repeated failure, so the others prefer another candidate.
+            state.lastLeadershipEnd = state.now
+            throw error
+        }
         try checkDisk(limit, pulse, &state)
     }
 
@@ -35,30 +42,27 @@ extension Leader {
         guard let limit = state.timing.silenceLimit, let pulse,
             let follower = followers[connection], follower.stage == .active, !follower.isOriginal
         else { return }
-        let silence = pulse.awake(since: follower.heardAt, state.now)
+        let silence = pulse.clock(state.now) - follower.heardAt
         state.perform(.send(Heartbeat(limit: limit, silence: silence).packet, connection))
     }
 
-    /// Ends the role if this server's disk hangs, and the disks of a quorum do not. Only the commit
-    /// of a transaction that was proposed late in the stall shows this: if the servers share a
-    /// disk, they all wait for it at the same time.
+    /// Ends the role if this server's disk hangs, and the disks of a quorum are fast: they have
+    /// committed a transaction that was proposed after the previous heartbeat. If they are slow too,
+    /// an election would stop the writes for longer than this disk does.
     private mutating func checkDisk(
         _ limit: Milliseconds, _ pulse: Pulse, _ state: inout PeerState
     ) throws(RoleEnded) {
-        let durable = state.history.durable
-        guard durable < state.history.lastLogged else { return stall = nil }
+        let (durable, lastLogged) = (state.history.durable, state.history.lastLogged)
+        let clock = pulse.clock(state.now)
+        guard durable < lastLogged else { return stall = nil }
         guard let stall, stall.durable == durable else {
-            return stall = Stall(durable: durable, since: state.now)
+            return stall = Stall(durable: durable, since: clock, lastLogged: lastLogged)
         }
-        guard pulse.awake(since: stall.since, state.now) >= limit else { return }
-        guard let overdue = stall.overdue else {
-            self.stall?.overdue = state.history.lastLogged
+        self.stall?.lastLogged = lastLogged
+        guard clock - stall.since >= limit, state.history.lastCommitted > stall.lastLogged else {
             return
         }
-        guard state.history.lastCommitted > overdue else { return }
-        // This counts as a repeated failure, so the others prefer another candidate.
         state.lastLeadershipEnd = state.now
-        throw RoleEnded(
-            "the disk of this server has synced nothing for \(state.now - stall.since) ms")
+        throw RoleEnded("the disk of this server has synced nothing for \(clock - stall.since) ms")
     }
 }

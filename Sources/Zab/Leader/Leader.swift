@@ -50,7 +50,7 @@ struct Leader: Sendable {
         /// Whether the learner has given a promise that can count for the quorum of a new epoch.
         var hasPromised = false
         var deadline: Milliseconds
-        /// When bytes last arrived from the learner, or when it became active.
+        /// When bytes last arrived from the learner, or when it became active, by `Pulse.clock`.
         var heardAt: Milliseconds = 0
         var sendsHeartbeats = false
         /// The last transaction that was sent before NEWLEADER. The ACK of NEWLEADER also
@@ -210,7 +210,7 @@ struct Leader: Sendable {
     /// Called when a part of a packet has arrived. On a slow network, a large packet can delay the
     /// learner's heartbeats.
     mutating func heard(_ connection: LearnerConnection, _ state: PeerState) {
-        followers[connection]?.heardAt = state.now
+        followers[connection]?.heardAt = pulse?.clock(state.now) ?? state.now
     }
 
     /// Extends the deadline of a learner that is receiving the leader's state.

@@ -8,7 +8,12 @@ extension Learner {
         var pulse: Pulse
         /// The higher `silenceLimit` of this server and the leader.
         let limit: Milliseconds
+        /// When bytes last arrived, by `Pulse.clock`.
         var heardAt: Milliseconds
+        /// Since when all heartbeats say that the leader has missed one of this server.
+        var unheardSince: Milliseconds?
+
+        func silence(_ now: Milliseconds) -> Milliseconds { pulse.clock(now) - heardAt }
     }
 
     mutating func receiveHeartbeat(
@@ -27,21 +32,27 @@ extension Learner {
                 limit: max(own, heartbeat.limit), heardAt: state.now)
             return
         }
-        let unheard = monitor.pulse.awake(since: state.now - heartbeat.silence, state.now)
-        try check(silence: unheard, "has not heard from this server", &state)
+        // The leader's figure alone proves nothing: this server may have been paused, or the
+        // heartbeat may have waited in a queue.
+        let (clock, missed) = (monitor.pulse.clock(state.now), 2 * monitor.pulse.interval)
+        let since = heartbeat.silence < missed ? nil : monitor.unheardSince ?? clock - missed
+        self.monitor?.unheardSince = since
+        guard let since else { return }
+        let silence = min(heartbeat.silence, clock - since)
+        try check(silence: silence, "has not heard from this server", &state)
     }
 
     /// Called when any bytes have arrived from the leader.
     mutating func noteRhythm(_ state: inout PeerState) {
-        guard let monitor, monitor.heardAt != state.now else { return }
-        state.rhythm.note(gap: monitor.pulse.awake(since: monitor.heardAt, state.now), state.now)
-        self.monitor?.heardAt = state.now
+        guard let gap = monitor?.silence(state.now), gap > 0 else { return }
+        state.rhythm.note(gap: gap, state.now)
+        monitor?.heardAt += gap
     }
 
     mutating func checkLeader(_ state: inout PeerState) throws(RoleEnded) {
         let isDue = monitor?.pulse.beat(state.now) ?? false
         guard let monitor else { return }
-        let silence = monitor.pulse.awake(since: monitor.heardAt, state.now)
+        let silence = monitor.silence(state.now)
         try check(silence: silence, "has been silent", &state)
         guard isDue else { return }
         state.perform(.sendToLeader(Heartbeat(limit: monitor.limit, silence: silence).packet))
@@ -50,7 +61,7 @@ extension Learner {
     /// When `checkLeader` must be called next.
     func nextCheck(_ state: PeerState) -> Milliseconds {
         guard let monitor else { return .max }
-        let silence = monitor.pulse.awake(since: monitor.heardAt, state.now)
+        let silence = monitor.silence(state.now)
         let patience = state.rhythm.patience(atLeast: monitor.limit, state.now)
         return min(monitor.pulse.nextBeat, state.now + patience - silence)
     }
@@ -64,6 +75,7 @@ extension Learner {
         // Perhaps the leader is only slow, and the next one will be slow too. So the next one gets
         // one and a half times as long: twice this gap.
         state.rhythm.note(gap: patience * 3 / 4, state.now)
+        state.lastLearnerLeavesAt = state.now + state.timing.syncPeriod
         var ending = RoleEnded("leader \(leader) \(complaint) for \(silence) ms")
         ending.silentLeader = leader
         throw ending

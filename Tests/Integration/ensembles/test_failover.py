@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import shutil
 import socket
 import threading
 import time
@@ -24,6 +25,14 @@ def seen(observer, peer):
 
 def epochs(ensemble):
     return {member.http.get("/v1/node").expect(200).json["epoch"] for member in ensemble}
+
+
+def create_many(member, count, text=""):
+    for first in range(0, count, 2_000):
+        parent = f"/p{first}"
+        operations = [{"op": "create", "path": parent}]
+        operations += [{"op": "create", "path": f"{parent}/{n}", "text": text} for n in range(1_999)]
+        member.http.post("/v1/transactions", {"operations": operations}).expect(200)
 
 
 def replace_leader(ensemble, silence, is_down=True):
@@ -78,6 +87,39 @@ def test_a_leader_whose_disk_hangs_is_replaced(make_faulty_ensemble):
     (old.folder / "sync").write_text("0")
     ensemble.wait_ready().wait_equal()
     load.check(old.http)
+
+
+def test_sessions_on_a_member_without_heartbeats_outlive_a_silent_leader(make_ensemble):
+    ensemble = make_ensemble(settings=DEFAULTS, observers=(3,), kinds=["aviary"] * 4, start=False)
+    ensemble[3].configure({"cluster.silenceLimit": "off"})
+    ensemble.start().wait_ready().wait_sessions()
+    leader, slow, before = ensemble.leader(), ensemble[3], epochs(ensemble)
+    session = slow.http.post("/v1/sessions", {"timeout": "4s"}).json["token"]
+    slow.http.put(znode("/mine") + "?mode=ephemeral", Aviary_Session=session).expect(201)
+    leader.process.pause()
+    try:
+        eventually(lambda: epochs([slow]) != before, "the member notices it", 20)
+        renewal = f"/v1/sessions/{session[:16]}/keepalive"
+        answer = eventually(
+            lambda: (a := slow.http.post(renewal, Aviary_Session=session)).status != 503 and a,
+            "the member follows the new leader",
+        )
+        assert answer.status < 300
+    finally:
+        leader.process.resume()
+
+
+def test_a_new_member_gets_a_large_state_while_writes_go_on(make_ensemble):
+    ensemble = make_ensemble(settings=DEFAULTS)
+    leader, (steady, new) = ensemble.leader(), ensemble.followers()
+    new.stop()
+    create_many(leader, 600_000, "x" * 300)
+    shutil.rmtree(new.data / "version-2")
+    with Load([steady], count=2) as load:
+        began = time.monotonic()
+        new.start().wait_ready(60)
+    assert load.longest_gap(began) < 0.5
+    assert steady.synchronizations() == ["DIFF"]
 
 
 def test_a_leader_stays_when_all_disks_hang_for_a_second(make_faulty_ensemble):
@@ -145,11 +187,7 @@ def test_a_leader_stays_under_far_more_writes_than_it_can_take(make_ensemble):
     ensemble = make_ensemble(settings={**DEFAULTS, "http.connections.perAddress": 2_000})
     before = epochs(ensemble)
     leader = ensemble.leader()
-    for first in range(0, 1_000_000, 2_000):
-        parent = f"/p{first}"
-        operations = [{"op": "create", "path": parent}]
-        operations += [{"op": "create", "path": f"{parent}/{n}"} for n in range(1_999)]
-        leader.http.post("/v1/transactions", {"operations": operations}).expect(200)
+    create_many(leader, 1_000_000)
     write = b"PUT /v1/znodes/hot HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx"
     connections = [
         socket.create_connection(("127.0.0.1", member.seat.http))
