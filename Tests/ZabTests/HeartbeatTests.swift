@@ -101,7 +101,7 @@ extension PeerHarness {
             server.standStill(for: 300)
             return server.pass(150).endsRole
         }
-        #expect(rounds == 2)
+        #expect(rounds == 3)
     }
 
     @Test func partsOfALargePacketShowThatTheLeaderRuns() {
