@@ -24,7 +24,12 @@ def seen(observer, peer):
 
 
 def epochs(ensemble):
-    return {member.http.get("/v1/node").expect(200).json["epoch"] for member in ensemble}
+    def epoch(member):
+        # A new connection, because a node closes one that has been idle for 75 s.
+        with member.client() as client:
+            return client.get("/v1/node").expect(200).json["epoch"]
+
+    return set(map(epoch, ensemble))
 
 
 def create_many(member, count, text=""):
