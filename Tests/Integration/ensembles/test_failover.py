@@ -213,9 +213,9 @@ def test_a_leader_stays_under_far_more_writes_than_it_can_take(make_ensemble):
         for thread in threads:
             thread.join()
         eventually(
-            lambda: leader.http.get(znode("/hot")).json["stat"]["version"] > 20_000,
+            lambda: leader.http.get(znode("/hot")).json["stat"]["version"] > 50_000,
             "many writes are done",
-            120,
+            60,
         )
     finally:
         for connection in connections:
