@@ -417,9 +417,8 @@ private func completed(
     let current = Unmanaged<Connection>.fromOpaque(pointer).takeUnretainedValue()
     current.loop.idleTurns = 0
     guard current.handle?.connection == connection else { return }
-    // The library may have failed to send the answer, for example for lack of memory for its head.
-    if let takeBack = current.takeBack.take(), code != .REQUEST_TERMINATED_COMPLETED_OK {
-        takeBack()
+    if let grant = current.grant.take(), code != .REQUEST_TERMINATED_COMPLETED_OK {
+        grant.takeBackIfUnsent(on: current.socket)
     }
     current.requestEnded()
 }

@@ -129,6 +129,23 @@ import Testing
         }
     }
 
+    @Test func `an answer that the client has begun to read is not taken back`() throws {
+        try withServer { server, handler in
+            let client = try Client(port: server.port)
+            try client.send("GET /quiet HTTP/1.1\r\nHost: x\r\n\r\n")
+            try eventually { handler.parkedCount == 1 }
+            let lost = Atomic(0)
+            // It is too long for the buffers of the kernel, so libmicrohttpd reports an error.
+            var response = HTTPResponse(status: 201, body: [UInt8](repeating: 0, count: 32 << 20))
+            response.onUndelivered = { lost.add(1, ordering: .relaxed) }
+            handler.exchanges[0].respond(response)
+            #expect(try client.head()?.status == 201)
+            client.disconnectHard()
+            try eventually { server.statistics.connections == 0 }
+            #expect(lost.load(ordering: .relaxed) == 0)
+        }
+    }
+
     @Test func `a connection that breaks is let go although nobody answers`() throws {
         try withServer { server, handler in
             let clients = try (0..<100).map { _ in try Client(port: server.port) }

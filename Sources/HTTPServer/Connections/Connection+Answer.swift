@@ -1,5 +1,23 @@
 internal import Synchronization
 
+/// Something that an answer grants, such as a lock.
+struct Grant {
+    let takeBack: @Sendable () -> Void
+    /// At least this many bytes were sent before the answer.
+    let earlierBytes: UInt64?
+
+    /// Called if libmicrohttpd reports an error. Perhaps it had no memory for the answer's head. But
+    /// perhaps the client has read the whole answer, and has then reset the connection. So in doubt,
+    /// the client keeps what it was granted.
+    func takeBackIfUnsent(on socket: Int32) {
+        // The end of a connection needs some bytes, with TLS about 30. Each answer is longer.
+        guard let earlierBytes, let bytes = sentByteCount(socket), bytes < earlierBytes + 48 else {
+            return
+        }
+        takeBack()
+    }
+}
+
 extension Connection {
     /// Gives libmicrohttpd the answer.
     ///
@@ -11,7 +29,9 @@ extension Connection {
         if response.closesConnection || loop.isDraining { endsConnection = true }
         response.closesConnection = endsConnection
         guard let handle else { return false }
-        takeBack = response.onUndelivered
+        grant = response.onUndelivered.map {
+            Grant(takeBack: $0, earlierBytes: acknowledgedByteCount(socket))
+        }
         guard let stream = response.stream else { return handle.queue(response) }
         if isHead {
             stream.close()

@@ -88,8 +88,8 @@ final class Connection: @unchecked Sendable {
     /// The size of the answer that is being sent, and the time when the sending began. Nil if the
     /// answer is not large.
     var largeAnswer: (bytes: Int, since: UInt64)?
-    /// The action `onUndelivered` of the answer that libmicrohttpd is sending.
-    var takeBack: (@Sendable () -> Void)?
+    /// What the answer that libmicrohttpd is sending grants.
+    var grant: Grant?
     /// The bytes that our code is sending without libmicrohttpd.
     var outbox = Outbox()
     /// Whether `HangupPoller` calls `sendOn` when there is room to send.

@@ -156,6 +156,14 @@ func acknowledgedByteCount(_ socket: Int32) -> UInt64? {
     tcpInformation(socket, at: 8 + 24 * 4 + 2 * 8, as: UInt64.self)
 }
 
+/// At most this many bytes were given to the kernel; nil if the kernel does not report it.
+func sentByteCount(_ socket: Int32) -> UInt64? {
+    // In this order, bytes that are acknowledged between the two calls are not missed.
+    var unacknowledged: Int32 = 0
+    guard ioctl(socket, UInt(TIOCOUTQ), &unacknowledged) == 0 else { return nil }
+    return acknowledgedByteCount(socket).map { $0 + UInt64(clamping: unacknowledged) }
+}
+
 /// A number that no other socket of this system gets.
 func socketIdentity(_ socket: Int32) -> UInt64? {
     // `SO_COOKIE`, which is missing in glibc's headers.
