@@ -125,8 +125,13 @@ struct ExportCommand: ClientCommand {
         if isatty(STDOUT_FILENO) == 1 { progress.end() }
         // The first line says how many lines there are.
         let firstLine = Mutex<[UInt8]?>([])
+        let unfinishedLine = Mutex<[UInt8]>([])
         request.sink = { piece in
-            output(piece)
+            unfinishedLine.withLock { line in
+                guard let end = piece.lastIndex(of: 0x0A) else { return line += piece }
+                output(jsonLines: line + piece[...end])
+                line = Array(piece[(end + 1)...])
+            }
             let total = firstLine.withLock { line -> Int64? in
                 line? += piece.prefix { $0 != 0x0A }
                 guard piece.contains(0x0A), let whole = line.take() else { return nil }

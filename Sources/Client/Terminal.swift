@@ -15,7 +15,17 @@ func output(_ bytes: [UInt8]) {
 
 func output(line: String) { output(Array((line + "\n").utf8)) }
 
-func output(json: JSONValue) { output(json.encoded + [0x0A]) }
+func output(json: JSONValue) { output(jsonLines: json.encoded + [0x0A]) }
+
+/// Prints whole lines of JSON. JSON may contain the control characters U+0080 to U+009F, which a
+/// terminal would obey. So a terminal gets them as escapes.
+func output(jsonLines: [UInt8]) {
+    guard isatty(STDOUT_FILENO) == 1 else { return output(jsonLines) }
+    let escaped = String(decoding: jsonLines, as: UTF8.self).unicodeScalars.map {
+        (0x80...0x9F).contains($0.value) ? String(format: "\\u%04x", $0.value) : String($0)
+    }
+    output(Array(escaped.joined().utf8))
+}
 
 /// Prints a value and a newline. A terminal gets no control characters, which could change its
 /// settings.

@@ -154,6 +154,9 @@ class TestValues:
     def test_a_terminal_gets_no_control_characters(self, run):
         run("set", "/escape", "\x1b[2J")
         assert on_terminal(run, "get", "/escape") == (0, "\\x1b[2J\r\n")
+        run("set", "/escape", "\x9b2J")
+        for command in (("export", "/escape"), ("get", "/escape", "--json")):
+            assert '"\\u009b2J"' in on_terminal(run, *command)[1]
 
 
 class TestThePast:
