@@ -17,6 +17,7 @@ import ZnodeTree
 final class ClientLoop: ReplicaCompanion {
     let service: ClientService
     let thread: ReplicaThread
+    let closing = ClosingSockets()
     private let port: ClientPort
     private var listeners: [ListeningSocket] = []
     private var sockets: [Int: ClientSocket] = [:]

@@ -14,9 +14,6 @@ final class ClientSocket: ChannelDuplexHandler {
     /// Whether NIO has asked to read, and this handler has not allowed it yet.
     private var isReadDue = false
 
-    /// How long a closed connection waits until its client has read the last bytes.
-    private static let lingerTime = TimeAmount.seconds(2)
-
     /// - Throws: An error of NIO if the channel is already closed.
     init(_ channel: any Channel, _ connection: ClientConnection, loop: ClientLoop) throws {
         self.channel = channel
@@ -80,14 +77,9 @@ final class ClientSocket: ChannelDuplexHandler {
     }
 
     private func close(after bytes: [UInt8]) {
-        loop = nil
-        if connection.discardsOutput { return channel.close(promise: nil) }
-        let deadline = channel.eventLoop.scheduleTask(in: Self.lingerTime) { [channel] in
-            channel.close(promise: nil)
+        guard let loop = loop.take(), !connection.discardsOutput else {
+            return channel.close(promise: nil)
         }
-        channel.writeAndFlush(ByteBuffer(bytes: bytes)).whenComplete { [channel] _ in
-            deadline.cancel()
-            channel.close(promise: nil)
-        }
+        loop.closing.close(channel, after: bytes)
     }
 }

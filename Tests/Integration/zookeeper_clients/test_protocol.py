@@ -1,5 +1,7 @@
 """What the comparison with ZooKeeper 3.8.0 cannot show: sessions, limits, and the rules of 3.9."""
 
+import contextlib
+import os
 import re
 import resource
 import socket
@@ -344,6 +346,25 @@ class TestLimits:
         node.connect().ok(PING)
         assert _resident_bytes(node) - before < 30 << 20
         assert all(len(client.reply().body[0]) == 1_000_000 for _ in range(500))
+
+    def test_closed_connections_that_read_nothing_keep_few_descriptors(self, make_served):
+        node = make_served(ALONE)[1]
+        client = node.connect()
+        client.create("/large", bytes(120_000))
+        # The node closes a connection after an unknown request.
+        requests = client.request(GET_DATA, "/large", False) + framed(encode(9, 9_999))
+        descriptors = f"/proc/{node.process.pid}/fd"
+        before, most = len(os.listdir(descriptors)), 0
+        with contextlib.ExitStack() as stack:
+            for _ in range(400):
+                deaf = stack.enter_context(socket.socket())
+                deaf.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2_048)
+                deaf.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
+                deaf.connect(client.socket.getpeername())
+                deaf.sendall(framed(encode(0, Long(0), 10_000, Long(0), bytes(16), False)) + requests)
+                deaf.recv(1)
+                most = max(most, len(os.listdir(descriptors)))
+        assert most - before < 100
 
     def test_a_watcher_that_never_reads_is_closed(self, make_served):
         node = make_served(ALONE, {"clients.memory.max": "8MiB"})[1]
