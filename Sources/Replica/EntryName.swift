@@ -5,6 +5,10 @@ import Jute
 ///
 /// - Source: kazoo 2.11.0, `kazoo.recipe.lock`.
 package enum EntryName {
+    /// A znode with a longer name is no entry, because each waiting request keeps a copy of a name.
+    /// The names of kazoo and of the gateway have about 50 bytes.
+    private static let longest = 256
+
     /// The text before the digits.
     package static func mark(isShared: Bool) -> String { isShared ? "__rlock__" : "__lock__" }
 
@@ -18,7 +22,7 @@ package enum EntryName {
     /// entries in the queue.
     package static func isShared(_ name: UnsafeRawBufferPointer) -> Bool? {
         let digits = name.suffix(10)
-        guard digits.count == 10,
+        guard digits.count == 10, name.count <= longest,
             digits.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) })
         else { return nil }
         var rest = name.dropLast(10)

@@ -9,6 +9,12 @@ import Testing
 import ZnodeTree
 
 @Suite struct RecipeTests {
+    @Test func `a znode with a very long name is no entry`() {
+        let end = Array("__lock__0000000000".utf8)
+        #expect(EntryName.isShared(([UInt8](repeating: 0x78, count: 238) + end)[...]) == false)
+        #expect(EntryName.isShared(([UInt8](repeating: 0x78, count: 239) + end)[...]) == nil)
+    }
+
     @Test func `a lock is held by one, and passes to the next in the queue`() async throws {
         try await LoneGateway.run { lone in
             let (alice, bob) = (try await lone.session(), try await lone.session())
