@@ -107,6 +107,9 @@ extension ClientService {
             try Self.requireRead(of: read.path, acl, identities)
             if read.code == .getACL { body.write(acl: acl.map(\.masked)) }
         }
+        if read.code == .getChildren || read.code == .getChildren2 {
+            replica.expectWork(microseconds: Int(tree.stat(of: znode).numChildren) / 2)
+        }
         Self.write(read, of: znode, in: tree, to: &body)
         guard read.setsWatch else { return }
         let isAboutData = read.code == .getData || read.code == .exists

@@ -258,6 +258,7 @@ package final class ClientService {
         let remaining = countByHost[connection.address.host, default: 1] - 1
         countByHost[connection.address.host] = remaining > 0 ? remaining : nil
         if bySession[connection.session] === connection { bySession[connection.session] = nil }
+        replica.expectWork(microseconds: 2 * connection.watches.count)
         watches.removeAll(for: connection)
         while takeWaiting(of: connection) != nil {}
         (connection.input, connection.held) = (PacketInput(), nil)

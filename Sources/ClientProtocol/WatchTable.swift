@@ -76,6 +76,7 @@ struct WatchTable {
             watchers[path]?.remove(connection)
             if watchers[path]?.isEmpty == true { watchers[path] = nil }
             connection.watchBytes -= length + Self.entryBytes
+            connection.watches.shrinkIfSparse()
         }
         if old.contains(.recursive) != new.contains(.recursive) {
             let remaining =
@@ -105,5 +106,14 @@ struct WatchTable {
         watching path: ZnodePath, with modes: WatchModes
     ) -> Set<ClientConnection> {
         watchers[path]?.filter { $0.watches[path]?.isDisjoint(with: modes) == false } ?? []
+    }
+}
+
+extension Dictionary {
+    /// A dictionary never frees memory by itself, and only its entries count for the limit.
+    fileprivate mutating func shrinkIfSparse() {
+        if capacity > 256 + 8 * count {
+            self = Dictionary(uniqueKeysWithValues: map { ($0.key, $0.value) })
+        }
     }
 }

@@ -29,7 +29,8 @@ package struct ClosingQueue {
         countingEphemerals count: (SessionID) -> Int
     ) -> RequestPreparer.Input? {
         guard room > 0, let closing = waiting.popFirst() else { return nil }
-        room -= count(closing.session)
+        // The session itself is about as much work as two ephemerals.
+        room -= 2 + count(closing.session)
         return closing
     }
 }

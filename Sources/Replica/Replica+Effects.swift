@@ -89,6 +89,7 @@ extension Replica {
             _ = staged?.apply(record)
             return
         }
+        if record.header.type == .closeSession { expectWork(closing: record.header.session) }
         let result = served.write { $0.apply(record) }
         counters.committed += 1
         if let matches = result.digestMatches { compared(matches, at: proposal.zxid, now) }

@@ -30,8 +30,22 @@ extension Replica {
                 max($0.ephemeralCount(of: session), $0.ephemeralPathBytes(of: session) / 256)
             }
         }) {
+            expectWork(closing: closing.session)
             _ = prepare(closing, now)
         }
+    }
+
+    /// Call this before one step that may keep this thread busy for long. Otherwise the learners
+    /// would give up this leader, and the next leader might fail at the same step.
+    ///
+    /// - Parameter microseconds: A rough estimate for a slow machine.
+    package func expectWork(microseconds: Int) {
+        if microseconds >= 100_000 { environment.beginLongWork() }
+    }
+
+    /// Call this before the end of a session is prepared or applied.
+    func expectWork(closing session: SessionID) {
+        expectWork(microseconds: 5 * served.read { $0.ephemeralCount(of: session) })
     }
 
     private func prepare(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {

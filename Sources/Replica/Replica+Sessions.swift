@@ -416,9 +416,9 @@ extension Replica {
             tracker.touch(session, timeoutMs: options.maxSessionTimeoutMs, now: now)
         }
         if peer.takeSilence() > Int64(options.tickMs) { tracker.giveGrace(now: now) }
-        for session in tracker.expired(now: now, reportedAt: peer.reportedAt(now: now)) {
-            proposeInternally(.closeSession, session: session, now)
-        }
+        let expired = tracker.expired(now: now, reportedAt: peer.reportedAt(now: now))
+        expectWork(microseconds: 5 * expired.count)
+        for session in expired { proposeInternally(.closeSession, session: session, now) }
         closings.refill()
         proposeClosings(now)
         guard now >= nextSweep, peer.state.history.lastCommitted >= lastSwept else { return }

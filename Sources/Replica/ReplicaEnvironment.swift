@@ -60,6 +60,9 @@ package protocol ReplicaEnvironment: AnyObject {
     func changed(_ status: Status)
     /// Called when the node's own session is open, so that the node can publish its address.
     func announce(_ session: SessionID)
+    /// Called before one step that keeps the thread busy for long. Sends
+    /// `Peer.heartbeatsWhileBusy(isBeforeLongWork: true)` at once.
+    func beginLongWork()
     /// Milliseconds since 1970, for the time of transactions.
     var wallClock: Int64 { get }
 }

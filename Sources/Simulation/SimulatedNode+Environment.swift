@@ -236,5 +236,8 @@ extension SimulatedNode: ReplicaEnvironment {
 
     func announce(_ session: SessionID) {}
 
+    /// Work takes no virtual time.
+    func beginLongWork() {}
+
     var wallClock: Int64 { 1_700_000_000_000 + world.now }
 }

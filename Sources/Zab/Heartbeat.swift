@@ -6,7 +6,8 @@ import Jute
 ///
 /// - Source: docs/internals/zab.md, "Heartbeats".
 struct Heartbeat: Equatable {
-    /// The `silenceLimit` that the sender uses. Only learners read the fields of a heartbeat.
+    /// For how long the sender may be silent from now on: its `silenceLimit`, or more if it expects
+    /// a delay. Only learners read the fields of a heartbeat.
     var limit: Milliseconds
     /// For how long the sender has received nothing on this connection.
     var silence: Milliseconds

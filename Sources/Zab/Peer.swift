@@ -343,13 +343,18 @@ package struct Peer: Sendable {
 
     /// Heartbeats that the driver can send at any moment, even between two effects, if it is too
     /// busy for `Input.tick`.
-    package var heartbeatsWhileBusy: [Effect] {
+    ///
+    /// - Parameter isBeforeLongWork: Whether the learners should wait for the next heartbeat until
+    ///   `syncLimit` is over.
+    /// - Returns: The effects that send the heartbeats.
+    package func heartbeatsWhileBusy(isBeforeLongWork: Bool = false) -> [Effect] {
         switch role {
         case .following(let learner):
             guard let limit = learner.monitor?.limit else { return [] }
             return [.sendToLeader(Heartbeat(limit: limit, silence: 0).packet)]
         case .leading(let leader):
-            guard let limit = state.timing.silenceLimit else { return [] }
+            guard let limit = state.timing.heartbeatLimit(asksForPatience: isBeforeLongWork)
+            else { return [] }
             return leader.connections.filter { leader.followers[$0]?.sendsHeartbeats == true }
                 .map { .send(Heartbeat(limit: limit, silence: 0).packet, $0) }
         case .draining, .held, .looking:

@@ -170,6 +170,10 @@ package struct PeerState: Sendable {
         lastLeadershipEnd = now
     }
 
+    /// Call this before a leader gives up because of its own fault. The next `leadershipEnded` then
+    /// counts as a repeated failure, so the others prefer another candidate.
+    mutating func noteOwnFault() { lastLeadershipEnd = now }
+
     /// What this server tells the other voters about itself. Nil if its vote does not count.
     var standing: Notification.Standing? {
         guard isVoter, integrity == .trusted || bound != nil else { return nil }

@@ -49,6 +49,13 @@ package struct Timing: Equatable, Sendable {
     /// A voter that has sent nothing for this time is perhaps unreachable. During an election, each
     /// voter repeats its vote every `maxNotificationInterval`.
     var notificationValidity: Milliseconds { 5 * maxNotificationInterval }
-    var syncPeriod: Milliseconds { tickTime * syncLimit }
+    package var syncPeriod: Milliseconds { tickTime * syncLimit }
+    /// The time between two heartbeats; nil if none are sent.
+    package var heartbeatInterval: Milliseconds? { silenceLimit.map(Heartbeat.interval) }
     var pingInterval: Milliseconds { max(1, tickTime / 2) }
+
+    /// `Heartbeat.limit` of a leader; nil if it sends no heartbeats.
+    func heartbeatLimit(asksForPatience: Bool) -> Milliseconds? {
+        silenceLimit.map { asksForPatience ? max($0, syncPeriod) : $0 }
+    }
 }

@@ -229,6 +229,9 @@ extension DataTree {
     /// The size of the data of all znodes.
     package var dataBytes: Int { store.dataBytes }
 
+    /// The length of the paths of all znodes.
+    package var pathBytes: Int { store.pathBytes }
+
     package var memory: MemoryFigures { store.memory }
 
     /// The memory that the znodes, their ACLs and the quotas need, roughly. Memory that was freed

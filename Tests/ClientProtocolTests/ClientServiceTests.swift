@@ -49,6 +49,20 @@ private func addWatch(_ path: ZnodePath) -> [UInt8] {
         #expect(try lone.takeReplies(of: client).map { $0.body.count } == [68, 500_072, 68])
     }
 
+    @Test func `small writes whose ACLs will be large keep later writes back`() {
+        let client = lone.connect()
+        let login = LoneService.request(100, xid: -4) { body in
+            body.write(int: 0)
+            body.write(buffer: Array("digest".utf8))
+            body.write(buffer: Array("\(String(repeating: "u", count: 3_900)):p".utf8))
+        }
+        var create = CreateOperation(path: "/a")
+        create.acl = [ACL(.all, Identity(scheme: "auth", id: ""))]
+        let write = LoneService.request(.multi(Array(repeating: .create(create), count: 200)))
+        lone.send(login + write + write + write + write, on: client)
+        #expect(lone.service.outstandingWrites == 2)
+    }
+
     @Test func `a packet may arrive byte by byte`() throws {
         let client = lone.connect()
         for byte in getData("/", xid: 5) + getData("/", xid: 6) { lone.send([byte], on: client) }
@@ -153,6 +167,15 @@ private func addWatch(_ path: ZnodePath) -> [UInt8] {
         #expect(client.outstandingRequests < 30)
         lone.commit()
         #expect(try lone.takeReplies(of: client).count == 902)
+    }
+
+    @Test func `removed watches leave no large table behind`() {
+        let client = LoneService().connect()
+        var table = WatchTable()
+        let paths = (0..<10_000).map { ZnodePath("/\($0)") }
+        for path in paths { table.add(.data, on: path, for: client) }
+        for path in paths { _ = table.fire(.dataChanged, on: path) }
+        #expect(client.watches.capacity <= 256)
     }
 
     @Test func `the connection that needs the most memory is closed`() {

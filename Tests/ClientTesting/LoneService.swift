@@ -154,4 +154,5 @@ package final class LoneService: ReplicaEnvironment {
     ) {}
     package func saveSnapshot(of view: DataTree, _ ends: EpochEnds) {}
     package func announce(_ session: SessionID) {}
+    package func beginLongWork() {}
 }

@@ -114,6 +114,17 @@ import Testing
         }
     }
 
+    @Test func `a cursor moves past a transaction that the history does not have`() async throws {
+        try await LoneGateway.run { lone in
+            let name = await lone.cursor().suffix(8)
+            // A write that fails gets a zxid, but changes nothing.
+            let body = #"{"operations":[{"op":"check","path":"/"}]}"#
+            let zxid = try #require(
+                await lone.send(.post, "/v1/transactions", body).json["zxid"]?.text)
+            #expect(await lone.events("path=/a&since=\(zxid).0.\(name)").next == lone.cursor())
+        }
+    }
+
     @Test func `a request waits for the next event`() async throws {
         try await LoneGateway.run { lone in
             async let held = lone.events("path=/a&wait=60s")

@@ -150,6 +150,20 @@ import Testing
         }
     }
 
+    @Test func `each way to split a text into two headers is another guess`() async throws {
+        try await LoneGateway.run(options()) { lone in
+            let text = String(repeating: "x", count: 100)
+            var statuses: Set<Int> = []
+            for length in 1..<100 {
+                let headers =
+                    token(String(text.prefix(length)))
+                    + [("Aviary-Auth", String(text.dropFirst(length)))]
+                statuses.insert(Int(await lone.get("/v1/whoami", headers).status))
+            }
+            #expect(statuses.contains(429))
+        }
+    }
+
     @Test func `guesses cannot lock out a long token`() async throws {
         var options = options()
         let long = String(repeating: "t", count: 32)

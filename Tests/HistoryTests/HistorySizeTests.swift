@@ -172,7 +172,7 @@ import ZnodeTree
     }
 
     /// A small request can change many znodes with large ACLs, and each change needs the ACL.
-    @Test func `changes of znodes with large ACLs cost nothing`() async throws {
+    @Test func `changes of znodes with large ACLs delay writers, and lose nothing`() async throws {
         let recorder = try Recorder(windowBytes: 20_000)
         recorder.create("/a")
         for number in 0..<20 {
@@ -188,6 +188,8 @@ import ZnodeTree
             recorder.apply(.multi(changes))
         }
         #expect(recorder.history.isBehind)
+        // Each transaction writes the ACLs to the disk again, so writers must wait.
+        #expect(recorder.history.isNearlyLost)
         recorder.history.sync(through: recorder.last)
         #expect(recorder.history.floor == .zero)
         #expect(await recorder.read(after: .zero) == recorder.expected(after: .zero))

@@ -24,14 +24,14 @@ import ZnodeTree
         return queue
     }
 
-    @Test func `sessions without ephemerals are closed at once`() {
+    @Test func `sessions without ephemerals are not all closed at once either`() {
         var queue = queue(1000)
-        #expect(closed(&queue, Array(repeating: 0, count: 1000)).count == 1000)
+        #expect(closed(&queue, Array(repeating: 0, count: 1000)).count == 5)
     }
 
     @Test func `the next one waits as much longer as the last one was larger`() {
         var queue = queue(4)
-        let ephemerals = [35, 6, 6, 6]
+        let ephemerals = [33, 4, 4, 4]
         #expect(closed(&queue, ephemerals) == [0])
         for _ in 0..<2 {
             queue.refill()

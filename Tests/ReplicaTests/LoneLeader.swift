@@ -97,4 +97,5 @@ final class LoneLeader: ReplicaEnvironment {
     func saveSnapshot(of view: DataTree, _ ends: EpochEnds) {}
     func changed(_ status: Status) {}
     func announce(_ session: SessionID) {}
+    func beginLongWork() {}
 }

@@ -33,14 +33,14 @@ import Testing
         let traces = await onOwnThread {
             Result { () throws(BrokenPromise) in
                 let runner = try SeedRunner()
-                return (1...5).map { seed in
+                return (6...10).map { seed in
                     (0..<2).map { _ in runner.run(seed, keepsTrace: true).trace }
                 }
             }
         }
         for pair in try traces.get() {
             #expect(pair[0] == pair[1])
-            #expect(pair[0].count > 50)
+            #expect(pair[0].count > 100)
         }
     }
 

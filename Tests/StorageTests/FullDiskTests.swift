@@ -34,11 +34,32 @@ import Testing
         member.disk.restart()
         var smaller = member
         smaller.configuration.reserveBytes = Self.reserve / 2
-        #expect(try reserve(of: smaller.open()).isWhole)
+        do {
+            let room = try #require(try smaller.open().room)
+            room.reserve(forDeleting: 0)
+            #expect(try !room.update())
+        }
         #expect(try member.disk.open(Self.reservePath, .read).size() == Self.reserve / 2)
         member.disk.restart()
         #expect(try reserve(of: member.open()).isWhole)
         #expect(try member.disk.open(Self.reservePath, .read).size() == Self.reserve)
+    }
+
+    @Test func `the reserve follows the paths in the tree, and keeps its size at a start`() throws {
+        let member = member()
+        func size() throws -> Int { try member.disk.open(Self.reservePath, .read).size() }
+        func isLow(_ directory: DataDirectory, pathBytes: Int) throws -> Bool? {
+            directory.room?.reserve(forDeleting: pathBytes)
+            return try directory.room?.update()
+        }
+        #expect(try isLow(member.open(), pathBytes: 1 << 20) == false)
+        member.disk.restart()
+        let directory = try member.open()
+        #expect(try size() == Self.reserve + 2 << 20)
+        #expect(try isLow(directory, pathBytes: 10 << 20) == true)
+        #expect(try size() == Self.reserve + 2 << 20)
+        #expect(try isLow(directory, pathBytes: 1_000) == false)
+        #expect(try size() == Self.reserve)
     }
 
     @Test func `the log goes on when others have filled the disk, and low is told at once`() throws

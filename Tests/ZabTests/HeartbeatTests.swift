@@ -76,6 +76,44 @@ extension PeerHarness {
         #expect(PeerHarness.watching(limit: 100).patience == 500)
     }
 
+    @Test func aLeaderCanAskForPatienceUntilItsNextHeartbeat() {
+        var server = PeerHarness.watching()
+        server.beat(limit: 5_000)
+        #expect(server.patience == 5_000)
+        server.beat()
+        #expect(server.patience == 500)
+    }
+
+    @Test func aLeaderAsksForPatienceWhileANewLearnerGetsItsState() throws {
+        var (server, followers) = PeerHarness.leading()
+        func limit() throws -> Milliseconds? {
+            server.hearHeartbeats(on: followers)
+            for case .send(let packet, followers[0]) in server.pass(100)
+            where packet.kind == .heartbeat {
+                return try Heartbeat(packet).limit
+            }
+            return nil
+        }
+        let epoch = server.peer.state.currentEpoch
+        let new = server.introduce(3, accepted: epoch)
+        server.promise(current: -1, last: .zero, ends: epochEnds(), on: new)
+        #expect(try limit() == 10_000)
+        server.acknowledge(zxid(epoch, 0), on: new)
+        #expect(try limit() == 500)
+    }
+
+    @Test func aLeaderReportsNoSilenceBeforeTheFirstHeartbeatOfALearner() throws {
+        var server = PeerHarness()
+        _ = server.lead(with: [2])
+        let far = server.admit(3, last: .zero, ends: epochEnds())
+        var silences: Set<Milliseconds> = []
+        for case .send(let packet, far) in (0..<20).flatMap({ _ in server.pass(100) })
+        where packet.kind == .heartbeat {
+            silences.insert(try Heartbeat(packet).silence)
+        }
+        #expect(silences == [0])
+    }
+
     @Test func aLeaderThatDoesNotHearThisServerIsGivenUp() {
         var server = PeerHarness.watching()
         for silence: Milliseconds in [100, 200, 300, 400] {

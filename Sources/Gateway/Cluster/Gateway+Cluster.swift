@@ -98,9 +98,11 @@ extension Gateway {
                 member.isUp = true
             } else {
                 if let dated = reports[id] {
+                    // The last report of a leader that was given up would show it as the leader.
+                    let isOutdated = status.silentLeaders[id].map { $0 >= dated.receivedAt } == true
                     member.fill(
                         from: dated.report, age: now - dated.receivedAt,
-                        longestSilence: longestSilence)
+                        longestSilence: isOutdated ? .zero : longestSilence)
                 }
                 member.fill(from: status)
                 member.fill(from: detector.health(of: id), now: now)

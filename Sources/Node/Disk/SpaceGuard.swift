@@ -22,7 +22,9 @@ package struct SpaceGuard {
     /// Other members that report too little room.
     private var full: Set<PeerID> = []
     /// Whether this node has left the quorum because its disk is full.
-    var hasLeft = false
+    var hasLeft = false {
+        didSet { note(pathBytes: 0) }
+    }
 
     /// - Parameters:
     ///   - id: This node.
@@ -52,6 +54,10 @@ package struct SpaceGuard {
         isMemoryLow = treeBytes > (wasLow ? mostTreeBytes / 16 * 15 : mostTreeBytes)
         return isMemoryLow != wasLow
     }
+
+    /// See `DiskRoom.reserve`. A node that has left does not wait for this room, because it can
+    /// delete nothing until it is back.
+    func note(pathBytes: Int) { room?.reserve(forDeleting: hasLeft ? 0 : pathBytes) }
 
     /// Stores which other members report too little room.
     package mutating func note(full: Set<PeerID>) { self.full = full.subtracting([id]) }

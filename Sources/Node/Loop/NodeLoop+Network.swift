@@ -336,6 +336,8 @@ extension NodeLoop: ReplicaEnvironment {
         beatIfBusy(now)
     }
 
+    func beginLongWork() { beat(isBeforeLongWork: true) }
+
     func replacedState(through zxid: Zxid, insteadOf former: FormerState) {
         digests.removeAll()
         if former != .same { storage.history.restart(at: zxid, wasWrong: former == .wrong) }

@@ -192,15 +192,17 @@ final class NodeLoop {
         flush()
         let now = now
         if now >= nextPublication {
-            watchMemory()
+            watchTreeSize()
             leaveLeadershipIfUnfit(now)
             publishStatus(now)
         }
         reschedule(now)
     }
 
-    private func watchMemory() {
-        guard spaceGuard.note(treeBytes: served.read { $0.liveBytes }) else { return }
+    private func watchTreeSize() {
+        let (treeBytes, pathBytes) = served.read { ($0.liveBytes, $0.pathBytes) }
+        spaceGuard.note(pathBytes: pathBytes)
+        guard spaceGuard.note(treeBytes: treeBytes) else { return }
         if spaceGuard.isMemoryLow {
             logger.error("the memory is nearly full: only reads and deletes are served")
         } else {
@@ -314,13 +316,16 @@ final class NodeLoop {
     /// Otherwise a burst of costly requests would cause an election. A turn that lasts for
     /// `syncLimit` ticks should cause one.
     func beatIfBusy(_ now: Milliseconds) {
-        guard now > timerAt, now >= nextBusyBeat, let limit = settings.timing.silenceLimit,
-            now - timerAt >= limit / 10,
-            now - timerAt < settings.timing.tickTime * settings.timing.syncLimit,
-            let replica, !hasLeft
+        guard now > timerAt, now >= nextBusyBeat, let interval = settings.timing.heartbeatInterval,
+            now - timerAt >= interval / 2, now - timerAt < settings.timing.syncPeriod
         else { return }
-        nextBusyBeat = now + limit / 5
-        for heartbeat in replica.peer.heartbeatsWhileBusy { perform(heartbeat) }
+        nextBusyBeat = now + interval
+        beat(isBeforeLongWork: false)
+    }
+
+    func beat(isBeforeLongWork: Bool) {
+        guard let replica, !hasLeft else { return }
+        replica.peer.heartbeatsWhileBusy(isBeforeLongWork: isBeforeLongWork).forEach(perform)
         listener.flush()
         leaderConnection?.flush()
     }

@@ -3,13 +3,14 @@ import Synchronization
 /// A file that occupies disk space in advance. When the disk is full, the file is shortened piece
 /// by piece, so that important writes still succeed. Any thread may use a reserve.
 package final class DiskReserve: Sendable {
-    /// The size of the file when no part of the reserve is used.
-    package let fullBytes: Int
+    /// The configured size.
+    let leastBytes: Int
     /// The folder whose files may use the reserve.
     let folder: String
 
     /// The size of the file now. Can be read without waiting for the lock of `file`.
     private let held = Atomic(0)
+    private let full: Atomic<Int>
 
     private let disk: any Disk
     private let file = Mutex<(any DiskFile)?>(nil)
@@ -22,14 +23,14 @@ package final class DiskReserve: Sendable {
     ///   - disk: The disk of the folder.
     /// - Throws: `.disk`.
     init(bytes: Int, in folder: String, on disk: any Disk) throws(StorageError) {
-        fullBytes = bytes
+        leastBytes = bytes
+        full = Atomic(bytes)
         self.folder = folder
         self.disk = disk
         let path = folder + "/" + FileNames.reserve
         if try disk.exists(path) {
             let file = try disk.open(path, .update)
-            // The configured size may be smaller now.
-            if try file.size() > bytes { try file.resize(to: bytes) }
+            // A larger file keeps its size until `resize`, because deletes may need it.
             held.store(try file.size(), ordering: .releasing)
             self.file.withLock { $0 = file }
         }
@@ -39,7 +40,10 @@ package final class DiskReserve: Sendable {
     /// How many bytes of the reserve are left.
     package var heldBytes: Int { held.load(ordering: .acquiring) }
 
-    package var isWhole: Bool { heldBytes == fullBytes }
+    /// The size of the file when no part of the reserve is used.
+    package var fullBytes: Int { full.load(ordering: .acquiring) }
+
+    package var isWhole: Bool { heldBytes >= fullBytes }
 
     /// Extends the file to its full size again, if the disk has enough space.
     ///
@@ -48,20 +52,39 @@ package final class DiskReserve: Sendable {
     @discardableResult
     package func fill() throws(StorageError) -> Bool {
         try file.withLock { file throws(StorageError) in
-            do throws(StorageError) {
-                if file == nil {
-                    file = try disk.open(folder + "/" + FileNames.reserve, .replace)
-                }
-                try file?.allocate(to: fullBytes)
-                held.store(fullBytes, ordering: .releasing)
-                return true
-            } catch {
-                guard error.isLackOfSpace else { throw error }
-                // The file may have grown a little before the error. It gets its old size again, so
-                // that `heldBytes` is right.
-                try file?.resize(to: heldBytes)
-                return false
-            }
+            if !isWhole { try extend(&file, to: fullBytes) }
+            return isWhole
+        }
+    }
+
+    /// Changes the full size. The file grows by the same amount, if the disk has enough space.
+    ///
+    /// - Parameter extraBytes: How much larger than the configured size the reserve should be.
+    /// - Throws: `.disk` for any error except a lack of space.
+    func resize(extraBytes: Int) throws(StorageError) {
+        let size = leastBytes + extraBytes
+        try file.withLock { file throws(StorageError) in
+            // In this order, other threads do not see an incomplete reserve without a reason.
+            let grown = min(size, heldBytes + size - fullBytes)
+            if grown > heldBytes { try extend(&file, to: grown) }
+            full.store(size, ordering: .releasing)
+            guard heldBytes > size else { return }
+            try file?.resize(to: size)
+            held.store(size, ordering: .releasing)
+        }
+    }
+
+    /// Does nothing if the disk has too little space.
+    private func extend(_ file: inout (any DiskFile)?, to size: Int) throws(StorageError) {
+        do throws(StorageError) {
+            if file == nil { file = try disk.open(folder + "/" + FileNames.reserve, .replace) }
+            try file?.allocate(to: size)
+            held.store(size, ordering: .releasing)
+        } catch {
+            guard error.isLackOfSpace else { throw error }
+            // The file may have grown a little before the error. It gets its old size again, so
+            // that `heldBytes` is right.
+            try file?.resize(to: heldBytes)
         }
     }
 

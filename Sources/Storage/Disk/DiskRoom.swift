@@ -6,9 +6,12 @@ import Synchronization
 /// still succeed without the reserve: writes that are in progress, and writes that make the data
 /// smaller.
 package final class DiskRoom: Sendable {
+    /// The last one is in the folder of the log.
     package let reserves: [DiskReserve]
     private let disk: any Disk
     private let low = Atomic(false)
+    /// What the log's reserve needs for deletes; nil until the tree is known.
+    private let deleteBytes = Mutex<Int?>(nil)
 
     init(_ reserves: [DiskReserve], on disk: any Disk) {
         self.reserves = reserves
@@ -20,11 +23,20 @@ package final class DiskRoom: Sendable {
         low.load(ordering: .acquiring) || !reserves.allSatisfy(\.isWhole)
     }
 
+    /// Makes the log's reserve large enough to delete all znodes, from the next `update` on. A delete
+    /// writes the znode's path to the log. The reserve gets twice as much, in whole MiB, for the rest
+    /// of these records and for the znodes that are created before the next `update`.
+    ///
+    /// - Parameter pathBytes: `DataTree.pathBytes`.
+    package func reserve(forDeleting pathBytes: Int) {
+        deleteBytes.withLock { $0 = ((2 * pathBytes) >> 20) << 20 }
+    }
+
     /// Checks the free space.
     ///
-    /// There is too little space if the free space is smaller than the full reserve. The reserve
-    /// itself does not count as free space. There is enough space again when the free space is
-    /// twice as large as the full reserve, and the reserve has its full size.
+    /// There is too little space if the free space is smaller than the configured reserve. The
+    /// reserve itself does not count as free space. There is enough space again when the free space
+    /// is twice as large, and the reserve has its full size.
     ///
     /// - Returns: Whether there is too little space.
     /// - Throws: `.disk`.
@@ -32,9 +44,10 @@ package final class DiskRoom: Sendable {
     package func update() throws(StorageError) -> Bool {
         let wasLow = isLow
         var isLow = false
+        if let bytes = deleteBytes.withLock({ $0 }) { try reserves.last?.resize(extraBytes: bytes) }
         for reserve in reserves {
             let free = try free(reserve)
-            if free < (wasLow ? 2 : 1) * reserve.fullBytes {
+            if free < (wasLow ? 2 : 1) * reserve.leastBytes {
                 isLow = true
             } else if !reserve.isWhole, try !reserve.fill() {
                 isLow = true
@@ -52,7 +65,7 @@ package final class DiskRoom: Sendable {
     /// - Throws: `.disk`.
     package func hasRoom(for bytes: Int) throws(StorageError) -> Bool {
         for reserve in reserves {
-            if try free(reserve) < 2 * reserve.fullBytes + bytes { return false }
+            if try free(reserve) < 2 * reserve.leastBytes + bytes { return false }
         }
         return true
     }

@@ -20,9 +20,12 @@ extension Leader {
         guard let limit = state.timing.silenceLimit, pulse?.beat(state.now) == true, let pulse
         else { return }
         var silent: Set<LearnerConnection> = []
+        // What a new learner gets can fill the queue of a slow network, which delays all packets.
+        let isTransferring = followers.values.contains { $0.stage.isTransfer }
         for connection in connections {
-            sendHeartbeat(connection, &state)
-            guard let follower = followers[connection], follower.sendsHeartbeats else { continue }
+            sendHeartbeat(connection, asksForPatience: isTransferring, &state)
+            guard let follower = followers[connection], follower.sendsHeartbeats, !isTransferring
+            else { continue }
             if pulse.clock(state.now) - follower.heardAt >= Self.patienceWithQuorum * limit {
                 silent.insert(connection)
             }
@@ -30,19 +33,24 @@ extension Leader {
         do {
             if !silent.isEmpty { try checkQuorum(state, without: silent) }
         } catch {
-            // This counts as a repeated failure, so the others prefer another candidate.
-            state.lastLeadershipEnd = state.now
+            state.noteOwnFault()
             throw error
         }
         try checkDisk(limit, pulse, &state)
     }
 
     /// Does nothing for a learner that is not active, or that is a ZooKeeper server.
-    func sendHeartbeat(_ connection: LearnerConnection, _ state: inout PeerState) {
-        guard let limit = state.timing.silenceLimit, let pulse,
-            let follower = followers[connection], follower.stage == .active, !follower.isOriginal
+    func sendHeartbeat(
+        _ connection: LearnerConnection, asksForPatience: Bool = false, _ state: inout PeerState
+    ) {
+        guard let pulse, let follower = followers[connection], follower.stage == .active,
+            !follower.isOriginal,
+            // A learner takes the time between its own heartbeats from the first limit that it gets.
+            let limit = state.timing.heartbeatLimit(
+                asksForPatience: asksForPatience && follower.sendsHeartbeats)
         else { return }
-        let silence = pulse.clock(state.now) - follower.heardAt
+        // The learner's first heartbeat needs a whole round trip, which may be longer than the limit.
+        let silence = follower.sendsHeartbeats ? pulse.clock(state.now) - follower.heardAt : 0
         state.perform(.send(Heartbeat(limit: limit, silence: silence).packet, connection))
     }
 
@@ -62,7 +70,14 @@ extension Leader {
         guard clock - stall.since >= limit, state.history.lastCommitted > stall.lastLogged else {
             return
         }
-        state.lastLeadershipEnd = state.now
+        state.noteOwnFault()
         throw RoleEnded("the disk of this server has synced nothing for \(clock - stall.since) ms")
+    }
+}
+
+extension Leader.Follower.Stage {
+    /// Whether the learner is getting the transactions or the state that it lacks.
+    fileprivate var isTransfer: Bool {
+        if case .loading = self { true } else { self == .synchronizing }
     }
 }

@@ -53,8 +53,7 @@ extension Leader {
         if state.now - sample.since >= state.timing.syncPeriod, state.history.durable < sample.zxid,
             state.ensemble.quorum.isQuorum(state.ensemble.voters.subtracting([state.id]))
         {
-            // This counts as a repeated failure, so the others prefer another candidate.
-            state.lastLeadershipEnd = state.now
+            state.noteOwnFault()
             throw RoleEnded("writes wait too long for the disk of this server")
         }
         guard state.now - pendingSince <= state.timing.initPeriod + state.timing.syncPeriod else {

@@ -6,8 +6,8 @@ extension Learner {
     /// Created when the leader's first heartbeat arrives. A ZooKeeper leader sends none.
     struct Monitor: Sendable {
         var pulse: Pulse
-        /// The higher `silenceLimit` of this server and the leader.
-        let limit: Milliseconds
+        /// This server's `silenceLimit`, or the limit in the last heartbeat if that is higher.
+        var limit: Milliseconds
         /// When bytes last arrived, by `Pulse.clock`.
         var heardAt: Milliseconds
         /// Since when all heartbeats say that the leader has missed one of this server.
@@ -26,12 +26,14 @@ extension Learner {
         } catch {
             throw RoleEnded("malformed HEARTBEAT")
         }
+        let limit = max(own, heartbeat.limit)
         guard let monitor else {
             monitor = Monitor(
-                pulse: Pulse(limit: heartbeat.limit, now: state.now),
-                limit: max(own, heartbeat.limit), heardAt: state.now)
+                pulse: Pulse(limit: heartbeat.limit, now: state.now), limit: limit,
+                heardAt: state.now)
             return
         }
+        self.monitor?.limit = limit
         // The leader's figure alone proves nothing: this server may have been paused, or the
         // heartbeat may have waited in a queue.
         let (clock, missed) = (monitor.pulse.clock(state.now), 2 * monitor.pulse.interval)

@@ -16,6 +16,7 @@ struct ZnodeStore: Sendable {
 
     private(set) var nodeCount = 1
     private(set) var dataBytes = 0
+    private(set) var pathBytes = 0
 
     /// A store with only a root, which has empty data.
     init(seed: UInt64, chunkLimit: Int) {
@@ -155,6 +156,7 @@ struct ZnodeStore: Sendable {
         }
         nodeCount += 1
         dataBytes += data?.count ?? 0
+        pathBytes += path.count
         compactSome()
         return number
     }
@@ -188,6 +190,7 @@ struct ZnodeStore: Sendable {
     /// Removes a znode. It must not have children or be in the list of a session.
     mutating func remove(_ number: UInt32) {
         precondition(number != Self.root && self[number].childCount == 0)
+        pathBytes -= pathLength(of: number)
         unlink(number)
         let record = self[number]
         index.remove(number, hash: record.hash, in: records)

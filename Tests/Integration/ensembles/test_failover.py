@@ -1,9 +1,11 @@
 """With the default settings, a silent leader is replaced within a second, and a busy one stays."""
 
 import contextlib
+import itertools
 import json
 import shutil
 import socket
+import string
 import threading
 import time
 
@@ -75,6 +77,10 @@ def test_a_leader_that_is_cut_off_is_replaced(make_networked_ensemble, lost):
     links += [(other.id, leader.id) for other in others if lost != "packets from it"]
     _, load = replace_leader(ensemble, lambda _: [ensemble.network.drop(*link) for link in links])
     eventually(lambda: leader.role() == "looking", "it knows that it no longer leads", 4)
+    # Its last report from before the fault is valid for 4 s.
+    until = time.monotonic() + 4
+    while time.monotonic() < until:
+        assert seen(others[0], leader)["role"] != "leader"
     for link in links:
         ensemble.network.heal(*link)
     ensemble.wait_ready().wait_equal()
@@ -183,6 +189,21 @@ def test_a_leader_stays_through_a_burst_of_costly_requests(make_ensemble):
         for connection in connections:
             connection.sendall(request)
         assert {connection.recv(12) for connection in connections} == {b"HTTP/1.1 200"}
+    assert epochs(ensemble) == before
+
+
+def test_a_leader_stays_when_a_session_with_very_many_ephemerals_ends(make_ensemble):
+    """This takes longer than the limit, and each new leader would have to do it again."""
+    ensemble = make_ensemble(settings={"cluster.silenceLimit": "300ms"}).wait_sessions()
+    leader = ensemble.leader()
+    session = leader.http.post("/v1/sessions", {"timeout": "20s"}).json["token"]
+    names = map("".join, itertools.product(string.ascii_letters, repeat=4))
+    for _ in range(230):
+        creates = [{"op": "create", "mode": "ephemeral", "path": f"/{next(names)}"} for _ in range(1_000)]
+        leader.http.post("/v1/transactions", {"operations": creates}, Aviary_Session=session).expect(200)
+    before = epochs(ensemble)
+    leader.http.delete(f"/v1/sessions/{session[:16]}", Aviary_Session=session).expect(204)
+    ensemble.wait_equal()
     assert epochs(ensemble) == before
 
 

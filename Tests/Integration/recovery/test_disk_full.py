@@ -327,6 +327,21 @@ def test_a_node_does_not_fill_a_small_disk_with_its_own_past(make_ensemble):
         eventually(lambda: "no-space" not in alarms(member), "the alarm ends", 20)
 
 
+def test_a_disk_that_is_full_of_long_paths_can_be_emptied(make_ensemble):
+    """Each request creates 2 MB of paths, and their deletes need as much room again."""
+    with alone(make_ensemble, "200m") as member:
+        number, accepted_at = 0, time.monotonic()
+        # Until a purge, which runs every 5 s, makes no more room.
+        while time.monotonic() < accepted_at + 6:
+            path = znode(f"/app/{number}/{'x' * 6_000}{'/a' * 290}") + "?parents=true"
+            if member.http.put(path).expect(201, 507).status == 201:
+                number, accepted_at = number + 1, time.monotonic()
+            # The node checks its disk only four times a second.
+            time.sleep(0.03)
+        member.http.delete(znode("/app") + "?recursive=true&atomic=false").expect(200, 204)
+        eventually_grows(member, "/again")
+
+
 def test_files_that_a_repair_has_replaced_do_not_keep_a_disk_full(small):
     victim, leader = small.followers()[0], small.leader()
     leader.http.put(znode("/large"), b"x" * 1_000_000).expect(201)
