@@ -4,7 +4,8 @@
     Benchmarks/client_port.py [--rounds N] [--seconds S]
 
 Each system has three nodes on loopback, and they do the same work in turn. Reads go to one
-follower, and writes to all nodes. The ratio is Aviary ÷ ZooKeeper.
+follower, and writes to all nodes. The ratio is Aviary ÷ ZooKeeper. Writes also go to the bare
+quorum, which shows what the system calls alone cost.
 """
 
 import argparse
@@ -18,7 +19,7 @@ import time
 from pathlib import Path
 
 from run import KEYS, Bench, number
-from systems import Aviary, ZooKeeper, free_ports, load
+from systems import Aviary, BareQuorum, ZooKeeper, free_ports, load
 
 # The number of connections, and of requests in progress on each.
 SHAPES = {
@@ -42,14 +43,17 @@ class AviaryPort(Aviary):
         return [[*each, "--client-port", port, *settings] for each, port in zip(commands, ports)]
 
 
+class BarePort(BareQuorum):
+    protocol = "zookeeper"
+    write = ZooKeeper.write
+
+
 def print_row(title, unit, found):
-    ours, theirs = (sorted(values) for values in found)
-    cells = [
-        f"{number(statistics.median(values))} ({number(values[0])}–{number(values[-1])})"
-        for values in (ours, theirs)
-    ]
-    ratio = statistics.median(ours) / statistics.median(theirs)
-    print(f"| {title} | {unit} | {cells[0]} | {cells[1]} | {ratio:.2f} |", flush=True)
+    """`found` has the values of Aviary, of ZooKeeper, and perhaps of the bare quorum."""
+    cells = [f"{number(statistics.median(v))} ({number(min(v))}–{number(max(v))})" for v in found]
+    ratios = [f"{statistics.median(v) / statistics.median(found[1]):.2f}" for v in found]
+    bare = [cells[2], ratios[2]] if len(found) > 2 else ["", ""]
+    print("| " + " | ".join([title, unit, *cells[:2], ratios[0], *bare]) + " |", flush=True)
 
 
 def compare(bench, systems, work, connections, depth):
@@ -84,11 +88,13 @@ def main():
         print(
             f"{os.cpu_count()} cores; ZooKeeper 3.8.0; {time.strftime('%Y-%m-%d')}; "
             f"{options.rounds} rounds of {options.seconds:g} s.\n\n"
-            "| work | | Aviary | ZooKeeper | ratio |\n|---|---|---|---|---|"
+            "| work | | Aviary | ZooKeeper | ratio | bare quorum | its ratio |\n|" + "---|" * 7
         )
+        bare = bench.start(BarePort)
         for work in "getData", "setData":
             for shape, (connections, depth) in SHAPES.items():
-                found = compare(bench, systems, work, connections, depth)
+                compared = systems if work == "getData" else [*systems, bare]
+                found = compare(bench, compared, work, connections, depth)
                 print_row(f"{work}, {shape}", "/s", [[r["rate"] for r in runs] for runs in found])
                 cpu = [[r["cpu"] * 1e6 for r in runs] for runs in found]
                 print_row("CPU of the three nodes for a request", "µs", cpu)

@@ -29,7 +29,7 @@ from pathlib import Path
 import noise
 import outages
 from systems import (
-    RELEASE, ROOT, Aviary, Bare, BareWithAnswers, Etcd, ZooKeeper, etcd_binary, load,
+    RELEASE, ROOT, Aviary, Bare, BareQuorum, BareWithAnswers, Etcd, ZooKeeper, etcd_binary, load,
 )
 
 sys.path.append(str(ROOT / "Tests/Integration"))
@@ -215,13 +215,14 @@ class Bench:
 
     def writes(self):
         """Sets of one of 1,000 znodes, through all three nodes."""
+        bare = self.start(BareQuorum)
         for connections in (64, 256, 1):
             found = self.alternate(
                 {
-                    system.name: lambda system=system: self.measure(
+                    BARE if system is bare else system.name: lambda system=system: self.measure(
                         system, system.servers, system.write(), connections
                     )
-                    for system in self.systems
+                    for system in [*self.systems, bare]
                 }
             )
             rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
@@ -236,6 +237,7 @@ class Bench:
             self.add_cpu(what, found, (ZOOKEEPER, "<=", 0.5))
             if connections == 64:
                 self.peaks["PUT"] = {name: statistics.median(each) for name, each in rates.items()}
+        self.end(bare)
 
     def transactions(self):
         """Compares transactions of ten sets with single sets."""
@@ -335,17 +337,15 @@ class Bench:
                 system.fill_windows()
                 time.sleep(2)
             empty = [heap(index) for index in range(3)]
-            small = self.rates(system)
             system.create_many(count)
             # Write everything to the disk now, not during the next measurements.
             os.sync()
             time.sleep(2)
             full = [heap(index) for index in range(3)]
-            large = self.rates(system)
             found[system.name] = {
                 "bytes": [(after - before) / count for before, after in zip(empty, full)],
                 "fixed": [before / 2**20 for before in empty],
-                "growth": {work: large[work] / small[work] for work in small},
+                "growth": self.speed_beside_small(system) if kind is Aviary else None,
                 "outage": [outages.after(outages.kill, system) for _ in range(self.options.rounds)],
                 "start": outages.starts(system, self.options.rounds, self.options.tail),
             }
@@ -356,7 +356,7 @@ class Bench:
         figures = {name: each["fixed"] for name, each in found.items()}
         self.results.add("memory of a node before that, with 1,000 znodes", "MiB", figures)
         for work in ("GET", "PUT"):
-            figures = {name: [each["growth"][work]] for name, each in found.items()}
+            figures = {AVIARY: found[AVIARY]["growth"][work]}
             what = f"{work} speed: {count:,} znodes ÷ 1,000 znodes"
             self.results.add(what, "×", figures, (None, ">=", 0.9))
         figures = {name: [1e3 * t for t in each["outage"]] for name, each in found.items()}
@@ -417,17 +417,21 @@ class Bench:
             self.results.add(what, "/s", {AVIARY: [each["rate"] for each in runs]})
             self.add_cpu(what, {AVIARY: runs})
 
-    def rates(self, system):
-        return {
-            work: statistics.median(
-                self.measure(system, servers, arguments, 64)["rate"]
-                for _ in range(self.options.rounds)
-            )
-            for work, servers, arguments in (
-                ("GET", system.servers[:1], system.read()),
-                ("PUT", system.servers, system.write()),
-            )
-        }
+    def speed_beside_small(self, large):
+        """The speed of an Aviary ensemble ÷ that of one with 1,000 znodes, in each round."""
+        small = self.start(Aviary)
+        load(small.servers[:1], small.preload(), "--sequential", "--keys", str(KEYS))
+        # In their first ten seconds, the members poll each other more often.
+        load(small.servers, small.write(), "--seconds", "10", "--keys", str(KEYS))
+        ratios = {}
+        for work, run in (
+            ("GET", lambda each: self.measure(each, each.leader_last()[:1], each.read(), 64)),
+            ("PUT", lambda each: self.measure(each, each.servers, each.write(), 64)),
+        ):
+            found = self.alternate({each: lambda each=each: run(each) for each in (large, small)})
+            ratios[work] = [a["rate"] / b["rate"] for a, b in zip(found[large], found[small])]
+        self.end(small)
+        return ratios
 
     def nodes(self):
         """Measures the leader's CPU time and the latency of writes, in larger ensembles.
@@ -495,9 +499,10 @@ class Bench:
             [sys.executable, ROOT / "Benchmarks/waits.py", "--json", file],
             stdout=subprocess.DEVNULL, check=True,
         )
-        found = json.loads(file.read_text())["wakeUp"]
+        found = json.loads(file.read_text())
         what = "time from a write until all 10,000 reads that wait for it are answered"
-        self.results.add(what, "ms", {AVIARY: [1e3 * found["all"]]}, (None, "<=", 200))
+        figures = {AVIARY: [1e3 * found["wakeUp"]["all"]], BARE: [1e3 * found["bareWakeUp"]["all"]]}
+        self.results.add(what, "ms", figures, (None, "<=", 200))
 
 
 QUICK = ("reads", "linearizable", "writes", "transactions", "latencies")

@@ -157,6 +157,33 @@ class BareWithAnswers(Bare):
     mode = "answers"
 
 
+class BareWithWaits(Bare):
+    """libmicrohttpd alone, with requests that wait for a PUT."""
+
+    name = "libmicrohttpd with waits"
+    mode = "waits"
+
+
+class BareQuorum(System):
+    """Three processes that only replicate and sync each write; see programs/Floor/quorum.c."""
+
+    name = "bare quorum"
+    protocol = "http"
+
+    def configure(self):
+        *self.ports, leader = free_ports(4)
+        self.servers = [f"127.0.0.1:{port}" for port in self.ports]
+        program = [RELEASE / "Floor", "quorum", self.protocol]
+        return [[*program, index, port, leader] for index, port in enumerate(self.ports)]
+
+    def prepare(self):
+        for port in self.ports:
+            wait_until(self.name, lambda: socket.create_connection(("127.0.0.1", port))).close()
+
+    def write(self):
+        return Aviary.write(self)
+
+
 class Aviary(System):
     name = "Aviary"
 

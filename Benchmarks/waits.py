@@ -35,7 +35,7 @@ import time
 import urllib.request
 from pathlib import Path
 
-from systems import Aviary, http, wait_until
+from systems import Aviary, BareWithWaits, http, wait_until
 
 VALUE = "x" * 100
 # The largest number of connections in one client process. Each process has its own source address.
@@ -428,6 +428,7 @@ def print_table(options, found):
             f"{wake_up['half'] * 1e3:.0f} ms; the write {wake_up['write'] * 1e3:.1f} ms)",
             "500 ms, then 200 ms",
         ),
+        ("the same with bare libmicrohttpd", f"{found['bareWakeUp']['all'] * 1e3:.0f} ms", ""),
     ]
     for name, where, target in (
         ("other", "through another node", "5 %"),
@@ -485,7 +486,7 @@ def main():
     ]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
     folder = Path(tempfile.mkdtemp(prefix="aviary-bench-"))
-    system = None
+    system = bare = None
     try:
         system = Aviary(folder, settings=settings)
         nodes = [Node(*each) for each in zip(system.urls, system.processes)]
@@ -496,10 +497,13 @@ def main():
         found = {"options": {name: getattr(options, name) for name in full}}
         found["memory"] = measure_memory(node, options)
         found["wakeUp"] = measure_wake_up(node, options)
+        bare = BareWithWaits(folder)
+        bare_node = Node(f"http://{bare.servers[0]}", bare.processes[0])
+        found["bareWakeUp"] = measure_wake_up(bare_node, options)
         found["throughput"] = measure_throughput(node, other, options, folder)
     finally:
-        if system:
-            system.end()
+        for each in filter(None, (system, bare)):
+            each.end()
         shutil.rmtree(folder)
     print_table(options, found)
     if options.json:

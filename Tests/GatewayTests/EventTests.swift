@@ -117,7 +117,7 @@ import Testing
     @Test func `a cursor moves past a transaction that the history does not have`() async throws {
         try await LoneGateway.run { lone in
             let name = await lone.cursor().suffix(8)
-            // A write that fails gets a zxid, but changes nothing.
+            // A transaction of checks gets a zxid, but changes nothing.
             let body = #"{"operations":[{"op":"check","path":"/"}]}"#
             let zxid = try #require(
                 await lone.send(.post, "/v1/transactions", body).json["zxid"]?.text)

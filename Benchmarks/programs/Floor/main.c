@@ -4,6 +4,9 @@
 //                                it is killed
 //     Floor answers PORT         the same, but makes a new answer for each request, with the size
 //                                and the header fields of Aviary's answer
+//     Floor waits PORT           the same, but a request with If-None-Match waits for the next PUT
+//     Floor quorum http|zookeeper NUMBER PORT LEADERPORT
+//                                node 0, 1 or 2 of the bare quorum, which quorum.c describes
 //     Floor disk FOLDER SECONDS  writes and syncs 4 KiB of an existing file, again and again
 //     Floor loopback SECONDS     sends one byte to another thread over TCP and back, repeatedly
 //
@@ -22,7 +25,9 @@
 #include <time.h>
 #include <unistd.h>
 
-static void check(int succeeded, const char *what) {
+#include "floor.h"
+
+void check(int succeeded, const char *what) {
     if (succeeded) return;
     perror(what);
     exit(1);
@@ -43,9 +48,13 @@ static const char *const fields[][2] = {
     {"Aviary-Age-Ms", "500"},
 };
 static char json[420];
-static int isLikeAviary;
 
-static enum MHD_Result answerLikeAviary(struct MHD_Connection *connection) {
+enum { MOST_CONNECTIONS = 20000 };
+static int isLikeAviary, allowsWaits;
+static struct MHD_Connection *waiting[MOST_CONNECTIONS];
+static int waitingCount;
+
+enum MHD_Result answerLikeAviary(struct MHD_Connection *connection) {
     struct MHD_Response *response =
         MHD_create_response_from_buffer(sizeof json, json, MHD_RESPMEM_MUST_COPY);
     for (size_t index = 0; index < sizeof fields / sizeof *fields; index++) {
@@ -56,17 +65,37 @@ static enum MHD_Result answerLikeAviary(struct MHD_Connection *connection) {
     return result;
 }
 
+static enum MHD_Result answerOrWait(
+    struct MHD_Connection *connection, const char *url, const char *method, void **state
+) {
+    if (*state != waiting && MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "If-None-Match")) {
+        *state = waiting;
+        waiting[waitingCount++] = connection;
+        MHD_suspend_connection(connection);
+        return MHD_YES;
+    }
+    if (strcmp(url, "/metrics") == 0) {
+        memset(json, '\n', sizeof json);
+        json[sprintf(json, "aviary_http_waiting %d", waitingCount)] = '\n';
+    }
+    if (strcmp(method, "PUT") == 0) {
+        while (waitingCount > 0) MHD_resume_connection(waiting[--waitingCount]);
+    }
+    return answerLikeAviary(connection);
+}
+
 static enum MHD_Result answer(
     void *response, struct MHD_Connection *connection, const char *url, const char *method,
     const char *version, const char *body, size_t *size, void **state
 ) {
-    (void)url, (void)method, (void)version, (void)body;
+    (void)version, (void)body;
     // The first call is only for the head of the request. The answer is queued in the next call.
-    if (*state == NULL) {
+    if (*state == NULL || *size > 0) {
         *state = response;
+        *size = 0;
         return MHD_YES;
     }
-    *size = 0;
+    if (allowsWaits) return answerOrWait(connection, url, method, state);
     if (isLikeAviary) return answerLikeAviary(connection);
     return MHD_queue_response(connection, MHD_HTTP_OK, response);
 }
@@ -82,13 +111,16 @@ static void serve(int port) {
         .sin_addr.s_addr = htonl(INADDR_LOOPBACK),
     };
     struct MHD_Daemon *daemon = MHD_start_daemon(
-        MHD_USE_EPOLL, port, NULL, NULL, answer, response, MHD_OPTION_SOCK_ADDR, &address,
-        MHD_OPTION_CONNECTION_LIMIT, 20000u, MHD_OPTION_END);
+        MHD_USE_EPOLL | (allowsWaits ? MHD_ALLOW_SUSPEND_RESUME : 0), port, NULL, NULL, answer,
+        response, MHD_OPTION_SOCK_ADDR, &address, MHD_OPTION_CONNECTION_LIMIT, MOST_CONNECTIONS,
+        MHD_OPTION_END);
     check(daemon != NULL, "MHD_start_daemon");
     int epoll = MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     for (;;) {
         struct pollfd wanted = {.fd = epoll, .events = POLLIN};
-        poll(&wanted, 1, -1);
+        MHD_UNSIGNED_LONG_LONG timeout = 1;
+        if (allowsWaits) MHD_get_timeout(daemon, &timeout);
+        poll(&wanted, 1, timeout == 0 ? 0 : -1);
         MHD_run(daemon);
     }
 }
@@ -185,7 +217,14 @@ static void connectBoth(void) {
 
 int main(int count, char **arguments) {
     isLikeAviary = count == 3 && strcmp(arguments[1], "answers") == 0;
-    if (isLikeAviary || (count == 3 && strcmp(arguments[1], "http") == 0)) serve(atoi(arguments[2]));
+    allowsWaits = count == 3 && strcmp(arguments[1], "waits") == 0;
+    if (isLikeAviary || allowsWaits || (count == 3 && strcmp(arguments[1], "http") == 0)) {
+        serve(atoi(arguments[2]));
+    }
+    if (count == 6 && strcmp(arguments[1], "quorum") == 0) {
+        int speaksHTTP = strcmp(arguments[2], "http") == 0;
+        runNode(speaksHTTP, atoi(arguments[3]), atoi(arguments[4]), atoi(arguments[5]));
+    }
     if (count == 4 && strcmp(arguments[1], "disk") == 0) {
         openZeroFile(arguments[2]);
         measure(atof(arguments[3]), writeAndSync);
@@ -196,6 +235,6 @@ int main(int count, char **arguments) {
         measure(atof(arguments[2]), thereAndBack);
         return 0;
     }
-    fprintf(stderr, "usage: Floor http PORT | answers PORT | disk FOLDER SECONDS | loopback SECONDS\n");
+    fprintf(stderr, "usage: Floor http | answers | waits | quorum | disk | loopback …; see main.c\n");
     return 64;
 }
