@@ -323,6 +323,9 @@ def measure_wake_up(node, options):
             {"write": written, "half": times[len(times) // 2], "all": times[-1]}
         )
         crowd.call("again", held_read())
+    node.wait_for(options.satisfied)
+    # Bare libmicrohttpd would not notice that waiting clients have left.
+    http("PUT", target, VALUE.encode())
     crowd.end()
     node.wait_for(0)
     return {

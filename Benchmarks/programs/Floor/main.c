@@ -52,7 +52,7 @@ static char json[420];
 enum { MOST_CONNECTIONS = 20000 };
 static int isLikeAviary, allowsWaits;
 static struct MHD_Connection *waiting[MOST_CONNECTIONS];
-static int waitingCount;
+static int waitingCount, hasResumed;
 
 enum MHD_Result answerLikeAviary(struct MHD_Connection *connection) {
     struct MHD_Response *response =
@@ -79,6 +79,7 @@ static enum MHD_Result answerOrWait(
         json[sprintf(json, "aviary_http_waiting %d", waitingCount)] = '\n';
     }
     if (strcmp(method, "PUT") == 0) {
+        hasResumed = 1;
         while (waitingCount > 0) MHD_resume_connection(waiting[--waitingCount]);
     }
     return answerLikeAviary(connection);
@@ -120,7 +121,8 @@ static void serve(int port) {
         struct pollfd wanted = {.fd = epoll, .events = POLLIN};
         MHD_UNSIGNED_LONG_LONG timeout = 1;
         if (allowsWaits) MHD_get_timeout(daemon, &timeout);
-        poll(&wanted, 1, timeout == 0 ? 0 : -1);
+        poll(&wanted, 1, timeout == 0 || hasResumed ? 0 : -1);
+        hasResumed = 0;
         MHD_run(daemon);
     }
 }

@@ -46,7 +46,7 @@ static struct Waiting {
 static size_t firstWaiting, endWaiting;
 
 static int self, epoll, logFile, peers[2], unsent[MOST_SOCKETS], unsentCount;
-static int origins[MOST_WRITES];
+static int origins[MOST_WRITES], hasResumed;
 static int64_t logged, durable, acknowledged[2], committed;
 static struct Buffer unwritten;
 
@@ -138,8 +138,10 @@ static void commit(int64_t zxid) {
     while (committed < zxid) {
         if (origins[++committed % MOST_WRITES] != self) continue;
         struct Waiting client = waiting[firstWaiting++ % MOST_WRITES];
-        if (client.connection != NULL) MHD_resume_connection(client.connection);
-        else if (client.socket >= 0) sendReply(client.socket, REPLY_BYTES);
+        if (client.socket >= 0) sendReply(client.socket, REPLY_BYTES);
+        if (client.connection == NULL) continue;
+        MHD_resume_connection(client.connection);
+        hasResumed = 1;
     }
 }
 
@@ -256,6 +258,7 @@ void runNode(int speaksHTTP, int number, int clientPort, int leaderPort) {
     for (;;) {
         MHD_UNSIGNED_LONG_LONG timeout = 1;
         if (daemon != NULL) MHD_get_timeout(daemon, &timeout);
+        if (hasResumed) timeout = hasResumed = 0;
         struct epoll_event events[MOST_SOCKETS];
         int count = epoll_wait(epoll, events, MOST_SOCKETS, timeout == 0 ? 0 : -1);
         for (int index = 0; index < count; index++) {
@@ -264,7 +267,8 @@ void runNode(int speaksHTTP, int number, int clientPort, int leaderPort) {
             else if (daemon == NULL) watch(accept(clients, NULL, NULL));
             else timeout = 0;
         }
-        if (timeout == 0) MHD_run(daemon);
+        if (timeout == 0 || hasResumed) MHD_run(daemon);
+        hasResumed = 0;
         // The leader sends its proposals before it syncs them.
         for (int round = 0; round < 2; round++) {
             if (round == 1) syncLog();
