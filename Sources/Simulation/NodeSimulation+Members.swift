@@ -112,11 +112,14 @@ extension NodeSimulation {
             heal(node)
         }
         func canGoOn(_ group: Set<PeerID>) -> Bool {
-            let known = group.compactMap { self[$0].replica?.peer.state.memberships }
-            guard let newest = known.map(\.committed).max(by: { $0.version < $1.version }) else {
+            let states = group.compactMap { self[$0].replica?.peer.state }
+            // A node without data does not tell the others which members it knows.
+            let told = states.filter { $0.history.lastLogged > .zero }.compactMap(\.memberships)
+            guard let newest = told.map(\.committed).max(by: { $0.version < $1.version }) else {
                 return false
             }
-            let changes = known.flatMap { [$0.logged, $0.announced] }.compactMap(\.self)
+            let changes = states.compactMap(\.memberships)
+                .flatMap { [$0.committed, $0.logged, $0.announced] }.compactMap(\.self)
             return ([newest] + changes.filter { $0.version > newest.version })
                 .allSatisfy { $0.quorum.isQuorum(group) }
         }

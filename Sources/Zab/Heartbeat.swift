@@ -68,12 +68,21 @@ struct Pulse: Sendable {
 struct Rhythm: Sendable {
     private var longestGap: Milliseconds = 0
     private var seenAt: Milliseconds = 0
+    private var notedAt: Milliseconds = 0
 
     /// After each such time, a gap counts half as much.
     private static let halfLife: Milliseconds = 10_000
 
     mutating func note(gap: Milliseconds, _ now: Milliseconds) {
         if gap > self.gap(now) { (longestGap, seenAt) = (gap, now) }
+        notedAt = now
+    }
+
+    /// Called when this server has a leader again. The time without one does not make a gap older.
+    /// On a slow network, it would otherwise be forgotten before the next attempt.
+    mutating func resume(_ now: Milliseconds) {
+        seenAt += now - notedAt
+        notedAt = now
     }
 
     /// For how long a leader may be silent.

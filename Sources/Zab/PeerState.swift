@@ -227,9 +227,11 @@ package struct PeerState: Sendable {
         perform(.append(proposal, generation: generation))
     }
 
-    mutating func deliverNext() {
+    /// - Parameter isCertain: False before UPTODATE. A new leader sends COMMITs for its whole history
+    ///   before a quorum has this history, so a change of the members may still be lost.
+    mutating func deliverNext(isCertain: Bool = true) {
         let proposal = history.commitNext()
-        if proposal.isReconfig { updateMembers { $0.commit(through: proposal.zxid) } }
+        if proposal.isReconfig, isCertain { updateMembers { $0.commit(through: proposal.zxid) } }
         perform(.deliver(proposal))
     }
 }

@@ -188,6 +188,25 @@ extension PeerHarness {
         }
     }
 
+    @Test func theTimeWithoutALeaderDoesNotUseUpThePatience() {
+        var server = PeerHarness.watching()
+        server.pass(server.patience)
+        server.drain()
+        server.pass(30_000)
+        server.follow(epoch: 2)
+        server.beat()
+        #expect(server.patience == 750)
+    }
+
+    @Test func aLeaderThatHearsNothingAndThenFallsSilentGetsNoSecondWait() {
+        var server = PeerHarness.watching()
+        for silence: Milliseconds in [100, 200, 300, 400] {
+            server.pass(100)
+            server.beat(silence: silence)
+        }
+        #expect(server.patience == 300)
+    }
+
     @Test func theElectionDoesNotWaitForTheSilentLeader() {
         var server = PeerHarness.watching()
         server.pass(500)

@@ -53,6 +53,20 @@ private func change(to members: Membership) -> Proposal {
         #expect(known?.logged == new)
     }
 
+    @Test mutating func `a change behind a SNAP is committed only with UPTODATE`() throws {
+        let new = try members([4], version: zxid(1, 8))
+        server.discover(epoch: 2)
+        server.takeSnapshot(at: zxid(1, 7))
+        server.receive(change(to: new))
+        server.receive(.commit, zxid(1, 8))
+        server.receive(.newLeader, zxid(2, 0))
+        #expect(server.sync().delivered == [zxid(1, 8)])
+        // Otherwise this server would tell server 4 that it can lead alone, without the history.
+        #expect(known?.committed.version == .zero)
+        server.receive(.upToDate, .untrusted)
+        #expect(known?.committed == new)
+    }
+
     @Test mutating func `a designated leader leads without an election`() throws {
         server.follow(epoch: 1)
         server.receive(change(to: try members([1, 2], version: zxid(1, 1))))

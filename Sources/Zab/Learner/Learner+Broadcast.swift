@@ -6,7 +6,9 @@ extension Learner {
         phase = .broadcast(epoch)
         heard(&state)
         let committed = max(commitReceived, Zxid(epoch: epoch, counter: 0))
+        let delivered = state.history.lastCommitted
         state.updateMembers { [leaderMembers] members in
+            members.commit(through: delivered)
             // A ZooKeeper leader also sends a change that it has only proposed.
             if let leaderMembers, leaderMembers.version <= committed {
                 members.commit(leaderMembers)
@@ -105,7 +107,7 @@ extension Learner {
     func deliverCommitted(_ state: inout PeerState) {
         let limit = min(commitReceived, state.history.durable)
         while let next = state.history.firstUncommitted, next.zxid <= limit {
-            state.deliverNext()
+            state.deliverNext(isCertain: statusPhase == .broadcast)
         }
     }
 

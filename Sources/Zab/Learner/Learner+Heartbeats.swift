@@ -28,6 +28,7 @@ extension Learner {
         }
         let limit = max(own, heartbeat.limit)
         guard let monitor else {
+            state.rhythm.resume(state.now)
             monitor = Monitor(
                 pulse: Pulse(limit: heartbeat.limit, now: state.now), limit: limit,
                 heardAt: state.now)
@@ -56,6 +57,13 @@ extension Learner {
         guard let monitor else { return }
         let silence = monitor.silence(state.now)
         try check(silence: silence, "has been silent", &state)
+        // TCP stops sending if its acknowledgements are lost. So a leader that did not hear this
+        // server may fall silent too, and this must not restart the wait.
+        let missed = 2 * monitor.pulse.interval
+        if let since = monitor.unheardSince, silence >= missed {
+            let unheard = monitor.pulse.clock(state.now) - since
+            try check(silence: unheard - missed, "has not heard from this server", &state)
+        }
         guard isDue else { return }
         state.perform(.sendToLeader(Heartbeat(limit: monitor.limit, silence: silence).packet))
     }
