@@ -26,7 +26,7 @@ extension ClientService {
             case .read(let read):
                 try answer(read, in: tree, as: identities, on: connection, to: &body)
             case .multiRead(let reads):
-                try Self.answer(reads, in: tree, as: identities, to: &body)
+                try answer(reads, in: tree, as: identities, to: &body)
             case .countDescendants(let path):
                 guard let znode = tree.find(path) else { throw .noNode }
                 try Self.requireRead(of: path, tree.acl(of: znode), identities)
@@ -107,20 +107,17 @@ extension ClientService {
             try Self.requireRead(of: read.path, acl, identities)
             if read.code == .getACL { body.write(acl: acl.map(\.masked)) }
         }
-        if read.code == .getChildren || read.code == .getChildren2 {
-            replica.expectWork(microseconds: Int(tree.stat(of: znode).numChildren) / 2)
-        }
-        Self.write(read, of: znode, in: tree, to: &body)
+        write(read, of: znode, in: tree, to: &body)
         guard read.setsWatch else { return }
         let isAboutData = read.code == .getData || read.code == .exists
         watches.add(isAboutData ? .data : .children, on: read.path, for: connection)
     }
 
-    private static func answer(
+    private func answer(
         _ reads: [Read], in tree: DataTree, as identities: [Identity], to body: inout JuteWriter
     ) throws(ErrorCode) {
         var access = RememberedAccess(for: identities)
-        let limit = body.bytes.count + longestMultiRead
+        let limit = body.bytes.count + Self.longestMultiRead
         for read in reads {
             guard let znode = tree.find(read.path) else {
                 body.write(failedResult: .noNode)
@@ -148,7 +145,7 @@ extension ClientService {
     }
 
     /// Writes the data or the children, if the read asks for them, and then the stat.
-    private static func write(
+    private func write(
         _ read: Read, of znode: ZnodeID, in tree: DataTree, to body: inout JuteWriter
     ) {
         if read.code == .getData {
@@ -157,7 +154,8 @@ extension ClientService {
                 if let data { body.write(raw: data) }
             }
         } else if read.code == .getChildren || read.code == .getChildren2 {
-            writeChildren(of: znode, at: read.path, in: tree, to: &body)
+            replica.expectWork(microseconds: Int(tree.stat(of: znode).numChildren) / 2)
+            Self.writeChildren(of: znode, at: read.path, in: tree, to: &body)
         }
         if read.code != .getChildren { tree.stat(of: znode).write(to: &body) }
     }

@@ -44,7 +44,11 @@ extension OpenedNode {
             configured.version = max(configured.version, restoredAt)
         }
         var memberships = Memberships(committed: configured, announced: saved?.announced)
-        for known in [saved?.committed, Membership(in: tree)].compactMap(\.self) {
+        // The tree may be the state of a ZooKeeper leader that has never had a quorum.
+        let inTree = Membership(in: tree).flatMap {
+            $0.version == saved?.announced?.version ? nil : $0
+        }
+        for known in [saved?.committed, inTree].compactMap(\.self) {
             memberships.commit(known)
         }
         let own = settings.own ?? settings.membership[settings.id]

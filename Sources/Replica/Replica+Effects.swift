@@ -249,7 +249,9 @@ extension Replica {
                 peer.step(.hold(.otherEnsemble(Lineage(in: state)?.ensemble)), now: now)
             } else {
                 staged = state
-                if let members = Membership(in: state) { peer.know(committed: members) }
+                if let members = Membership(in: state) {
+                    isStagedExact ? peer.know(committed: members) : peer.know(announced: members)
+                }
                 peer.step(.snapshotReceived, now: now)
             }
         } catch {

@@ -353,8 +353,10 @@ package struct Peer: Sendable {
             guard let limit = learner.monitor?.limit else { return [] }
             return [.sendToLeader(Heartbeat(limit: limit, silence: 0).packet)]
         case .leading(let leader):
-            guard let limit = state.timing.heartbeatLimit(asksForPatience: isBeforeLongWork)
-            else { return [] }
+            let expectsDelay = isBeforeLongWork || leader.isTransferring
+            guard let limit = state.timing.heartbeatLimit(asksForPatience: expectsDelay) else {
+                return []
+            }
             return leader.connections.filter { leader.followers[$0]?.sendsHeartbeats == true }
                 .map { .send(Heartbeat(limit: limit, silence: 0).packet, $0) }
         case .draining, .held, .looking:

@@ -80,6 +80,7 @@ extension PeerHarness {
         var server = PeerHarness.watching()
         server.beat(limit: 5_000)
         #expect(server.patience == 5_000)
+        server.pass(4_000)
         server.beat()
         #expect(server.patience == 500)
     }

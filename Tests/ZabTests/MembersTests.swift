@@ -67,6 +67,21 @@ private func change(to members: Membership) -> Proposal {
         #expect(known?.committed == new)
     }
 
+    @Test
+    mutating func `members in a ZooKeeper leader's state count, but only beside the old ones`()
+        throws
+    {
+        let new = try members([4], version: zxid(1, 7))
+        server.discover(epoch: 2)
+        server.step { peer, _ in peer.know(announced: new) }
+        server.takeSnapshot(at: zxid(1, 7))
+        #expect(!server.peer.state.ensemble.quorum.isQuorum([4]))
+        #expect(!server.peer.state.ensemble.quorum.isQuorum([1, 2]))
+        server.receive(.newLeader, zxid(2, 0), data: new.text)
+        server.receive(.upToDate, .untrusted)
+        #expect(known?.committed == new)
+    }
+
     @Test mutating func `a designated leader leads without an election`() throws {
         server.follow(epoch: 1)
         server.receive(change(to: try members([1, 2], version: zxid(1, 1))))

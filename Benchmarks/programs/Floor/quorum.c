@@ -3,7 +3,8 @@
 // A node forwards each request to the leader, which proposes it to both followers. Each node appends
 // it to a file and syncs that. The client gets its answer when two nodes have synced. Each node has
 // one thread, and handles everything that has arrived together. There is no tree, no session, no
-// checksum and no election. So a real server needs more CPU time for the same load.
+// checksum and no election. So it shows what the kernel and the disk cost. It is no strict lower
+// bound for the latency, because its leader reads nothing while it syncs.
 
 #define _GNU_SOURCE
 #include <arpa/inet.h>

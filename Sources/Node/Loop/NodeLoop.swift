@@ -201,7 +201,8 @@ final class NodeLoop {
 
     private func watchTreeSize() {
         let (treeBytes, pathBytes) = served.read { ($0.liveBytes, $0.pathBytes) }
-        spaceGuard.note(pathBytes: pathBytes)
+        // Until then, a leader's state may need the room.
+        if replica?.status.isSynchronized == true { spaceGuard.note(pathBytes: pathBytes) }
         guard spaceGuard.note(treeBytes: treeBytes) else { return }
         if spaceGuard.isMemoryLow {
             logger.error("the memory is nearly full: only reads and deletes are served")

@@ -23,7 +23,7 @@ package final class DiskRoom: Sendable {
         low.load(ordering: .acquiring) || !reserves.allSatisfy(\.isWhole)
     }
 
-    /// Makes the log's reserve large enough to delete all znodes, from the next `update` on. A delete
+    /// Makes the log's reserve large enough for recursive deletes, from the next `update` on. A delete
     /// writes the znode's path to the log. The reserve gets twice as much, in whole MiB, for the rest
     /// of these records and for the znodes that are created before the next `update`.
     ///

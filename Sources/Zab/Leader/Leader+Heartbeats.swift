@@ -16,12 +16,15 @@ extension Leader {
     /// not wait for this leader's decision.
     private static let patienceWithQuorum: Int64 = 4
 
+    /// Whether a new learner is getting what it lacks. This can fill the queue of a slow network,
+    /// which delays all packets.
+    var isTransferring: Bool { followers.values.contains { $0.stage.isTransfer } }
+
     mutating func beat(_ state: inout PeerState) throws(RoleEnded) {
         guard let limit = state.timing.silenceLimit, pulse?.beat(state.now) == true, let pulse
         else { return }
         var silent: Set<LearnerConnection> = []
-        // What a new learner gets can fill the queue of a slow network, which delays all packets.
-        let isTransferring = followers.values.contains { $0.stage.isTransfer }
+        let isTransferring = isTransferring
         for connection in connections {
             sendHeartbeat(connection, asksForPatience: isTransferring, &state)
             guard let follower = followers[connection], follower.sendsHeartbeats, !isTransferring

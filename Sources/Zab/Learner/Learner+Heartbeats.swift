@@ -8,6 +8,8 @@ extension Learner {
         var pulse: Pulse
         /// This server's `silenceLimit`, or the limit in the last heartbeat if that is higher.
         var limit: Milliseconds
+        /// The first `limit`. A higher one means that the leader expects a delay.
+        let usualLimit: Milliseconds
         /// When bytes last arrived, by `Pulse.clock`.
         var heardAt: Milliseconds
         /// Since when all heartbeats say that the leader has missed one of this server.
@@ -31,7 +33,7 @@ extension Learner {
             state.rhythm.resume(state.now)
             monitor = Monitor(
                 pulse: Pulse(limit: heartbeat.limit, now: state.now), limit: limit,
-                heardAt: state.now)
+                usualLimit: limit, heardAt: state.now)
             return
         }
         self.monitor?.limit = limit
@@ -48,7 +50,8 @@ extension Learner {
     /// Called when any bytes have arrived from the leader.
     mutating func noteRhythm(_ state: inout PeerState) {
         guard let gap = monitor?.silence(state.now), gap > 0 else { return }
-        state.rhythm.note(gap: gap, state.now)
+        // A delay that the leader has announced says nothing about later ones.
+        state.rhythm.note(gap: monitor?.limit == monitor?.usualLimit ? gap : 0, state.now)
         monitor?.heardAt += gap
     }
 

@@ -24,6 +24,14 @@ extension Peer {
         state.updateMembers { $0.commit(membership) }
     }
 
+    /// Like `know(committed:)`, for the state of a ZooKeeper leader. That state also contains the
+    /// uncommitted end of the leader's log.
+    package mutating func know(announced membership: Membership) {
+        state.updateMembers { members in
+            if membership.version > members.newest.version { members.announce(membership) }
+        }
+    }
+
     /// On a leader, once a tick: sends its vote to the members that do not follow it. If such a
     /// member has missed changes, it may know none of the present members, and cannot ask them.
     mutating func callAbsentMembers() {
