@@ -125,7 +125,10 @@ extension NodeSimulation {
         }
         var group = Set(nodes.filter(\.isWhole).map(\.id))
         guard group.count == nodes.count else { return nil }
-        for id in ids.shuffled(using: &random) where canGoOn(group.subtracting([id])) {
+        // A node may be needed only for a change that leaves the group with a later node.
+        let order = ids.shuffled(using: &random)
+        while let id = order.first(where: { group.contains($0) && canGoOn(group.subtracting([$0])) }
+        ) {
             group.remove(id)
         }
         return group
