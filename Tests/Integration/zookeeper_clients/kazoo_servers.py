@@ -6,6 +6,7 @@
 import itertools
 import os
 import sys
+import time
 import types
 
 import pytest
@@ -15,6 +16,7 @@ from harness.processes import kill_all, take_faults
 from harness.tls import Authority
 from harness.waiting import eventually
 from harness.zookeeper import SUPER_DIGEST
+from kazoo.protocol.connection import ConnectionHandler
 
 KIND = os.environ.get("AVIARY_KAZOO_SERVERS", "aviary")
 _numbers = itertools.count()
@@ -134,3 +136,23 @@ def _no_server_fails():
     yield
     faults = take_faults()
     assert not faults, "\n".join(faults)
+
+
+@pytest.fixture(autouse=True)
+def _no_races_within_kazoo(request, monkeypatch):
+    """In two tests, one thread waits for an event that another thread sets and soon clears. If the
+    first thread is too slow, the test fails with any server. So the second thread begins later."""
+
+    def delay(owner, name):
+        method = getattr(owner, name)
+
+        def later(*arguments):
+            time.sleep(1)
+            return method(*arguments)
+
+        monkeypatch.setattr(owner, name, later)
+
+    if request.node.name == "test_handle_session_loss":
+        delay(request.instance, "expire_session")
+    elif request.node.name == "test_invalid_sasl_auth":
+        delay(ConnectionHandler, "_authenticate_with_sasl")
