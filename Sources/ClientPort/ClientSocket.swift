@@ -69,11 +69,9 @@ final class ClientSocket: ChannelDuplexHandler {
             close(after: bytes)
             return 0
         }
-        if !bytes.isEmpty { channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil) }
+        if !bytes.isEmpty { channel.send(bytes) }
         if connection.wantsInput, exchange(&isReadDue, with: false) { channel.read() }
-        guard channel.isActive, !channel.isWritable else { return 0 }
-        // The option can be read unless the channel is closed, and then nothing waits.
-        return (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+        return channel.unsentBytes
     }
 
     private func close(after bytes: [UInt8]) {

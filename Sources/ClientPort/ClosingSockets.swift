@@ -15,11 +15,13 @@ final class ClosingSockets {
     /// Sends the last bytes, and then closes the socket. Above the limits, the oldest other sockets
     /// are closed at once.
     func close(_ channel: any Channel, after bytes: [UInt8]) {
-        sockets.append((channel, bytes.count))
+        sockets.append((channel, channel.unsentBytes + bytes.count))
         let deadline = channel.eventLoop.scheduleTask(in: Self.lingerTime) {
             channel.close(promise: nil)
         }
-        channel.writeAndFlush(ByteBuffer(bytes: bytes)).assumeIsolated().whenComplete { [self] _ in
+        let sent = channel.eventLoop.makePromise(of: Void.self)
+        channel.send(bytes, promise: sent)
+        sent.futureResult.assumeIsolated().whenComplete { [self] _ in
             deadline.cancel()
             sockets.removeAll { $0.channel === channel }
             channel.close(promise: nil)
