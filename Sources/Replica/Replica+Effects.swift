@@ -170,7 +170,7 @@ extension Replica {
     /// The other servers may commit transactions faster than this node's disk syncs them. Then the
     /// disk never has all of the served state. So the node keeps a copy of the state when the
     /// snapshot becomes due. It writes this copy as soon as the disk has all of its transactions.
-    private func snapshotIfDue() {
+    func snapshotIfDue() {
         // While `staged` waits to be served, the disk already has the leader's state. A snapshot of
         // the old state would replace the leader's state there.
         guard snapshots.isDue, staged == nil, !environment.isSavingSnapshot else { return }

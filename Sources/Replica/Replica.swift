@@ -190,6 +190,8 @@ package final class Replica {
             endKeepalives(dueAt: now)
             repeatKeepalives(now)
             sweepKeys(now)
+            // A snapshot may have become due while the last one was written.
+            if status.isSynchronized { snapshotIfDue() }
             beginReads(now)
         }
         settle(now)

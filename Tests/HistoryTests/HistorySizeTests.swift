@@ -1,5 +1,6 @@
 import Jute
 import Simulation
+import Synchronization
 import Testing
 import ZnodeTree
 
@@ -209,6 +210,24 @@ import ZnodeTree
         recorder.history.sync(through: recorder.last)
         #expect(recorder.history.floor == .zero)
         #expect(await recorder.read(after: .zero) == recorder.expected(after: .zero))
+    }
+
+    /// A snapshot waits for this sync, and the log grows until the snapshot is written.
+    @Test func `a sync does not wait for transactions that arrive meanwhile`() throws {
+        let (recorder, source) = (try Recorder(), try Recorder())
+        source.create("/n")
+        let results = (Int32(1)...100).map {
+            source.apply(.setData(path: "/n", data: [], version: $0))
+        }
+        let history = recorder.history
+        let waiting = Mutex(results.dropFirst())
+        recorder.disk.beforeWrite.withLock {
+            $0 = { waiting.withLock { $0.popFirst() }.map(history.applied) }
+        }
+        history.applied(results[0])
+        history.sync(through: results[0].zxid)
+        recorder.disk.beforeWrite.withLock { $0 = nil }
+        #expect(!waiting.withLock { $0.isEmpty })
     }
 
     @Test func `a loss is told`() throws {

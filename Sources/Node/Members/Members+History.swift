@@ -16,7 +16,7 @@ extension Members {
         var floor: Zxid
     }
 
-    /// The largest answer in bytes. A member ends a piece after 4 MiB, but the last record of the
+    /// The largest answer in bytes. A member ends a piece after 1 MiB, but the last record of the
     /// piece can be much longer.
     private static let longestPiece = 300 << 20
     /// After a failure, `completeHistory` usually does nothing for at most this many calls.

@@ -1,5 +1,5 @@
 package import Storage
-import Synchronization
+package import Synchronization
 
 /// A disk in memory. Like a real disk, it loses what was not synced when its power is cut.
 ///
@@ -8,6 +8,8 @@ import Synchronization
 /// keeps a random part of everything else: some pages, parts of pages, and some names.
 package final class MemoryDisk: Disk {
     private let state = Mutex(MemoryVolume())
+    /// Called before each write to a file, so that a test can do something in the meantime.
+    package let beforeWrite = Mutex<(@Sendable () -> Void)?>(nil)
 
     package init() {}
 
@@ -185,6 +187,7 @@ private final class MemoryFile: DiskFile {
     }
 
     func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(StorageError) {
+        disk.beforeWrite.withLock { $0 }?()
         let bytes = Array(bytes)
         try change(.write) { volume throws(StorageError) in
             try volume.write(bytes, at: offset, inode: inode, path: path)

@@ -43,8 +43,9 @@ extension ChangeHistory {
         }
     }
 
-    /// When a piece has at least this many bytes, it ends before the next record.
-    private static let pieceBytes = 4 << 20
+    /// When a piece has at least this many bytes, it ends before the next record. A piece must
+    /// arrive within the time limit of a request, also over a slow link.
+    private static let pieceBytes = 1 << 20
 
     private func piece(
         of file: any DiskFile, _ segment: HistorySegment, to end: Int, after place: HistoryPlace,

@@ -128,7 +128,9 @@ package final class ChangeHistory: Sendable {
         }
         // Transactions that arrive during the delay are written together. No request waits for this
         // write.
-        if mustWrite { writer.asyncAfter(deadline: .now() + Self.writeDelay) { self.write() } }
+        if mustWrite {
+            writer.asyncAfter(deadline: .now() + Self.writeDelay) { self.keepWriting() }
+        }
     }
 
     private static let writeDelay = DispatchTimeInterval.milliseconds(100)
@@ -202,51 +204,71 @@ package final class ChangeHistory: Sendable {
 
     // MARK: Writing, on the writer's queue
 
-    func write() {
-        while true {
-            let next = state.withLock { state -> Batch? in
-                if state.isClosed { return nil }
-                let batch = Batch(state)
-                state.restartsAt = nil
-                state.unreadable = []
-                if batch == nil { state.isWriterBusy = false }
-                return batch
-            }
-            guard let batch = next else { return }
-            do throws(StorageError) {
-                for segment in batch.unreadable { try files.drop(segment) }
-                var isWhole = false
-                if let zxid = batch.restartsAt {
-                    // If the history begins at zxid 0, no earlier transaction can be missing.
-                    isWhole =
-                        try files.restart(at: zxid, batch.restartCause) || zxid == .zero
-                    // The files have changed, so the remembered offset and content may be wrong.
-                    lastExport.withLock { $0 = nil }
-                    cache.withLock { $0 = nil }
-                }
-                try files.append(batch.transactions)
-                publish()
-                let (floor, hasHole) = (files.floor, files.hasHole)
-                state.withLock { state in
-                    state.hasFailed = false
-                    // During the write, a received state or a loss may have restarted the history.
-                    // If so, the written transactions do not belong to the new history.
-                    guard state.restartsAt == nil else { return }
-                    state.restartCause = .notWritten
-                    if isWhole, let floor {
-                        state.filesFloor = floor
-                        state.hasHole = hasHole
-                    }
-                    guard let last = batch.transactions.last else { return }
-                    state.written = max(state.written, last.zxid)
-                    state.unwritten -= batch.size
-                    trim(&state)
-                }
-                try purgeIfGrown()
-            } catch {
-                return writingFailed(error)
-            }
+    /// Writes, and plans the next write if more has arrived. Other work on the queue runs in between.
+    private func keepWriting() {
+        write()
+        let delay = state.withLock { state -> DispatchTimeInterval? in
+            if state.isClosed || state.isRetryDue { return nil }
+            state.isWriterBusy = state.window.last?.zxid ?? .zero > state.written
+            guard state.isWriterBusy else { return nil }
+            return state.unwritten.total > Batch.longest ? .seconds(0) : Self.writeDelay
         }
+        if let delay { writer.asyncAfter(deadline: .now() + delay) { self.keepWriting() } }
+    }
+
+    /// Writes the transactions that were applied before this call. It does not wait for later ones,
+    /// because they may never end.
+    func write() {
+        let last = state.withLock { $0.last }
+        do throws(StorageError) {
+            while let batch = takeBatch() {
+                try write(batch)
+                if state.withLock({ $0.written >= last && $0.restartsAt == nil }) { return }
+            }
+        } catch {
+            writingFailed(error)
+        }
+    }
+
+    private func takeBatch() -> Batch? {
+        state.withLock { state in
+            if state.isClosed { return nil }
+            let batch = Batch(state)
+            state.restartsAt = nil
+            state.unreadable = []
+            return batch
+        }
+    }
+
+    private func write(_ batch: Batch) throws(StorageError) {
+        for segment in batch.unreadable { try files.drop(segment) }
+        var isWhole = false
+        if let zxid = batch.restartsAt {
+            // If the history begins at zxid 0, no earlier transaction can be missing.
+            isWhole = try files.restart(at: zxid, batch.restartCause) || zxid == .zero
+            // The files have changed, so the remembered offset and content may be wrong.
+            lastExport.withLock { $0 = nil }
+            cache.withLock { $0 = nil }
+        }
+        try files.append(batch.transactions)
+        publish()
+        let (floor, hasHole) = (files.floor, files.hasHole)
+        state.withLock { state in
+            state.hasFailed = false
+            // During the write, a received state or a loss may have restarted the history. If so,
+            // the written transactions do not belong to the new history.
+            guard state.restartsAt == nil else { return }
+            state.restartCause = .notWritten
+            if isWhole, let floor {
+                state.filesFloor = floor
+                state.hasHole = hasHole
+            }
+            guard let last = batch.transactions.last else { return }
+            state.written = max(state.written, last.zxid)
+            state.unwritten -= batch.size
+            trim(&state)
+        }
+        try purgeIfGrown()
     }
 
     private struct Batch {
@@ -271,7 +293,7 @@ package final class ChangeHistory: Sendable {
             transactions = ArraySlice(state.window[start..<end])
         }
 
-        private static let longest = 8 << 20
+        static let longest = 8 << 20
     }
 
     /// Handles a failed write. The end of the file is unknown after such a write. So only the part
@@ -288,7 +310,7 @@ package final class ChangeHistory: Sendable {
         if isRetryDue { return }
         writer.asyncAfter(deadline: .now() + ChangeHistory.retryDelay) {
             self.state.withLock { $0.isRetryDue = false }
-            self.write()
+            self.keepWriting()
         }
     }
 

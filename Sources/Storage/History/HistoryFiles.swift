@@ -311,7 +311,7 @@ package final class HistoryFiles {
                 HistoryRecord.append(payload: part, to: &bytes)
                 if bytes.count >= HistoryFiles.writeBytes {
                     try write(bytes)
-                    bytes = []
+                    bytes.removeAll(keepingCapacity: true)
                 }
             }
             growing.content.withLock { _ = $0.add(transaction, at: offset) }
@@ -320,7 +320,8 @@ package final class HistoryFiles {
         try write(bytes)
     }
 
-    private static let writeBytes = 4 << 20
+    /// Small enough for the processor's cache.
+    private static let writeBytes = 64 << 10
 
     private func write(_ bytes: [UInt8]) throws(StorageError) {
         guard !bytes.isEmpty, let file else { return }

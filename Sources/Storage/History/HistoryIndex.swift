@@ -29,8 +29,14 @@ struct HistoryIndex: Sendable {
     mutating func add(_ part: HistoricTransaction, at offset: Int) -> RecordPlace {
         let place = RecordPlace(zxid: part.zxid, offset: offset)
         latestTime = max(latestTime ?? .min, part.time)
-        for key in HistoryKey.keys(of: part.changes) where places[key]?.last != place {
-            places[key, default: []].append(place)
+        func add(to list: inout [RecordPlace]) {
+            if list.last != place { list.append(place) }
+        }
+        for change in part.changes {
+            add(to: &places[HistoryKey(change.path), default: []])
+            if change.parent != nil, let parent = change.path.parent {
+                add(to: &places[HistoryKey(childrenOf: parent), default: []])
+            }
         }
         return place
     }

@@ -89,18 +89,6 @@ struct HistoryKey: Hashable, Comparable, Sendable {
         left.bytes.precede(right.bytes)
     }
 
-    /// The keys of these changes in the index.
-    static func keys(of changes: [Change]) -> Set<HistoryKey> {
-        var keys: Set<HistoryKey> = []
-        for change in changes {
-            keys.insert(HistoryKey(change.path))
-            if change.parent != nil, let parent = change.path.parent {
-                keys.insert(HistoryKey(childrenOf: parent))
-            }
-        }
-        return keys
-    }
-
     /// Finds the keys of a subject in a sorted list of keys, and skips ranges without such keys.
     struct Walk {
         private let subject: HistorySubject
