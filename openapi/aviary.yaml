@@ -856,7 +856,7 @@ paths:
           in: query
           description: |
             How many entries a page contains. The entries of one transaction are always on the same
-            page, so there may be more.
+            page, so there may be more. A page also ends after 8 MiB.
           schema: {type: integer, minimum: 1, maximum: 10000, default: 500}
         - name: cursor
           in: query
@@ -2961,6 +2961,11 @@ components:
         ephemerals:
           type: array
           items: {$ref: '#/components/schemas/Path'}
+        ephemeralsOmitted:
+          const: true
+          description: >-
+            Present if `ephemerals` is empty because the list of all sessions has reached its limit
+            of 16 MiB of paths. `GET /v1/sessions/{id}` always has them.
     Cursor:
       type: string
       description: >-

@@ -182,8 +182,10 @@ struct FourLetterWords {
         var lines = ["SessionTracker dump:", "Global Sessions(\(tree.sessionCount)):"]
         lines += tree.sessions.map { "\(text($0.id))\t\($0.timeoutMs)ms" }
         lines += ["ephemeral nodes dump:", "Sessions with Ephemerals (\(owners.count)):"]
+        var listing = EphemeralListing(of: tree)
         for owner in owners {
-            lines += ["\(text(owner)):"] + tree.ephemerals(of: owner).map { "\t\($0)" }
+            lines.append("\(text(owner)):")
+            lines += listing.paths(of: owner)?.map { "\t\($0)" } ?? ["\t(omitted)"]
         }
         lines.append("Connections dump:")
         return lines

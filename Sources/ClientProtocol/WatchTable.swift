@@ -74,6 +74,7 @@ struct WatchTable {
             connection.watchBytes += length + Self.entryBytes
         } else if new.isEmpty {
             watchers[path]?.remove(connection)
+            watchers[path]?.shrinkIfSparse()
             if watchers[path]?.isEmpty == true { watchers[path] = nil }
             connection.watchBytes -= length + Self.entryBytes
             connection.watches.shrinkIfSparse()
@@ -115,5 +116,11 @@ extension Dictionary {
         if capacity > 256 + 8 * count {
             self = Dictionary(uniqueKeysWithValues: map { ($0.key, $0.value) })
         }
+    }
+}
+
+extension Set {
+    fileprivate mutating func shrinkIfSparse() {
+        if capacity > 8 * (count + 1) { self = Set(Array(self)) }
     }
 }

@@ -13,7 +13,7 @@ extension Replica {
         var input = input
         if case .success(.closeSession) = input.operation {
             tracker.markClosing(input.session)
-            closings.append(input)
+            closings.append(input, ephemerals: weightOfEphemerals(of: input.session))
             proposeClosings(now)
             return true
         }
@@ -24,14 +24,16 @@ extension Replica {
     }
 
     func proposeClosings(_ now: Milliseconds) {
-        while let closing = closings.next(countingEphemerals: { session in
-            // An ephemeral with a long path counts several times, because it needs more memory.
-            served.read {
-                max($0.ephemeralCount(of: session), $0.ephemeralPathBytes(of: session) / 256)
-            }
-        }) {
+        while let closing = closings.next(countingEphemerals: weightOfEphemerals) {
             expectWork(closing: closing.session)
             _ = prepare(closing, now)
+        }
+    }
+
+    /// An ephemeral with a long path counts several times, because it needs more memory.
+    private func weightOfEphemerals(of session: SessionID) -> Int {
+        served.read {
+            max($0.ephemeralCount(of: session), $0.ephemeralPathBytes(of: session) / 256)
         }
     }
 

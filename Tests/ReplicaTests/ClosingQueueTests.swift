@@ -13,13 +13,14 @@ import ZnodeTree
         return sessions
     }
 
-    private func queue(_ count: Int64) -> ClosingQueue {
+    private func queue(_ count: Int64, sizes: [Int]? = nil) -> ClosingQueue {
         var queue = ClosingQueue(ephemeralsAtOnce: 10)
         for session in 0..<count {
             queue.append(
                 RequestPreparer.Input(
                     session: SessionID(rawValue: session), cxid: 1, identities: [],
-                    operation: .success(.closeSession)))
+                    operation: .success(.closeSession)),
+                ephemerals: sizes?[Int(session)] ?? 0)
         }
         return queue
     }
@@ -41,6 +42,12 @@ import ZnodeTree
         #expect(closed(&queue, ephemerals) == [1])
         queue.refill()
         #expect(closed(&queue, ephemerals) == [2, 3])
+    }
+
+    @Test func `a small session does not wait for large ones that ended earlier`() {
+        let ephemerals = [900, 800, 1, 700, 1]
+        var queue = queue(5, sizes: ephemerals)
+        #expect(closed(&queue, ephemerals) == [2, 4, 3])
     }
 
     @Test func `unused capacity is not saved for later`() {

@@ -87,8 +87,9 @@ function sessionTable(sessions) {
   const ofClients = sessions.filter(session => !isOfNode(session)).sort((a, b) => b.ephemerals.length - a.ephemerals.length)
   if (!ofClients.length) return empty('No client has a session.')
   return [
-    table(['Session', 'Timeout', 'Ephemerals'], ofClients.slice(0, mostSessions).map(({ id, timeoutMs, ephemerals }) => row(
-      id, h('code', id), duration(timeoutMs), [ephemerals.slice(0, 5).map(link), more(ephemerals.length - 5)]))),
+    table(['Session', 'Timeout', 'Ephemerals'], ofClients.slice(0, mostSessions).map(({ id, timeoutMs, ephemerals, ephemeralsOmitted }) => row(
+      id, h('code', id), duration(timeoutMs),
+      ephemeralsOmitted ? 'too long to list' : [ephemerals.slice(0, 5).map(link), more(ephemerals.length - 5)]))),
     more(ofClients.length - mostSessions),
   ]
 }

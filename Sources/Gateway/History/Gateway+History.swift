@@ -14,6 +14,9 @@ private struct HistoryPage: Sendable {
     /// last page.
     var next: Zxid?
 
+    /// A page also ends at this size, because one path can take megabytes.
+    static let mostBytes = 8 << 20
+
     /// Reads one page.
     ///
     /// - Parameters:
@@ -31,7 +34,7 @@ private struct HistoryPage: Sendable {
         var page = HistoryPage()
         var last: Zxid?
         try reader.forEachBackward(subject, after: after, through: through) { transaction in
-            if page.count >= limit {
+            if page.count >= limit || page.lines.bytes.count >= mostBytes {
                 page.next = last
                 return false
             }

@@ -161,6 +161,7 @@ struct Entry: Sendable {
         let write = Write.put(
             path.appending(own.name), data: request.data ?? own.data ?? [],
             .version(own.stat.version), nil)
+        let own = own.withoutData
         var caller = caller
         caller.learnsLate = { if case .committed = $0 { withdraw(own.name) } }
         gateway.node.submit(write, caller, timeout: call.timeLeft) { outcome in
@@ -334,6 +335,7 @@ struct Entry: Sendable {
     // MARK: Waiting for its turn
 
     private func wait(_ own: Contention.Contender) throws(Problem) -> HTTPResponse? {
+        let own = own.withoutData
         let entry = path.appending(own.name)
         // Gives up the place in the queue if the client does not receive the answer.
         let dequeue: @Sendable () -> Void = { withdraw(own.name) }

@@ -159,6 +159,8 @@ struct Contention: Sendable {
         /// The transaction that created the entry. Later contenders have a higher zxid, so other
         /// systems can use this zxid as a fencing token.
         var czxid: Zxid { stat.czxid }
+        /// For a request that waits. A ZooKeeper client may have given the entry a large value.
+        var withoutData: Contender { Contender(name: name, isShared: isShared, stat: stat) }
     }
 
     /// The contenders in the order of the queue, with the holders first. At most 10,000.

@@ -97,7 +97,7 @@ extension Gateway {
                 let tree = self.node.served.view()
                 guard let timeout = tree.timeout(of: id) else { throw self.sessionOver(id) }
                 return self.json(call, zxid: tree.lastApplied) { json in
-                    json.session(id, timeout, in: tree)
+                    json.session(id, timeout, tree.ephemerals(of: id))
                 }
             }
         }
@@ -108,9 +108,10 @@ extension Gateway {
     func listSessions(_ call: Call) throws(Problem) -> HTTPResponse? {
         try answer(call, aside: true) { () throws(Problem) in
             let tree = self.node.served.view()
+            var listing = EphemeralListing(of: tree)
             return self.json(call, zxid: tree.lastApplied, reserving: 4_096) { json in
                 json.objects("sessions", tree.sessions) { json, session in
-                    json.session(session.id, session.timeoutMs, in: tree)
+                    json.session(session.id, session.timeoutMs, listing.paths(of: session.id))
                 }
             }
         }
@@ -148,10 +149,13 @@ extension Gateway {
 
 extension JSONWriter {
     /// Writes the JSON members of a session, including its ephemerals.
-    fileprivate mutating func session(_ id: SessionID, _ timeoutMs: Int32, in tree: DataTree) {
+    fileprivate mutating func session(
+        _ id: SessionID, _ timeoutMs: Int32, _ ephemerals: [ZnodePath]?
+    ) {
         member("id", id)
         member("timeoutMs", timeoutMs)
-        member("ephemerals", tree.ephemerals(of: id))
+        member("ephemerals", ephemerals ?? [])
+        if ephemerals == nil { member("ephemeralsOmitted", true) }
     }
 }
 

@@ -41,7 +41,10 @@ extension RequestPreparer {
                 path.appendSequence(number)
             }
             if number - first > RequestPreparer.longestSearch {
-                if takenNumbers.count >= RequestPreparer.mostTakenNumbers { takenNumbers = [:] }
+                let bytes = takenNumbers.keys.reduce(0) { $0 + $1.bytes.count }
+                if takenNumbers.count >= RequestPreparer.mostTakenNumbers || bytes > 4 << 20 {
+                    takenNumbers = [:]
+                }
                 takenNumbers[operation.path] = (below: number, parent: parent.stat.czxid)
                 countSlowWork(steps: Int(number - first), perMillisecond: 1_500)
             }

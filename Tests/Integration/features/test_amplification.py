@@ -117,6 +117,32 @@ def test_waiting_clients_do_not_each_keep_a_copy_of_a_long_path(node, accept):
     assert node.process.peak_memory_bytes() - before < 450 * MIB
 
 
+def test_the_list_of_sessions_has_a_limit_in_bytes(node):
+    long = "/" + "n" * 1_000_000
+    create(node, long)
+    paths = [f"{long}/{number}" for number in range(20)] + ["/short"]
+    for path in paths:
+        session = node.http.post("/v1/sessions", {"timeout": "300s"}).expect(201).json
+        body = {"operations": [{"op": "create", "path": path, "mode": "ephemeral"}]}
+        node.http.post("/v1/transactions", body, Aviary_Session=session["token"]).expect(200)
+    sessions = node.http.get("/v1/sessions").expect(200).json["sessions"]
+    omitted = [session["id"] for session in sessions if session.get("ephemeralsOmitted")]
+    assert len(omitted) == 4 and ["/short"] in [session["ephemerals"] for session in sessions]
+    assert node.http.get(f"/v1/sessions/{omitted[0]}").expect(200).json["ephemerals"][0] in paths
+
+
+def test_a_page_of_the_history_has_a_limit_in_bytes(node):
+    long = "/h/" + "n" * 1_000_000
+    create(node, "/h", long)
+    for _ in range(10):
+        change = {"op": "set", "path": long, "text": ""}
+        node.http.post("/v1/transactions", {"operations": [change]}).expect(200)
+    target = "/v1/history?path=/h&scope=children"
+    first = node.http.get(target).expect(200).json
+    second = node.http.get(f"{target}&cursor={first['next']}").expect(200).json
+    assert [len(page["transactions"]) for page in (first, second)] == [9, 2]
+
+
 def test_a_page_of_earlier_children_has_a_limit_in_bytes(node):
     node.http.put(znode("/p")).expect(201)
     for number in range(30):

@@ -347,6 +347,34 @@ class TestLimits:
         assert _resident_bytes(node) - before < 30 << 20
         assert all(len(client.reply().body[0]) == 1_000_000 for _ in range(500))
 
+    def test_a_reply_that_is_nearly_read_needs_only_the_memory_of_its_rest(self, make_served):
+        node = make_served(ALONE)[1]
+        node.connect().create("/large", bytes(1_000_000))
+        before, clients = _resident_bytes(node), [node.connect() for _ in range(20)]
+        for client in clients:
+            client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
+            client.send(MULTI_READ, *multi(*[(GET_DATA, "/large", False)] * 16))
+            assert len(client.socket.makefile("rb").read(10_000_000)) == 10_000_000
+        eventually(lambda: _resident_bytes(node) - before < 20 * 8_000_000, "the rest is freed", 20)
+
+    def test_waiters_for_a_lock_keep_no_copy_of_their_entrys_value(self, make_served):
+        node = make_served(ALONE)[1]
+        for _ in ("holder", "waiter"):
+            token = node.http.post("/v1/sessions", {"timeout": "300s"}).expect(201).json["token"]
+            entry = "/l/" + node.http.post("/v1/locks/l", Aviary_Session=token).json["token"]
+        request = (
+            f"POST /v1/locks/l?wait=60s HTTP/1.1\r\nHost: localhost\r\nAviary-Session: {token}\r\n"
+            'Content-Length: 12\r\n\r\n{"value":""}'
+        )
+        client, before = node.connect(), _resident_bytes(node)
+        with contextlib.ExitStack() as stack:
+            for _ in range(400):
+                client.ok(SET_DATA, entry, bytes(1_000_000), -1)
+                waiter = stack.enter_context(socket.create_connection(("127.0.0.1", node.seat.http)))
+                waiter.sendall(request.encode())
+                eventually(lambda: not client.ok(EXISTS, entry, False).data_length, "it has joined")
+            assert _resident_bytes(node) - before < 300_000_000
+
     def test_closed_connections_that_read_nothing_keep_few_descriptors(self, make_served):
         node = make_served(ALONE)[1]
         client = node.connect()
