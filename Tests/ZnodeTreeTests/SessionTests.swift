@@ -23,6 +23,22 @@ import ZnodeTree
         #expect(leader.tree.ephemeralCount == 1)
     }
 
+    @Test func `a session is closed although its paths do not fit into a record`() {
+        var leader = Leader()
+        for number in 1...3 {
+            let path = ZnodePath(
+                bytes: Array("/\(number)".utf8) + repeatElement(0x61, count: 900_000))
+            let create = CreateTxn(
+                path: path, data: [], acl: ACL.open,
+                mode: .ordinary(ephemeral: true, create2: true),
+                parentCVersion: -1)
+            leader.tree.applyAsIs(.create(create), &leader.zxid)
+        }
+        leader = Leader(tree: leader.tree)
+        #expect(leader.perform(.closeSession).changes.count == 3)
+        #expect(leader.tree.ephemeralCount == 0 && leader.tree.timeout(of: Leader.session) == nil)
+    }
+
     @Test func `pending creates are closed too, pending deletes are not`() {
         var leader = Leader()
         leader.create("/applied", mode: .ephemeral)
