@@ -28,6 +28,16 @@ import Testing
         #expect(directory.room?.isLow == false)
     }
 
+    @Test func `the members are saved on a full disk`() throws {
+        let member = member()
+        let directory = try member.open()
+        member.disk.freeBytes = 0
+        let members = SavedMembers(committed: Array("version=100000002".utf8), own: "a:1:2")
+        try directory.save(members)
+        #expect(
+            try SavedMembers(in: member.configuration.dataDirectory, on: member.disk) == members)
+    }
+
     @Test func `another configuration gives it another size`() throws {
         let member = member()
         try member.open().close()

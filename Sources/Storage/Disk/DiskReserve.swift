@@ -5,7 +5,7 @@ import Synchronization
 package final class DiskReserve: Sendable {
     /// The configured size.
     let leastBytes: Int
-    /// The folder whose files may use the reserve.
+    /// The folder of the reserve's file; see `serves`.
     let folder: String
 
     /// The size of the file now. Can be read without waiting for the lock of `file`.
@@ -88,6 +88,12 @@ package final class DiskReserve: Sendable {
         }
     }
 
+    /// Whether a file may use the reserve: it is in `folder`, or beside it like `aviary.members`.
+    func serves(_ path: String) -> Bool {
+        path.hasPrefix(folder + "/")
+            || path.split(separator: "/").dropLast() == folder.split(separator: "/").dropLast()
+    }
+
     /// Releases disk space.
     ///
     /// - Parameter bytes: How much is needed. At least 128 KiB are released, so that `release` is
@@ -138,7 +144,7 @@ final class ReservedDisk: Disk {
                 return try operation()
             } catch {
                 guard error.isLackOfSpace,
-                    let reserve = reserves.first(where: { path.hasPrefix($0.folder + "/") }),
+                    let reserve = reserves.first(where: { $0.serves(path) }),
                     try reserve.release(bytes)
                 else { throw error }
             }
