@@ -73,6 +73,16 @@ extension Memberships {
     }
 }
 
+extension NodeSettings {
+    /// For a node without lines `server.N`, which cannot start without `aviary.members`: its members
+    /// with the version 0, so that those of any leader replace them.
+    var firstMembers: SavedMembers? {
+        var members = membership
+        members.version = .zero
+        return own.map { SavedMembers(committed: members.text, own: $0.addresses) }
+    }
+}
+
 extension DataDirectory {
     /// Performs the effect `saveMembers`. `hasLines` says whether the node's configuration has
     /// lines `server.N`.

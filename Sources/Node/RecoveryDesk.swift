@@ -31,6 +31,8 @@ package final class RecoveryDesk: Sendable {
     private let directory: DataDirectory
     private let disk: any Disk
     private let dataDirectory: String
+    /// See `NodeSettings.firstMembers`.
+    private let firstMembers: SavedMembers?
     private let logger: Logger
     private let queue = DispatchQueue(label: "aviary.recovery", qos: .utility)
     private let current = Mutex<RecoveryReport?>(nil)
@@ -39,11 +41,13 @@ package final class RecoveryDesk: Sendable {
     private let announced = Mutex<String?>(nil)
 
     package init(
-        _ directory: DataDirectory, dataDirectory: String, on disk: any Disk, logger: Logger
+        _ directory: DataDirectory, dataDirectory: String, firstMembers: SavedMembers? = nil,
+        on disk: any Disk, logger: Logger
     ) {
         self.logger = logger
         self.directory = directory
         self.dataDirectory = dataDirectory
+        self.firstMembers = firstMembers
         self.disk = disk
     }
 
@@ -106,7 +110,7 @@ package final class RecoveryDesk: Sendable {
         if isRebuildOrdered.withLock({ exchange(&$0, with: true) }) { return false }
         do throws(StorageError) {
             try audit("take the quorum's state: \(reason)")
-            try directory.orderRebuild(keepingPromises: keepsPromises)
+            try directory.orderRebuild(keepingPromises: keepsPromises, firstMembers: firstMembers)
         } catch {
             isRebuildOrdered.withLock { $0 = false }
             throw error

@@ -140,6 +140,11 @@ package final class ElectionTransport {
         dial(peer)
     }
 
+    /// Closes the open connections. The peers can open new ones.
+    package func disconnect() {
+        for peer in links.keys { drop(peer) }
+    }
+
     /// Closes every socket and removes the callbacks. The transport cannot be started again.
     package func stop() {
         eventLoop.preconditionInEventLoop()

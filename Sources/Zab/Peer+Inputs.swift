@@ -115,6 +115,8 @@ extension Peer {
             // while it looks for a leader. If servers answered every message, they would also
             // answer each other's answers, forever.
             if notification.state == .looking { answer(sender) }
+            // A new member may have the number of a removed voter.
+            if [nil, state.ensembleID].contains(notification.ensemble) { forgetStranger(sender) }
             // A restored server may not know the leader of the ensemble that it claims to replace.
             if let name = notification.ensemble, isLooking, isLiveOriginal(notification) {
                 hold(.otherEnsemble(name))

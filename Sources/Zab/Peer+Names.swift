@@ -29,10 +29,7 @@ extension Peer {
     mutating func belongs(_ notification: Notification, from sender: PeerID) -> Bool {
         if let name = notification.ensemble { confirm(name) }
         guard let name = notification.ensemble, name != state.ensembleID else {
-            let wasStranger = state.strangers.removeValue(forKey: sender) != nil
-            if wasStranger, state.strangers.isEmpty, case .otherEnsemble? = status.hold {
-                state.perform(.restart(reason: "no server has the data of another ensemble now"))
-            }
+            forgetStranger(sender)
             // Perhaps the sender has no name yet, and votes for a server of another ensemble. Such
             // a vote does not count.
             return state.strangers[notification.leader] == nil
@@ -71,6 +68,14 @@ extension Peer {
             : state.ensemble.quorum.isQuorum(others)
         if isOutnumbered || notification.replaced.contains(own) { hold(.otherEnsemble(name)) }
         return false
+    }
+
+    /// Called when a server shows that it has no data of another ensemble.
+    mutating func forgetStranger(_ server: PeerID) {
+        let wasStranger = state.strangers.removeValue(forKey: server) != nil
+        if wasStranger, state.strangers.isEmpty, case .otherEnsemble? = status.hold {
+            state.perform(.restart(reason: "no server has the data of another ensemble now"))
+        }
     }
 
     /// Whether the sender leads an ensemble that this server's unused, restored data replace.

@@ -121,16 +121,22 @@ package struct Peer: Sendable {
             Status(
                 role: .looking, phase: .election, leader: nil, epoch: state.currentEpoch,
                 hold: hold)
-        case .following(let learner):
-            Status(
-                role: hasVote ? .following : .observing, phase: learner.statusPhase,
-                leader: learner.leader, epoch: learner.epoch ?? state.acceptedEpoch,
-                synchronizedBy: learner.synchronizedBy, isLedByAviary: learner.isLedByAviary)
-        case .leading(let leader):
-            Status(
-                role: .leading, phase: leader.statusPhase, leader: state.id,
-                epoch: leader.epoch ?? state.acceptedEpoch, isLedByAviary: true)
+        case .following(let learner): status(of: learner)
+        case .leading(let leader): status(of: leader)
         }
+    }
+
+    private func status(of learner: Learner) -> Status {
+        Status(
+            role: hasVote ? .following : .observing, phase: learner.statusPhase,
+            leader: learner.leader, epoch: learner.epoch ?? state.acceptedEpoch,
+            synchronizedBy: learner.synchronizedBy, isLedByAviary: learner.isLedByAviary)
+    }
+
+    private func status(of leader: Leader) -> Status {
+        Status(
+            role: .leading, phase: leader.statusPhase, leader: state.id,
+            epoch: leader.epoch ?? state.acceptedEpoch, isLedByAviary: true)
     }
 
     /// Whether this server is a voter of the committed members.
@@ -176,6 +182,7 @@ package struct Peer: Sendable {
         role = .draining
         state.undecidedSince = state.isQuorumLooking ? state.undecidedSince ?? state.now : nil
         election.standings = state.standings
+        election.unknownToZooKeeper = state.votersUnknownToZooKeeper
         election.restored = Set(
             election.standings.filter {
                 state.isUntriedRestoration(Bound(epoch: $1.epoch, zxid: $1.zxid))
@@ -203,8 +210,8 @@ package struct Peer: Sendable {
         do throws(RoleEnded) {
             try step(&learner, &state)
             if case .broadcast(let epoch) = learner.phase { settledVote?.peerEpoch = epoch }
+            report(status(of: learner))
             role = .following(learner)
-            report()
         } catch {
             learner.leave(&state)
             // Perhaps the leader has crashed. So this server forgets the leader's earlier messages.
@@ -234,8 +241,8 @@ package struct Peer: Sendable {
             // followers. If the votes differed, a server that joins would never see that a quorum
             // agrees (ZOOKEEPER-1732).
             if case .broadcast(let epoch) = leader.phase { settledVote?.peerEpoch = epoch }
+            report(status(of: leader))
             role = .leading(leader)
-            report()
         } catch {
             leader.leave(&state)
             if leader.isEstablished { state.leaderlessSince = state.now }
@@ -247,9 +254,10 @@ package struct Peer: Sendable {
         }
     }
 
-    private mutating func report() {
+    private mutating func report() { report(status) }
+
+    private mutating func report(_ status: Status) {
         checkInvariants()
-        let status = status
         if status.isSynchronized { state.hasBeenInLine = true }
         guard status != reported else { return }
         reported = status

@@ -39,6 +39,37 @@ private func change(to members: Membership) -> Proposal {
         #expect(known?.committed == new)
     }
 
+    @Test(arguments: [(PeerID(1), PeerID(2)), (4, 4)])
+    func `a new voter is not elected if a ZooKeeper server does not know it`(
+        voteOfZooKeeper: PeerID, winner: PeerID
+    ) throws {
+        let end = zxid(1, 1)
+        var server = PeerHarness(
+            id: 2, log: [change(to: try members([1, 2, 3, 4], version: end))], accepted: 1,
+            current: 1, members: try members([1, 2, 3]))
+        let standing = Notification.Standing(epoch: 1, zxid: end, canLead: true, reachable: [2, 4])
+        // The vote is from an earlier round, so it does not end this one.
+        server.hear(.looking, for: voteOfZooKeeper, epoch: 1, round: 0, from: 1)
+        var votes: [Notification] = []
+        for _ in 1...20 {
+            server.hear(.looking, for: 4, at: end, epoch: 1, from: 4, standing: standing)
+            votes += server.pass(500).notifications(to: 1)
+        }
+        #expect(votes.last?.leader == winner)
+    }
+
+    @Test mutating func `a new member may have the number of one with foreign data`() throws {
+        server.step { peer, _ in peer.know(7) }
+        server.hear(.looking, for: 3, from: 3, 8)
+        #expect(server.peer.state.strangers == [3: 8])
+        let remaining = try members([1, 2], version: zxid(1, 1))
+        server.step { peer, _ in peer.know(committed: remaining) }
+        server.hear(.looking, for: 3, from: 3, 8)
+        #expect(server.peer.state.strangers == [3: 8])
+        server.hear(.looking, for: 3, from: 3)
+        #expect(server.peer.state.strangers.isEmpty)
+    }
+
     @Test mutating func `UPTODATE does not commit what a ZooKeeper leader has only proposed`()
         throws
     {

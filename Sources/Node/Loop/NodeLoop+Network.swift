@@ -410,6 +410,9 @@ extension NodeLoop: ReplicaEnvironment {
         }
         if let hold = status.hold {
             logger.critical("held: \(hold.explanation)")
+            // Another machine may have this node's number now, and needs the place of these
+            // connections.
+            if case .otherEnsemble = hold { election?.disconnect() }
             if let history = replica?.peer.state.history {
                 desk.report(hold, through: history.knownCommitted)
             }

@@ -108,7 +108,8 @@ final class NodeLoop {
             directory: opened.directory, log: log, epochs: opened.epochs, history: history,
             retention: retention, logger: logger)
         let desk = RecoveryDesk(
-            opened.directory, dataDirectory: directory.dataDirectory, on: disk, logger: logger)
+            opened.directory, dataDirectory: directory.dataDirectory,
+            firstMembers: settings.firstMembers, on: disk, logger: logger)
         self.desk = desk
         digests = DigestLog(exactAfter: opened.exactAfter)
         initialHold = opened.hold
@@ -364,7 +365,8 @@ final class NodeLoop {
                 learners: hasLeft ? [] : peer.learners,
                 connected: hasLeft ? [] : election?.connectedPeers ?? [],
                 heardAt: heardAt(now, replica), silentLeaders: silentLeaders,
-                strangers: peer.state.strangers.keys.sorted(),
+                strangers: peer.state.ensemble.sortedVoters.filter(
+                    peer.state.strangers.keys.contains),
                 leaderlessFor: leaderlessSince.map { .milliseconds(now - $0) },
                 receivedBytes: replica.receivedBytes, integrity: peer.state.integrity,
                 pendingWrites: replica.pendingCount, parkedWrites: replica.parkedCount,

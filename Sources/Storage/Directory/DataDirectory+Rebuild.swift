@@ -7,11 +7,17 @@ extension DataDirectory {
     /// Saves the order to replace the data with the quorum's state. The next start carries it out.
     /// Durable on return.
     ///
-    /// - Parameter keepsPromises: Whether to keep the epochs and the members. False if the data
-    ///   belong to another ensemble.
+    /// - Parameters:
+    ///   - keepsPromises: Whether to keep the epochs and the members. False if the data belong to
+    ///     another ensemble.
+    ///   - firstMembers: What replaces the saved members if they are not kept.
     /// - Throws: `.disk`.
-    package func orderRebuild(keepingPromises keepsPromises: Bool) throws(StorageError) {
-        if !keepsPromises { try removeMembers() }
+    package func orderRebuild(
+        keepingPromises keepsPromises: Bool, firstMembers: SavedMembers? = nil
+    ) throws(StorageError) {
+        if !keepsPromises {
+            if let firstMembers { try save(firstMembers) } else { try removeMembers() }
+        }
         try order(keepsPromises ? "quorum" : "quorum-without-promises")
     }
 

@@ -55,6 +55,8 @@ struct Election: Sendable {
     var standings: [PeerID: Notification.Standing] = [:]
     /// The voters in `standings` that have restored data which no leader has used yet.
     var restored: Set<PeerID> = []
+    /// See `PeerState.votersUnknownToZooKeeper`.
+    var unknownToZooKeeper: Set<PeerID> = []
     /// If the election is not decided by this time, some voters probably cannot reach each other.
     /// From then on, this server looks for a candidate that a quorum can reach.
     private let patienceEnds: Milliseconds
@@ -195,7 +197,7 @@ struct Election: Sendable {
     /// asks the voters to prefer others.
     private mutating func choose(among votes: [Vote], _ now: Milliseconds) {
         let isPaused = (votes + [proposal]).contains { standings[$0.leader]?.canLead == false }
-        if now >= patienceEnds || isPaused, let vote = bestReachableCandidate,
+        if now >= patienceEnds || isPaused, let vote = bestReachableCandidate ?? bestKnownCandidate,
             initialVote.zxid != .untrusted || mayBeSupported(vote)
         {
             if proposal != vote { propose(vote) }
@@ -234,6 +236,19 @@ struct Election: Sendable {
             }
         }
         return best
+    }
+
+    /// If a ZooKeeper server ignores some candidates: the best other one, unless a voter is ahead of
+    /// it.
+    private var bestKnownCandidate: Vote? {
+        guard !unknownToZooKeeper.isEmpty else { return nil }
+        let candidates = standings.filter { candidate, its in
+            its.canLead && !unknownToZooKeeper.contains(candidate)
+                && quorum.weight(of: candidate) != 0
+                && standings.values.allSatisfy { ($0.epoch, $0.zxid) <= (its.epoch, its.zxid) }
+        }
+        return candidates.max { $0.key < $1.key }
+            .map { Vote(leader: $0.key, zxid: $0.value.zxid, peerEpoch: $0.value.epoch) }
     }
 
     /// Whether two voters receive each other's messages. A link may work in one direction only.

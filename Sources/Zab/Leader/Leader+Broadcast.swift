@@ -114,15 +114,7 @@ extension Leader {
     /// Commits everything that a quorum has on disk, in zxid order.
     mutating func commit(_ state: inout PeerState) {
         guard isEstablished, state.history.hasUncommitted else { return }
-        var acknowledged = [state.id: state.history.durable]
-        for follower in followers.values where !follower.observes && follower.countsForCommit {
-            if let id = follower.id { acknowledged[id] = follower.acknowledged }
-        }
-        let candidates = Set(acknowledged.values).sorted(by: >)
-        let limit = candidates.first { zxid in
-            state.ensemble.quorum.isQuorum(Set(acknowledged.filter { $0.value >= zxid }.keys))
-        }
-        guard let limit else { return }
+        guard let limit = lastAcknowledgedByQuorum(state) else { return }
         while let next = state.history.firstUncommitted, next.zxid <= limit {
             guard let designated = designatedLeader(after: next.zxid, state) else { return }
             sendCommit(of: next, naming: designated, &state)
@@ -134,6 +126,21 @@ extension Leader {
             // The later transactions need only a quorum of the new members.
             return commit(&state)
         }
+    }
+
+    private func lastAcknowledgedByQuorum(_ state: PeerState) -> Zxid? {
+        var acknowledged = [(id: state.id, zxid: state.history.durable)]
+        acknowledged.reserveCapacity(followers.count + 1)
+        for follower in followers.values where !follower.observes && follower.countsForCommit {
+            if let id = follower.id { acknowledged.append((id, follower.acknowledged)) }
+        }
+        acknowledged.sort { $0.zxid > $1.zxid }
+        var servers: Set<PeerID> = []
+        for (id, zxid) in acknowledged {
+            servers.insert(id)
+            if state.ensemble.quorum.isQuorum(servers) { return zxid }
+        }
+        return nil
     }
 
     /// - Parameters:

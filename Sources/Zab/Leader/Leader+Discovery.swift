@@ -20,7 +20,10 @@ extension Leader {
         if let id = info.id, state.strangers[id] != nil {
             return close(connection, "it has the data of another ensemble", &state)
         }
-        guard info.configVersion <= state.memberships?.newest.version.rawValue ?? 0 else {
+        let version = state.memberships?.newest.version ?? state.ensemble.fileVersion
+        // ZooKeeper sets a version with the counter 0 as soon as it has `reconfigEnabled`.
+        let isUnchanged = state.memberships == nil && Zxid(rawValue: info.configVersion).beginsEpoch
+        guard info.configVersion <= version.rawValue || isUnchanged else {
             return close(connection, "its configuration is newer", &state)
         }
         let accepted = packet.zxid.epoch

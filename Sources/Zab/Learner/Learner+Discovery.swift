@@ -53,6 +53,11 @@ extension Learner {
     mutating func chooseSynchronization(
         _ packet: QuorumPacket, _ epoch: Epoch, _ state: inout PeerState
     ) throws(RoleEnded) {
+        if isAhead(of: packet, epoch, state) {
+            let limit = awaitsLeaderUntil ?? state.now + state.timing.initPeriod
+            awaitsLeaderUntil = limit
+            if state.now < limit { return connectAgain(after: state.timing.tickTime / 2, &state) }
+        }
         if state.integrity == .trusted, state.isUntriedRestoration(state.end),
             packet.zxid > state.history.lastLogged
         {
@@ -105,6 +110,15 @@ extension Learner {
         }
     }
 
+    /// Whether a ZooKeeper leader offers a state without transactions that it has committed in its
+    /// own epoch. Such a leader sends COMMIT before it applies a transaction, and a busy one applies
+    /// it seconds later. If it does not catch up, it has lost its data and uses the epoch again.
+    private func isAhead(of packet: QuorumPacket, _ epoch: Epoch, _ state: PeerState) -> Bool {
+        let committed = state.history.knownCommitted
+        return !isLedByAviary && [.trunc, .snap].contains(packet.kind)
+            && committed.epoch == epoch && packet.zxid < committed
+    }
+
     /// Excludes this server if it would lose too many committed transactions by following the
     /// leader.
     ///
@@ -152,11 +166,15 @@ extension Learner {
     ) throws(RoleEnded) {
         guard !asksForSnapshot, !hasSnapshot else { throw RoleEnded(reason) }
         state.needsSnapshot = true
+        connectAgain(after: state.timing.leaderConnectDelay, &state)
+    }
+
+    private mutating func connectAgain(after pause: Milliseconds, _ state: inout PeerState) {
         state.perform(.disconnectFromLeader)
         waiting = []
         synchronizedBy = nil
         connectUntil = state.now + state.timing.leaderConnectPeriod
         deadline = state.now + state.timing.initPeriod
-        phase = .connecting(retryAt: state.now + state.timing.leaderConnectDelay)
+        phase = .connecting(retryAt: state.now + pause)
     }
 }

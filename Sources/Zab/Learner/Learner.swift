@@ -61,6 +61,8 @@ struct Learner: Sendable {
     /// Why this server cannot follow the leader. The role ends at `deadline`.
     var refusal: RoleEnded?
     var connectUntil: Milliseconds
+    /// How long this server waits for a ZooKeeper leader that has not applied its own commits.
+    var awaitsLeaderUntil: Milliseconds?
     var monitor: Monitor?
 
     init(leader: PeerID, state: inout PeerState) {

@@ -88,10 +88,14 @@ package struct Ensemble: Equatable, Sendable {
     ///
     /// - Source: docs/internals/quorum-protocol.md, "Configuration text".
     package var configText: [UInt8]
+    /// For static members: the version in the name of their `dynamicConfigFile`, from a time when
+    /// they could change. ZooKeeper servers with this file still tell this version to their leader.
+    var fileVersion: Zxid
 
-    package init(quorum: QuorumVerifier, configText: [UInt8] = []) {
+    package init(quorum: QuorumVerifier, configText: [UInt8] = [], fileVersion: Zxid = .zero) {
         self.quorum = quorum
         self.configText = configText
+        self.fileVersion = fileVersion
     }
 
     package var voters: Set<PeerID> { quorum.voters }

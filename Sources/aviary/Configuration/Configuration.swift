@@ -22,6 +22,8 @@ struct Configuration: Sendable {
     var timing = Timing()
     var sessions = Sessions()
     var members = Membership()
+    /// If the members are static: the version in the name of their `dynamicConfigFile`.
+    var fileVersion = Zxid.zero
     /// For a node without lines `server.N`: where it has listened so far. Another machine may have
     /// its number now, so this does not come from the saved members.
     var savedLine: Server?

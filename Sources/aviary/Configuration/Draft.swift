@@ -110,7 +110,12 @@ extension Draft {
             let used = text.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("#") }
             try readLines(Array(used.joined(separator: "\n").utf8), from: path)
             // Static members always have the version 0.
-            if !configuration.ensemble.allowsChanges { lines.version = .zero }
+            if !configuration.ensemble.allowsChanges {
+                lines.version = .zero
+                // ZooKeeper reads the version from a name such as `zoo.cfg.dynamic.100000000`.
+                let suffix = path.split(separator: ".").last.flatMap { Int64($0, radix: 16) }
+                configuration.fileVersion = Zxid(rawValue: max(0, suffix ?? 0))
+            }
         }
         let saved: SavedMembers?
         do throws(StorageError) {

@@ -30,7 +30,7 @@ extension NodeSettings {
             ensemble: Ensemble(
                 quorum: members.isEmpty
                     ? .majority(voters: [configuration.myID]) : configuration.members.quorum,
-                configText: configuration.members.text),
+                configText: configuration.members.text, fileVersion: configuration.fileVersion),
             directory: DataDirectory.Configuration(
                 dataDirectory: configuration.dataDirectory,
                 logDirectory: configuration.separateLogDirectory))

@@ -1,5 +1,6 @@
 """The members and the leader change while the ensemble runs (docs/members.md)."""
 
+import contextlib
 import json
 import shutil
 import socket
@@ -353,6 +354,28 @@ class TestRestarts:
         leader.start().wait_ready()
         ensemble[1].wait_ready().http.get(znode("/kept")).expect(200)
 
+    def test_a_joined_member_starts_although_it_died_during_a_repair(self, three, make_ensemble):
+        other = make_ensemble(["aviary"] * 4).wait_sessions()
+        other.stop()
+        member = join(newcomer(three, 4), three[1])
+        member.stop()
+        shutil.rmtree(member.data / "version-2")
+        shutil.copytree(other[4].data / "version-2", member.data / "version-2")
+        member.start()
+
+        def report():
+            with contextlib.suppress(OSError), member.client() as http:
+                return http.get("/v1/recovery/report").headers.get("ETag")
+
+        tag = eventually(report, "it is held")
+        for number in (1, 2, 3):
+            three[number].process.pause()
+        member.http.put("/v1/recovery/flag", If_Match=tag).expect(202)
+        member.kill()
+        for number in (1, 2, 3):
+            three[number].process.resume()
+        assert voters(member.start().wait_ready()) == {1, 2, 3, 4}
+
     def test_an_observer_joins_with_peer_type(self, three):
         member = join(newcomer(three, 4, {"peerType": "observer"}), three[1], "--observer")
         member.stop()
@@ -386,6 +409,26 @@ class TestRestarts:
         assert "ran alone" in aviary.run(*join_arguments(member, three[1])).stderr
         assert roles(three[1]).keys() == {1, 2, 3}
         member.start().wait_ready().http.get(znode("/own")).expect(200)
+
+    def test_a_replaced_machine_does_not_keep_a_follower_from_its_leader(self, three, tmp_path):
+        three.stop()
+        old, seat = three[3], Seat.take(3)
+        lines = [member.seat.server_line(False) for member in (three[1], three[2])]
+        lines.append(seat.server_line(False))
+        three.members[3] = aviary.AviaryMember(seat, three.folder / "3-new", lines, CHANGEABLE)
+        for member in three:
+            member.write_config(lines)
+        _restore(three, three[1].data, tmp_path / "restored")
+        members_command(three[1], "lead", 3)
+        old.start()
+        eventually(lambda: "held:" in old.process.output(), "the old machine is held")
+        looked = three[1].process.output().count("looking")
+        three[1].process.pause()
+        eventually(lambda: "closing learner" in three[3].process.output(), "it is dropped", 60)
+        three[1].process.resume()
+        eventually(lambda: three[1].process.output().count("looking") > looked, "it looks")
+        three[1].wait_ready()
+        old.stop()
 
     def test_restored_data_have_the_members_of_the_configuration(self, three, tmp_path):
         join(newcomer(three, 4), three[1])

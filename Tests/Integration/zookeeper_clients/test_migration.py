@@ -132,6 +132,29 @@ def test_from_zookeeper_to_aviary_and_back_under_load(make_served, reconfig):
         client.stop()
 
 
+def test_zookeeper_follows_although_its_members_were_dynamic_once(make_served):
+    servers = make_served(["java"] * 3, {"reconfigEnabled": "true"})
+    for server in servers:
+        eventually(lambda s=server: ".dynamic.1" in s.config.read_text(), "the file has a version")
+    servers.kill()
+    for server in servers:
+        server.config.write_text(server.config.read_text().replace("Enabled=true", "Enabled=false"))
+    servers.start().wait_ready()
+    leader = next(server for server in servers if _mode(server) == "leader")
+    java, migrated = (server for server in servers if server is not leader)
+    migrated.stop()
+    migrated.process = _as_aviary(migrated)
+    migrated.start()
+    eventually(lambda: _mode(migrated), "it serves", 90)
+    # With the newest transaction, the migrated member wins the next election.
+    java.kill()
+    migrated.connect().create("/newest")
+    leader.kill()
+    java.start()
+    eventually(lambda: (_mode(migrated), _mode(java)) == ("leader", "follower"), "it leads", 60)
+    java.connect().create("/newest/child")
+
+
 def test_mistakes_at_the_first_start_change_no_file(make_served):
     (server,) = make_served(["java"], start=False)
     server.write_config([])
