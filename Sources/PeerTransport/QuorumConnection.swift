@@ -61,7 +61,8 @@ final class QuorumConnection: ChannelInboundHandler {
     ///   - channel: The socket.
     ///   - id: The owner's number for this connection.
     ///   - source: Whether the other side is a leader or a learner.
-    ///   - outboundLimit: How many bytes may wait to be sent, not counting a snapshot.
+    ///   - outboundLimit: How many bytes may wait to be sent, not counting a snapshot. At least
+    ///     1 MiB.
     ///   - owner: Gets the callbacks; held weakly.
     /// - Throws: An error of NIO if the channel is already closed.
     init(
@@ -135,7 +136,8 @@ extension QuorumConnection {
         } else {
             batch.clear()
         }
-        let waiting = unsentBytes
+        // `unsentBytes` is slow, and few bytes wait in a writable channel.
+        let waiting = channel.isWritable ? 0 : unsentBytes
         if waiting > outboundLimit { fail(.outboundOverflow(bytes: waiting)) }
     }
 

@@ -54,7 +54,8 @@ struct ACLTable: Sendable {
 
     private mutating func add(_ list: [ACL]) -> UInt32 {
         let number = free.popLast() ?? append(Entry(list: [], uses: 0))
-        update(number) { $0.list = list }
+        // Lists are often compared with `ACL.open`. That is quick if they share its storage.
+        update(number) { $0.list = list == ACL.open ? ACL.open : list }
         numbers[list] = number
         liveBytes += Self.size(of: list)
         return number
