@@ -140,9 +140,12 @@ package final class ElectionTransport {
         dial(peer)
     }
 
-    /// Closes the open connections. The peers can open new ones.
+    /// Closes the connections, also those that are being opened. The peers can open new ones.
     package func disconnect() {
-        for peer in links.keys { drop(peer) }
+        for peer in links.keys {
+            links[peer]?.dial.take()?.cancel()
+            drop(peer)
+        }
     }
 
     /// Closes every socket and removes the callbacks. The transport cannot be started again.

@@ -1,4 +1,4 @@
-import HeapModule
+import DequeModule
 package import Jute
 package import ZnodeTree
 
@@ -6,42 +6,49 @@ package import ZnodeTree
 /// the node's thread busy for a second, and thousands of sessions may end at the same time. So the
 /// leader closes only some of them at a time, and the thread does other work in between.
 ///
-/// The session with the fewest ephemerals comes first. Otherwise the lock of a dead client would
-/// not be free until all large sessions before it are closed.
+/// Small sessions have their own lane. Otherwise the lock of a dead client would not be free until
+/// all large sessions before it are closed.
 package struct ClosingQueue {
-    private struct Closing: Comparable {
-        var request: RequestPreparer.Input
-        var ephemerals: Int
-        /// Keeps sessions of equal size in the order of their arrival.
-        var number: Int
+    private struct Lane {
+        var waiting: Deque<RequestPreparer.Input> = []
+        /// How many more ephemerals may be deleted before the next `refill`; negative after a
+        /// session with many ephemerals was closed.
+        var room: Int
 
-        static func < (left: Self, right: Self) -> Bool {
-            (left.ephemerals, left.number) < (right.ephemerals, right.number)
+        mutating func next(_ count: (SessionID) -> Int) -> RequestPreparer.Input? {
+            guard room > 0, let closing = waiting.popFirst() else { return nil }
+            // The session itself is about as much work as two ephemerals.
+            room -= 2 + count(closing.session)
+            return closing
         }
-
-        static func == (left: Self, right: Self) -> Bool { left.number == right.number }
     }
 
-    private var waiting = Heap<Closing>()
-    private var arrivals = 0
-    private let ephemeralsAtOnce: Int
-    /// How many more ephemerals may be deleted before the next `refill`; negative after a session
-    /// with many ephemerals was closed.
-    private var room: Int
+    private static let mostEphemeralsOfSmall = 10
 
-    /// - Parameter ephemeralsAtOnce: How many ephemerals may be deleted between two calls of
+    private var small: Lane
+    private var large: Lane
+    private let ephemeralsAtOnce: Int
+
+    /// - Parameter ephemeralsAtOnce: How many ephemerals each lane may delete between two calls of
     ///   `refill`.
     package init(ephemeralsAtOnce: Int) {
         self.ephemeralsAtOnce = ephemeralsAtOnce
-        room = ephemeralsAtOnce
+        small = Lane(room: ephemeralsAtOnce)
+        large = small
     }
 
-    package mutating func append(_ request: RequestPreparer.Input, ephemerals: Int) {
-        arrivals += 1
-        waiting.insert(Closing(request: request, ephemerals: ephemerals, number: arrivals))
+    package mutating func append(_ closing: RequestPreparer.Input, ephemerals: Int) {
+        if ephemerals <= Self.mostEphemeralsOfSmall {
+            small.waiting.append(closing)
+        } else {
+            large.waiting.append(closing)
+        }
     }
 
-    package mutating func refill() { room = min(room + ephemeralsAtOnce, ephemeralsAtOnce) }
+    package mutating func refill() {
+        small.room = min(small.room, 0) + ephemeralsAtOnce
+        large.room = min(large.room, 0) + ephemeralsAtOnce
+    }
 
     /// Returns the next request to close a session; nil if there is none, or if it must wait until
     /// `refill` is called. The ephemerals are counted again, because some may have been on their
@@ -49,9 +56,6 @@ package struct ClosingQueue {
     package mutating func next(
         countingEphemerals count: (SessionID) -> Int
     ) -> RequestPreparer.Input? {
-        guard room > 0, let request = waiting.popMin()?.request else { return nil }
-        // The session itself is about as much work as two ephemerals.
-        room -= 2 + count(request.session)
-        return request
+        small.next(count) ?? large.next(count)
     }
 }

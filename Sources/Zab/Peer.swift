@@ -182,7 +182,8 @@ package struct Peer: Sendable {
         role = .draining
         state.undecidedSince = state.isQuorumLooking ? state.undecidedSince ?? state.now : nil
         election.standings = state.standings
-        election.unknownToZooKeeper = state.votersUnknownToZooKeeper
+        election.newVoters = state.newVoters
+        election.votesOfZooKeeper = state.reachability.votesOfZooKeeper
         election.restored = Set(
             election.standings.filter {
                 state.isUntriedRestoration(Bound(epoch: $1.epoch, zxid: $1.zxid))

@@ -193,13 +193,9 @@ package struct PeerState: Sendable {
         return ensemble.quorum.isQuorum(looking.union([id]))
     }
 
-    /// The voters that only an uncommitted change has added, if a ZooKeeper server probably lacks
-    /// this change. Such a server ignores all votes for them.
-    var votersUnknownToZooKeeper: Set<PeerID> {
-        guard let memberships else { return [] }
-        let new = ensemble.voters.subtracting(memberships.committed.voters)
-        let candidates = reachability.candidatesOfZooKeeper
-        return !candidates.isEmpty && candidates.isDisjoint(with: new) ? new : []
+    /// The voters that only an uncommitted change has added.
+    var newVoters: Set<PeerID> {
+        memberships.map { ensemble.voters.subtracting($0.committed.voters) } ?? []
     }
 
     /// This server, and the voters that it has heard recently.

@@ -47,7 +47,7 @@ import ZnodeTree
     @Test func `a small session does not wait for large ones that ended earlier`() {
         let ephemerals = [900, 800, 1, 700, 1]
         var queue = queue(5, sizes: ephemerals)
-        #expect(closed(&queue, ephemerals) == [2, 4, 3])
+        #expect(closed(&queue, ephemerals) == [2, 4, 0])
     }
 
     @Test func `unused capacity is not saved for later`() {

@@ -21,6 +21,18 @@ import Testing
         #expect(leader.effects.has(.saveAcceptedEpoch(7), before: .send(info, follower)))
     }
 
+    @Test(arguments: [(zxid(1, 0), false), (zxid(1, 1), true)])
+    func `static members refuse a learner only if its members have really changed`(
+        version: Zxid, isRefused: Bool
+    ) {
+        var leader = PeerHarness(id: 3)
+        leader.winElection()
+        leader.step(.learnerConnected(1))
+        let info = LearnerInfo(id: 1, configVersion: version.rawValue)
+        leader.step(.fromLearner(QuorumPacket(.followerInfo, zxid: .zero, data: info.data), 1))
+        #expect((leader.effects.to(1) == ["close"]) == isRefused)
+    }
+
     @Test func `observers and strangers make no quorum for an epoch`() {
         var leader = PeerHarness(id: 3)
         leader.winElection()

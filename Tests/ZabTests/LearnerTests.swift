@@ -463,23 +463,22 @@ import Testing
         #expect(follower(mostLost: 1, committed: .zero).status.hold != nil)
     }
 
-    @Test(arguments: [QuorumPacket.Kind.trunc, .snap], [true, false])
-    func `a ZooKeeper leader gets time to apply what it has committed`(
-        offer: QuorumPacket.Kind, catchesUp: Bool
-    ) {
+    @Test(arguments: [true, false])
+    func `a ZooKeeper leader gets time to apply its commits, if it has them`(hasThem: Bool) {
         var follower = PeerHarness(
             log: log(1, 1...9), committed: zxid(1, 9), accepted: 1, current: 1, mostLost: 0)
         follower.discover(epoch: 1)
-        for _ in 1...20 {
-            #expect(follower.receive(offer, zxid(1, 2)) == [.disconnectFromLeader])
-            #expect(follower.pass(1_000).contains(.connect(to: 3)))
-            follower.connect()
-            let answer = follower.receive(.leaderInfo, zxid(1, 0), data: [0, 1, 0, 0])
-            #expect(answer.toLeader == ["ACKEPOCH 1|9"])
-        }
-        follower.receive(catchesUp ? .diff : .snap, zxid(1, catchesUp ? 9 : 2))
+        #expect(follower.receive(.trunc, zxid(1, 2)).isEmpty)
+        follower.receiveCommitted(log(1, 3...(hasThem ? 9 : 8)))
+        if !hasThem { follower.receive(.newLeader, zxid(1, 0)) }
+        #expect(follower.effects == [.disconnectFromLeader])
+        #expect(follower.pass(1_000).contains(.connect(to: 3)))
+        follower.connect()
+        let answer = follower.receive(.leaderInfo, zxid(1, 0), data: [0, 1, 0, 0])
+        #expect((answer.toLeader == ["ACKEPOCH 1|9"]) == hasThem)
+        follower.receive(hasThem ? .diff : .snap, zxid(1, hasThem ? 9 : 8))
         follower.drain()
-        #expect((follower.status.hold == nil) == catchesUp)
+        #expect((follower.status.hold == nil) == hasThem)
     }
 
     @Test func `being behind is no loss, however far`() {

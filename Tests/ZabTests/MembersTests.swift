@@ -39,20 +39,22 @@ private func change(to members: Membership) -> Proposal {
         #expect(known?.committed == new)
     }
 
-    @Test(arguments: [(PeerID(1), PeerID(2)), (4, 4)])
+    @Test(arguments: [(PeerID(1), Zxid.zero, PeerID(2)), (4, zxid(1, 1), 4), (1, zxid(1, 2), 1)])
     func `a new voter is not elected if a ZooKeeper server does not know it`(
-        voteOfZooKeeper: PeerID, winner: PeerID
+        voteOfZooKeeper: PeerID, itsEnd: Zxid, winner: PeerID
     ) throws {
         let end = zxid(1, 1)
         var server = PeerHarness(
             id: 2, log: [change(to: try members([1, 2, 3, 4], version: end))], accepted: 1,
             current: 1, members: try members([1, 2, 3]))
         let standing = Notification.Standing(epoch: 1, zxid: end, canLead: true, reachable: [2, 4])
-        // The vote is from an earlier round, so it does not end this one.
-        server.hear(.looking, for: voteOfZooKeeper, epoch: 1, round: 0, from: 1)
-        var votes: [Notification] = []
-        for _ in 1...20 {
+        // After a second, the server prefers a candidate that a quorum can follow.
+        server.pass(2_000)
+        server.hear(.looking, for: voteOfZooKeeper, at: itsEnd, epoch: 1, from: 1)
+        var votes = server.effects.notifications(to: 1)
+        for _ in 1...4 where server.status.role == .looking {
             server.hear(.looking, for: 4, at: end, epoch: 1, from: 4, standing: standing)
+            votes += server.effects.notifications(to: 1)
             votes += server.pass(500).notifications(to: 1)
         }
         #expect(votes.last?.leader == winner)

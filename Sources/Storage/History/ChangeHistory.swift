@@ -209,7 +209,8 @@ package final class ChangeHistory: Sendable {
         write()
         let delay = state.withLock { state -> DispatchTimeInterval? in
             if state.isClosed || state.isRetryDue { return nil }
-            state.isWriterBusy = state.window.last?.zxid ?? .zero > state.written
+            state.isWriterBusy =
+                state.restartsAt != nil || state.window.last?.zxid ?? .zero > state.written
             guard state.isWriterBusy else { return nil }
             return state.unwritten.total > Batch.longest ? .seconds(0) : Self.writeDelay
         }
@@ -217,13 +218,14 @@ package final class ChangeHistory: Sendable {
     }
 
     /// Writes the transactions that were applied before this call. It does not wait for later ones,
-    /// because they may never end.
+    /// because they may never end. For the same reason, it returns if the history is restarted
+    /// meanwhile.
     func write() {
         let last = state.withLock { $0.last }
         do throws(StorageError) {
             while let batch = takeBatch() {
                 try write(batch)
-                if state.withLock({ $0.written >= last && $0.restartsAt == nil }) { return }
+                if state.withLock({ $0.written >= last || $0.restartsAt != nil }) { return }
             }
         } catch {
             writingFailed(error)

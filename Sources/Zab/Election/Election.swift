@@ -55,8 +55,9 @@ struct Election: Sendable {
     var standings: [PeerID: Notification.Standing] = [:]
     /// The voters in `standings` that have restored data which no leader has used yet.
     var restored: Set<PeerID> = []
-    /// See `PeerState.votersUnknownToZooKeeper`.
-    var unknownToZooKeeper: Set<PeerID> = []
+    /// See `PeerState.newVoters`.
+    var newVoters: Set<PeerID> = []
+    var votesOfZooKeeper: [Vote] = []
     /// If the election is not decided by this time, some voters probably cannot reach each other.
     /// From then on, this server looks for a candidate that a quorum can reach.
     private let patienceEnds: Milliseconds
@@ -238,17 +239,20 @@ struct Election: Sendable {
         return best
     }
 
-    /// If a ZooKeeper server ignores some candidates: the best other one, unless a voter is ahead of
-    /// it.
+    /// A ZooKeeper server ignores all votes for a new voter if it lacks the change that has added
+    /// this voter. If that seems to be the case: the best other candidate, unless a server is ahead
+    /// of it.
     private var bestKnownCandidate: Vote? {
-        guard !unknownToZooKeeper.isEmpty else { return nil }
+        guard !newVoters.isEmpty, !votesOfZooKeeper.isEmpty,
+            newVoters.isDisjoint(with: votesOfZooKeeper.map(\.leader))
+        else { return nil }
         let candidates = standings.filter { candidate, its in
-            its.canLead && !unknownToZooKeeper.contains(candidate)
-                && quorum.weight(of: candidate) != 0
+            its.canLead && !newVoters.contains(candidate) && quorum.weight(of: candidate) != 0
                 && standings.values.allSatisfy { ($0.epoch, $0.zxid) <= (its.epoch, its.zxid) }
         }
-        return candidates.max { $0.key < $1.key }
-            .map { Vote(leader: $0.key, zxid: $0.value.zxid, peerEpoch: $0.value.epoch) }
+        guard let (candidate, its) = candidates.max(by: { $0.key < $1.key }) else { return nil }
+        let vote = Vote(leader: candidate, zxid: its.zxid, peerEpoch: its.epoch)
+        return votesOfZooKeeper.contains { $0.beats(vote, in: quorum) } ? nil : vote
     }
 
     /// Whether two voters receive each other's messages. A link may work in one direction only.

@@ -24,13 +24,12 @@ struct Reachability: Sendable {
         voters.filter { $0.value.heardAt >= time }.mapValues(\.last.standing)
     }
 
-    /// The candidates of the ZooKeeper servers that look for a leader. The age of a vote does not
-    /// matter, because such a server does not repeat its vote while it receives others.
-    var candidatesOfZooKeeper: Set<PeerID> {
-        let votes = voters.values.map(\.last).filter {
-            $0.state == .looking && $0.standing == nil && $0.zxid != .untrusted
-        }
-        return Set(votes.map(\.leader))
+    /// The votes of the ZooKeeper servers that look for a leader, in any order. The age of a vote
+    /// does not matter, because such a server does not repeat its vote while it receives others.
+    var votesOfZooKeeper: [Vote] {
+        voters.values.map(\.last)
+            .filter { $0.state == .looking && $0.standing == nil && $0.zxid != .untrusted }
+            .map { Vote(leader: $0.leader, zxid: $0.zxid, peerEpoch: $0.peerEpoch) }
     }
 
     /// The voters that have sent a notification since this time, and still look for a leader.

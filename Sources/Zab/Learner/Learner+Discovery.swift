@@ -53,11 +53,6 @@ extension Learner {
     mutating func chooseSynchronization(
         _ packet: QuorumPacket, _ epoch: Epoch, _ state: inout PeerState
     ) throws(RoleEnded) {
-        if isAhead(of: packet, epoch, state) {
-            let limit = awaitsLeaderUntil ?? state.now + state.timing.initPeriod
-            awaitsLeaderUntil = limit
-            if state.now < limit { return connectAgain(after: state.timing.tickTime / 2, &state) }
-        }
         if state.integrity == .trusted, state.isUntriedRestoration(state.end),
             packet.zxid > state.history.lastLogged
         {
@@ -80,6 +75,10 @@ extension Learner {
             // history. So all of it is committed as soon as the leader is established.
             commitReceived = state.history.lastLogged
             phase = .synchronization(epoch, .collecting)
+        case .trunc
+        where !isLedByAviary && !state.needsSnapshot && state.history.knownCommitted.epoch == epoch
+            && packet.zxid < state.history.knownCommitted:
+            looksBehindTrunc = true
         case .trunc:
             guard !state.needsSnapshot, packet.zxid >= state.history.knownCommitted,
                 state.history.reaches(packet.zxid)
@@ -110,13 +109,19 @@ extension Learner {
         }
     }
 
-    /// Whether a ZooKeeper leader offers a state without transactions that it has committed in its
-    /// own epoch. Such a leader sends COMMIT before it applies a transaction, and a busy one applies
-    /// it seconds later. If it does not catch up, it has lost its data and uses the epoch again.
-    private func isAhead(of packet: QuorumPacket, _ epoch: Epoch, _ state: PeerState) -> Bool {
-        let committed = state.history.knownCommitted
-        return !isLedByAviary && [.trunc, .snap].contains(packet.kind)
-            && committed.epoch == epoch && packet.zxid < committed
+    /// Reads the packets behind a TRUNC that would cut off commits of the leader's own epoch.
+    ///
+    /// A busy ZooKeeper leader applies a transaction seconds after its COMMIT. Its TRUNC names the
+    /// last applied one, and the other commits follow. This server then asks again later. If they do
+    /// not follow, the leader has lost its data and uses the epoch again.
+    mutating func lookBehindTrunc(
+        _ packet: QuorumPacket, _ state: inout PeerState
+    ) throws(RoleEnded) {
+        if packet.kind == .commit, packet.zxid >= state.history.knownCommitted {
+            connectAgain(after: state.timing.tickTime / 2, &state)
+        } else if packet.kind == .newLeader {
+            try askForSnapshot("the leader lacks commits of its own epoch", &state)
+        }
     }
 
     /// Excludes this server if it would lose too many committed transactions by following the
@@ -172,6 +177,7 @@ extension Learner {
     private mutating func connectAgain(after pause: Milliseconds, _ state: inout PeerState) {
         state.perform(.disconnectFromLeader)
         waiting = []
+        looksBehindTrunc = false
         synchronizedBy = nil
         connectUntil = state.now + state.timing.leaderConnectPeriod
         deadline = state.now + state.timing.initPeriod

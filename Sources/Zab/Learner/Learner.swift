@@ -61,8 +61,8 @@ struct Learner: Sendable {
     /// Why this server cannot follow the leader. The role ends at `deadline`.
     var refusal: RoleEnded?
     var connectUntil: Milliseconds
-    /// How long this server waits for a ZooKeeper leader that has not applied its own commits.
-    var awaitsLeaderUntil: Milliseconds?
+    /// See `lookBehindTrunc`.
+    var looksBehindTrunc = false
     var monitor: Monitor?
 
     init(leader: PeerID, state: inout PeerState) {
@@ -170,6 +170,8 @@ struct Learner: Sendable {
             throw RoleEnded("\(packet.kind) before the connection")
         case .discovery:
             try receiveLeaderInfo(packet, &state)
+        case .choosing where looksBehindTrunc:
+            try lookBehindTrunc(packet, &state)
         case .choosing where packet.kind == .ping:
             // The leader asks whether this server still has its promise (`Leader.countPromise`).
             state.perform(.sendToLeader(QuorumPacket(.ping, zxid: packet.zxid)))

@@ -41,9 +41,9 @@ extension RequestPreparer {
         if let (before, after) = parent {
             outstanding.set(parentPath, from: before, to: after)
         }
-        // A ZooKeeper leader lets a session create more paths than fit into a record. Without the
-        // list, each server finds them itself.
+        // A ZooKeeper leader lets a session create more paths than fit into a record. If the list
+        // is empty, each server finds them itself.
         let size = paths.reduce(TxnHeader.size + 4 + TxnDigest.size) { $0 + 4 + $1.bytes.count }
-        return .closeSession(paths: size <= juteMaximumLength ? paths : nil)
+        return .closeSession(paths: size <= juteMaximumLength ? paths : [])
     }
 }

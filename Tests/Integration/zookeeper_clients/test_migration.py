@@ -9,6 +9,7 @@ from harness import aviary
 from harness.client import Client, znode
 from harness.processes import Process
 from harness.waiting import eventually
+from harness.zookeeper import SUPER_USER
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import ConnectionLoss
 from kazoo.retry import KazooRetry
@@ -134,8 +135,11 @@ def test_from_zookeeper_to_aviary_and_back_under_load(make_served, reconfig):
 
 def test_zookeeper_follows_although_its_members_were_dynamic_once(make_served):
     servers = make_served(["java"] * 3, {"reconfigEnabled": "true"})
+    client = servers[1].kazoo(auth_data=[("digest", SUPER_USER)])
+    version = client.reconfig(None, "9", None)[1].mzxid
+    client.stop()
     for server in servers:
-        eventually(lambda s=server: ".dynamic.1" in s.config.read_text(), "the file has a version")
+        eventually(lambda s=server: f".{version:x}" in s.config.read_text(), "the file has it")
     servers.kill()
     for server in servers:
         server.config.write_text(server.config.read_text().replace("Enabled=true", "Enabled=false"))
