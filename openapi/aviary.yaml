@@ -2962,10 +2962,10 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Path'}
         ephemeralsOmitted:
-          const: true
+          type: boolean
           description: >-
-            Present if `ephemerals` is empty because the list of all sessions has reached its limit
-            of 16 MiB of paths. `GET /v1/sessions/{id}` always has them.
+            Present and true if `ephemerals` is empty because the list of all sessions has reached
+            its limit of 16 MiB of paths. `GET /v1/sessions/{id}` always has them.
     Cursor:
       type: string
       description: >-
