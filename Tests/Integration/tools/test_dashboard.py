@@ -225,7 +225,8 @@ def test_create_edit_and_delete_by_keyboard(shared, visit):
     press(page, "Delete")
     press(page, "Delete")
     expect(page.get_by_text("No children.")).to_be_visible()
-    value_of(shared[2], "/keys/first").expect(404)
+    # The page of the znode itself also says "No children.".
+    eventually(lambda: value_of(shared[2], "/keys/first").status == 404, "it is deleted")
 
 
 def test_the_acl(shared, visit):
