@@ -140,11 +140,12 @@ package final class ElectionTransport {
         dial(peer)
     }
 
-    /// Closes the connections, also those that are being opened. The peers can open new ones.
+    /// Closes the connections to all peers, and stops dialing them. The peers can open new ones.
     package func disconnect() {
         for peer in links.keys {
             links[peer]?.dial.take()?.cancel()
             drop(peer)
+            forgetIfUnlisted(peer)
         }
     }
 

@@ -19,8 +19,8 @@ package final class Replica {
         /// How many times a write may be sent. A write is sent again if the leader has refused it
         /// because this node's tree was out of date.
         package var maximumAttempts = 16
-        /// How many ephemerals of ended sessions the leader may delete in an eighth of a tick
-        /// (`ClosingQueue`).
+        /// How many ephemerals of ended sessions the leader may delete in an eighth of a tick, in
+        /// each lane of `ClosingQueue`.
         package var ephemeralsAtOnce = 10_000
         /// For how long the record of an idempotency key is kept at least.
         package var keyRetentionMs: Milliseconds = 600_000

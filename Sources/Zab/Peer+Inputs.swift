@@ -106,6 +106,17 @@ extension Peer {
         withLearner { learner, state throws(RoleEnded) in try learner.truncated(isCut, &state) }
     }
 
+    /// Whether the sender no longer expects to lead after this server's last election. It has begun
+    /// a new round, or has heard of a better candidate just before it would have decided.
+    private func hasGivenUp(_ sender: PeerID, _ notification: Notification) -> Bool {
+        guard notification.state == .looking, notification.electionEpoch >= logicalClock,
+            let settledVote
+        else { return false }
+        let vote = Vote(notification)
+        return notification.electionEpoch > logicalClock
+            || (vote.leader != sender && vote.beats(settledVote, in: state.ensemble.quorum))
+    }
+
     private mutating func receive(_ notification: Notification, from sender: PeerID) {
         state.absent.remove(sender)
         guard sender != state.id else { return }
@@ -127,7 +138,7 @@ extension Peer {
         if belongs {
             state.reachability.receive(notification, from: sender, now: state.now)
         }
-        if belongs, notification.state == .looking, notification.electionEpoch > logicalClock {
+        if belongs, hasGivenUp(sender, notification) {
             // The connection to a leader that has given up may never be answered. Meanwhile, the
             // next leader would wait for this server.
             withLearner { learner, _ throws(RoleEnded) in

@@ -24,7 +24,7 @@ package struct Peer: Sendable {
     /// restart.
     private(set) var logicalClock: Int64 = 0
     /// The vote that won the last election; nil while this server looks for a leader.
-    private var settledVote: Vote?
+    private(set) var settledVote: Vote?
     /// Asks the other voters whether their disks are empty too. Exists only while this server looks
     /// for a leader and its own disk is empty.
     var emptinessPoll: EmptinessPoll?

@@ -219,11 +219,10 @@ extension DataTree {
         for (position, path) in paths.enumerated() {
             _ = delete(path, position: position, &result)
         }
-        var position = paths.count
-        for number in sessionTable.ephemerals(of: session, in: store) {
-            let path = ZnodePath(bytes: store.path(of: number))
-            _ = delete(path, position: position, &result)
-            position += 1
+        // Sorted, because the order in the tree differs between members that have loaded a snapshot
+        // and others. The positions of events must be the same on all members.
+        for (index, path) in ephemerals(of: session).sorted().enumerated() {
+            _ = delete(path, position: paths.count + index, &result)
         }
     }
 }

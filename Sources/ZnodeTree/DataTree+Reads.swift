@@ -184,7 +184,7 @@ extension DataTree {
 
     package var sessionCount: Int { sessionTable.openCount }
 
-    /// The paths of a session's ephemerals, the oldest first.
+    /// The paths of a session's ephemerals, in the order in which they were created or loaded.
     package func ephemerals(of session: SessionID) -> [ZnodePath] {
         sessionTable.ephemerals(of: session, in: store).map {
             ZnodePath(bytes: store.path(of: $0))

@@ -50,6 +50,12 @@ import ZnodeTree
         #expect(closed(&queue, ephemerals) == [2, 4, 0])
     }
 
+    @Test func `a large session does not wait for small ones`() {
+        let ephemerals = [8, 8, 900, 8]
+        var queue = queue(4, sizes: ephemerals)
+        #expect(closed(&queue, ephemerals) == [0, 2])
+    }
+
     @Test func `unused capacity is not saved for later`() {
         var queue = queue(3)
         for _ in 0..<100 { queue.refill() }

@@ -483,6 +483,15 @@ import Testing
         #expect(server.hear(.looking, for: 3, round: 51, from: 3).endsRole)
     }
 
+    @Test func `a server stops waiting for a leader that has found a better candidate`() {
+        var server = PeerHarness()
+        server.joinQuorum(of: 3)
+        server.connect()
+        #expect(!server.hear(.looking, for: 2, round: 50, from: 3).endsRole, "an earlier vote")
+        #expect(
+            server.hear(.looking, for: 2, at: zxid(1, 1), epoch: 9, round: 50, from: 3).endsRole)
+    }
+
     // MARK: Repetition
 
     @Test func `an unanswered notification is repeated, ever more slowly`() {

@@ -39,7 +39,10 @@ private func change(to members: Membership) -> Proposal {
         #expect(known?.committed == new)
     }
 
-    @Test(arguments: [(PeerID(1), Zxid.zero, PeerID(2)), (4, zxid(1, 1), 4), (1, zxid(1, 2), 1)])
+    @Test(arguments: [
+        (PeerID(1), Zxid.zero, PeerID(2)), (4, zxid(1, 1), 4), (1, zxid(1, 2), 1),
+        (3, zxid(1, 1), 3),
+    ])
     func `a new voter is not elected if a ZooKeeper server does not know it`(
         voteOfZooKeeper: PeerID, itsEnd: Zxid, winner: PeerID
     ) throws {

@@ -25,7 +25,7 @@ import ZnodeTree
 
     @Test func `a session is closed although its paths do not fit into a record`() {
         var leader = Leader()
-        for number in 1...3 {
+        for number in [2, 3, 1] {
             let path = ZnodePath(
                 bytes: Array("/\(number)".utf8) + repeatElement(0x61, count: 900_000))
             let create = CreateTxn(
@@ -35,7 +35,7 @@ import ZnodeTree
             leader.tree.applyAsIs(.create(create), &leader.zxid)
         }
         leader = Leader(tree: leader.tree)
-        #expect(leader.perform(.closeSession).changes.count == 3)
+        #expect(leader.perform(.closeSession).changes.map { $0.path.bytes[1] } == Array("123".utf8))
         #expect(leader.tree.ephemeralCount == 0 && leader.tree.timeout(of: Leader.session) == nil)
     }
 

@@ -116,10 +116,8 @@ struct Election: Sendable {
         absent.remove(sender)
         guard quorum.voters.contains(notification.leader) else { return }
         let statement = Statement(
-            vote: Vote(
-                leader: notification.leader, zxid: notification.zxid,
-                peerEpoch: notification.peerEpoch),
-            electionEpoch: notification.electionEpoch, state: notification.state)
+            vote: Vote(notification), electionEpoch: notification.electionEpoch,
+            state: notification.state)
         switch notification.state {
         case .looking: receiveVote(statement, from: sender, now: now)
         case .following, .leading: receiveSettled(statement, from: sender, now: now)
@@ -240,8 +238,8 @@ struct Election: Sendable {
     }
 
     /// A ZooKeeper server ignores all votes for a new voter if it lacks the change that has added
-    /// this voter. If that seems to be the case: the best other candidate, unless a server is ahead
-    /// of it.
+    /// this voter. If that seems to be the case: the best other candidate, unless the new voter
+    /// is ahead of it.
     private var bestKnownCandidate: Vote? {
         guard !newVoters.isEmpty, !votesOfZooKeeper.isEmpty,
             newVoters.isDisjoint(with: votesOfZooKeeper.map(\.leader))
@@ -251,8 +249,12 @@ struct Election: Sendable {
                 && standings.values.allSatisfy { ($0.epoch, $0.zxid) <= (its.epoch, its.zxid) }
         }
         guard let (candidate, its) = candidates.max(by: { $0.key < $1.key }) else { return nil }
-        let vote = Vote(leader: candidate, zxid: its.zxid, peerEpoch: its.epoch)
-        return votesOfZooKeeper.contains { $0.beats(vote, in: quorum) } ? nil : vote
+        // A ZooKeeper server never gives up a better vote, not even one for a dead server. It begins
+        // a new round only when that server has been elected, and does not answer.
+        return votesOfZooKeeper.filter { quorum.voters.contains($0.leader) }
+            .reduce(Vote(leader: candidate, zxid: its.zxid, peerEpoch: its.epoch)) {
+                $1.beats($0, in: quorum) ? $1 : $0
+            }
     }
 
     /// Whether two voters receive each other's messages. A link may work in one direction only.

@@ -27,9 +27,11 @@ struct Reachability: Sendable {
     /// The votes of the ZooKeeper servers that look for a leader, in any order. The age of a vote
     /// does not matter, because such a server does not repeat its vote while it receives others.
     var votesOfZooKeeper: [Vote] {
-        voters.values.map(\.last)
-            .filter { $0.state == .looking && $0.standing == nil && $0.zxid != .untrusted }
-            .map { Vote(leader: $0.leader, zxid: $0.zxid, peerEpoch: $0.peerEpoch) }
+        var votes: [Vote] = []
+        for (last, _) in voters.values where last.state == .looking && last.standing == nil {
+            if last.zxid != .untrusted { votes.append(Vote(last)) }
+        }
+        return votes
     }
 
     /// The voters that have sent a notification since this time, and still look for a leader.

@@ -14,6 +14,11 @@ package struct Vote: Equatable, Sendable {
         self.peerEpoch = peerEpoch
     }
 
+    init(_ notification: Notification) {
+        self.init(
+            leader: notification.leader, zxid: notification.zxid, peerEpoch: notification.peerEpoch)
+    }
+
     /// The vote of a server that is not a voter.
     package static let none = Vote(
         leader: .min, zxid: Zxid(rawValue: .min), peerEpoch: .min)

@@ -82,7 +82,7 @@ struct SessionTable: Sendable {
         sessions[session] = isGone ? nil : entry
     }
 
-    /// The ephemerals of a session, the oldest first.
+    /// The ephemerals of a session, in the order in which they were created or loaded.
     func ephemerals(of session: SessionID, in store: ZnodeStore) -> [UInt32] {
         guard let entry = sessions[session] else { return [] }
         var list: [UInt32] = []
