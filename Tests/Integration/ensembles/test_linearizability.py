@@ -13,7 +13,7 @@ import time
 import pytest
 from harness.client import znode
 from harness.linearizability import History, Undecided, unexplained
-from harness.rivals import Holder, Journal, Registrar, Writer
+from harness.rivals import REQUEST_TIMEOUT, Holder, Journal, Registrar, Writer
 
 SECONDS = float(os.environ.get("AVIARY_RIVALS_SECONDS", 100))
 
@@ -21,7 +21,7 @@ SECONDS = float(os.environ.get("AVIARY_RIVALS_SECONDS", 100))
 ROUND = 20
 
 SETTINGS = {
-    "tickTime": 500, "initLimit": 20, "syncLimit": 4, "http.request.timeout": "3s",
+    "tickTime": 500, "initLimit": 20, "syncLimit": 4, "http.request.timeout": f"{REQUEST_TIMEOUT}s",
     "snapCount": 3000, "preAllocSize": 1024, "history.retention.bytes": "200MiB",
     "cluster.silenceLimit": None,
 }  # fmt: skip

@@ -19,6 +19,9 @@ PATIENCE = 4
 
 SESSION = 4
 
+# The nodes' `http.request.timeout`, in seconds.
+REQUEST_TIMEOUT = 3
+
 
 @dataclass
 class Journal:
@@ -93,6 +96,7 @@ class Rival(threading.Thread):
             # Who is gone is not asked all the time.
             self.is_over.wait(0.02)
             return None, call, member
+        self._is_late = time.monotonic() - call >= REQUEST_TIMEOUT - 0.01
         self.journal.count(f"{type(self).__name__}: {answer.status}")
         return answer, call, member
 
@@ -108,6 +112,9 @@ class Rival(threading.Thread):
         if outcome == "not-applied" and answer.json["code"] in (
             "electing", "no-quorum", "contended", "session-moved", "busy",
         ):  # fmt: skip
+            return False
+        # The leader has confirmed the request, and the member stood still until the deadline.
+        if (outcome, answer.json["code"]) == ("not-applied", "node-behind") and self._is_late:
             return False
         self.journal.surprises.append(answer)
         return None
