@@ -77,8 +77,11 @@ extension NodeLoop {
             guard leaderConnection === connection else { return }
             leaderConnection = nil
             if case .connectFailed(let problem) = reason {
-                // A new leader may begin to listen a moment after the election.
-                logger.info("waiting for leader \(leader): \(problem)")
+                // A new leader may begin to listen a moment after the election. The node tries
+                // again many times a second.
+                if failedDials.isDue(after: .seconds(1)) {
+                    logger.info("waiting for leader \(leader): \(problem)")
+                }
             } else {
                 logger.info("connection to leader \(leader) closed: \(reason)")
             }

@@ -45,6 +45,8 @@ final class NodeLoop {
     let election: ElectionTransport?
     let listener: QuorumListener
     var leaderConnection: LeaderConnection?
+    /// Limits the log lines about failed attempts to connect to a leader.
+    var failedDials = Throttle()
     var quorumAddresses: [PeerID: PeerAddress]
 
     private var isBatchOpen = false
