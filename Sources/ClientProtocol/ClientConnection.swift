@@ -106,8 +106,16 @@ package final class ClientConnection {
 
     var hasRoomForReplies: Bool { output.bytes.count + unsentBytes < Self.windowBytes }
 
+    /// Takes the bytes for the socket. While the socket is full, few bytes wait here for more,
+    /// because each piece in the socket's queue needs about 200 bytes that are not counted.
+    func takeOutput() -> [UInt8] {
+        // The capacity matters, because a large reply that was cut off has left its memory behind.
+        if unsentBytes > 0, output.bytes.capacity < 32 << 10, !isClosed { return [] }
+        return exchange(&output, with: JuteWriter(reserving: 0)).bytes
+    }
+
     var memoryBytes: Int {
-        input.count + (held?.sizeBytes ?? 0) + queueBytes + output.bytes.count + unsentBytes
+        input.count + (held?.memoryBytes ?? 0) + queueBytes + output.bytes.count + unsentBytes
             + watchBytes
     }
 }

@@ -16,7 +16,9 @@ extension ClientService {
     private static let largeWriteBytes = 16 << 10
     private static let mostOutstandingBytes = 4 << 20
 
-    var hasRoomForLargeWrite: Bool { outstandingBytes < Self.mostOutstandingBytes }
+    var hasRoomForLargeWrite: Bool {
+        outstandingBytes + abandonedWrites.sizeBytes < Self.mostOutstandingBytes
+    }
 
     func serveRequests(of connection: ClientConnection, _ now: Milliseconds) throws(JuteError) {
         connection.comparisons = 0
@@ -127,7 +129,7 @@ extension ClientService {
             return false
         }
         return connection.queue.isEmpty
-            || (outstandingWrites < options.mostOutstandingWrites
+            || (outstandingWrites + abandonedWrites.count < options.mostOutstandingWrites
                 && connection.queue.count < Self.longestQueue
                 && connection.queueBytes < 4 * ClientConnection.windowBytes)
     }
@@ -184,7 +186,7 @@ extension ClientService {
     }
 
     /// Removes the first request from the queue.
-    func takeWaiting(of connection: ClientConnection) -> ClientConnection.Waiting? {
+    private func takeWaiting(of connection: ClientConnection) -> ClientConnection.Waiting? {
         guard let first = connection.queue.popFirst() else { return nil }
         connection.queueBytes -= first.sizeBytes
         if connection.queue.isEmpty { connection.largestWrite = 0 }
@@ -195,9 +197,20 @@ extension ClientService {
         return first
     }
 
+    /// Empties the queue of a closed connection. Its writes are still on their way.
+    func abandonQueue(of connection: ClientConnection) {
+        while let waiting = takeWaiting(of: connection) {
+            guard case .transaction(let cxid, _) = waiting.reason else { continue }
+            abandonedWrites.add(
+                session: connection.session, cxid: cxid, sizeBytes: waiting.sizeBytes,
+                deadline: waiting.since + Int64(connection.timeoutMs))
+        }
+    }
+
     /// Must be called for each transaction, right after it is applied.
     package func applied(_ result: TxnResult, now: Milliseconds) {
         if watches.count > 0 { fireWatches(for: result) }
+        abandonedWrites.remove(session: result.header.session, cxid: result.header.cxid)
         guard let connection = bySession[result.header.session] else { return }
         let hasEnded = result.header.type == .closeSession
         if case .opening(let handshake, let cxid) = connection.stage {
@@ -209,9 +222,9 @@ extension ClientService {
             case .transaction(let cxid, let parts) = first.reason,
             hasEnded ? first.code == .closeSession : cxid == result.header.cxid
         {
+            _ = takeWaiting(of: connection)
             // The client has given up this connection, or must connect again to own its session.
             if result.error == .sessionMoved { return close(connection) }
-            _ = takeWaiting(of: connection)
             connection.output.reply(first.xid, zxid: result.zxid) { body throws(ErrorCode) in
                 try body.write(result, of: first.code, parts: parts)
             }

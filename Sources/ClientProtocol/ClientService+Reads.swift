@@ -107,7 +107,7 @@ extension ClientService {
             try Self.requireRead(of: read.path, acl, identities)
             if read.code == .getACL { body.write(acl: acl.map(\.masked)) }
         }
-        write(read, of: znode, in: tree, to: &body)
+        try write(read, of: znode, in: tree, to: &body)
         guard read.setsWatch else { return }
         let isAboutData = read.code == .getData || read.code == .exists
         watches.add(isAboutData ? .data : .children, on: read.path, for: connection)
@@ -129,7 +129,7 @@ extension ClientService {
                 continue
             }
             body.beginResult(read.code)
-            write(read, of: znode, in: tree, to: &body)
+            try write(read, of: znode, in: tree, to: &body)
             guard body.bytes.count <= limit else { throw .marshallingError }
         }
         body.endResults()
@@ -147,7 +147,7 @@ extension ClientService {
     /// Writes the data or the children, if the read asks for them, and then the stat.
     private func write(
         _ read: Read, of znode: ZnodeID, in tree: DataTree, to body: inout JuteWriter
-    ) {
+    ) throws(ErrorCode) {
         if read.code == .getData {
             tree.withData(of: znode) { data in
                 body.write(int: Int32(data?.count ?? -1))
@@ -155,19 +155,21 @@ extension ClientService {
             }
         } else if read.code == .getChildren || read.code == .getChildren2 {
             replica.expectWork(microseconds: Int(tree.stat(of: znode).numChildren) / 2)
-            Self.writeChildren(of: znode, at: read.path, in: tree, to: &body)
+            try writeChildren(of: znode, at: read.path, in: tree, to: &body)
         }
         if read.code != .getChildren { tree.stat(of: znode).write(to: &body) }
     }
 
-    private static func writeChildren(
+    private func writeChildren(
         of znode: ZnodeID, at path: ZnodePath, in tree: DataTree, to body: inout JuteWriter
-    ) {
+    ) throws(ErrorCode) {
         // Tools that walk through the whole tree stop at the first znode that they may not read.
         let hidden =
             path == SystemPath.aviary
             ? [SystemPath.secret, SystemPath.outcomes].map(tree.find) : []
         let start = body.bytes.count
+        // While a reply grows and is copied to the socket, it needs three times its size.
+        let limit = start + options.memoryBytes / 8
         var count: Int32 = 0
         body.write(int: 0)
         tree.forEachChild(of: znode) { child in
@@ -177,8 +179,9 @@ extension ClientService {
                 body.write(raw: name)
             }
             count += 1
-            return true
+            return body.bytes.count <= limit
         }
+        guard body.bytes.count <= limit else { throw .marshallingError }
         body.replace(intAt: start, with: count)
     }
 }

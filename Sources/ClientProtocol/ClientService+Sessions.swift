@@ -70,6 +70,12 @@ extension ClientService {
         _ handshake: Handshake, on connection: ClientConnection, with error: ErrorCode,
         _ now: Milliseconds
     ) {
+        // A new leader knows only the timeout with which the session was created. A client that
+        // expected more could still use a lock when its session has expired.
+        var handshake = handshake
+        let stored = replica.served.read { $0.timeout(of: handshake.session) }
+        handshake.timeoutMs = min(handshake.timeoutMs, stored ?? .max)
+        connection.timeoutMs = handshake.timeoutMs
         switch error {
         case .sessionExpired: refuse(handshake, on: connection)
         // `noAuth` comes from the check of the root that `Replica.takeOver` may send.

@@ -59,6 +59,7 @@ package final class ClientService {
     /// The writes that wait for their transactions.
     package internal(set) var outstandingWrites = 0
     var outstandingBytes = 0
+    var abandonedWrites = AbandonedWrites()
     package private(set) var memoryBytes = 0
     package internal(set) var statistics = PacketStatistics()
     /// Unlike `statistics`, this count is never reset.
@@ -132,9 +133,9 @@ package final class ClientService {
         guard !connection.isClosed else { return }
         connection.unsentBytes = unsentBytes
         countMemory(of: connection)
-        if unsentBytes == 0, exchange(&connection.waitsForSocket, with: false) {
-            makeReady(connection)
-        }
+        guard unsentBytes == 0 else { return }
+        if exchange(&connection.waitsForSocket, with: false) { makeReady(connection) }
+        if !connection.output.bytes.isEmpty { noteChange(of: connection) }
     }
 
     /// Calls `send` for each connection that has changed, with the bytes for its socket. If the
@@ -145,8 +146,7 @@ package final class ClientService {
             // Watches fire in an order that differs in each process. A simulation needs one order.
             for connection in exchange(&changed, with: []).sorted(by: { $0.number < $1.number }) {
                 connection.isChanged = false
-                let output = exchange(&connection.output, with: JuteWriter(reserving: 0))
-                note(unsentBytes: send(connection, output.bytes), on: connection)
+                note(unsentBytes: send(connection, connection.takeOutput()), on: connection)
             }
         }
     }
@@ -233,11 +233,13 @@ package final class ClientService {
     /// Must be called when the served state was replaced. No watch fires for the differences.
     package func closeSessions() {
         for connection in Array(bySession.values) { close(connection) }
+        abandonedWrites = AbandonedWrites()
     }
 
     /// Closes silent connections. Must be called about once a second.
     package func tick(now: Milliseconds) {
         updateMode(now: now)
+        abandonedWrites.expire(now)
         // A connection that waits for its turn is not silent: this node has not read its packets.
         for connection in Array(connections.values) where !connection.isReady {
             let limit = connection.session == .none ? Self.greetingMs : Int64(connection.timeoutMs)
@@ -260,7 +262,7 @@ package final class ClientService {
         if bySession[connection.session] === connection { bySession[connection.session] = nil }
         replica.expectWork(microseconds: 2 * connection.watches.count)
         watches.removeAll(for: connection)
-        while takeWaiting(of: connection) != nil {}
+        abandonQueue(of: connection)
         (connection.input, connection.held) = (PacketInput(), nil)
         memoryBytes -= exchange(&connection.countedBytes, with: 0)
         if !exchange(&connection.isChanged, with: true) { changed.append(connection) }

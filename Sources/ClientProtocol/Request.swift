@@ -24,6 +24,19 @@ struct Request {
     /// A request with more bytes ends the turn of its connection.
     static let largestQuick = 4 << 10
 
+    /// An estimate. Each path needs its own array, so many short paths need far more memory than
+    /// their packet.
+    var memoryBytes: Int {
+        let parts =
+            switch body {
+            case .local(.setWatches(let earlier)): earlier.count
+            case .local(.multiRead(let reads)): reads.count
+            case .write(.multi(let operations)): 3 * operations.count
+            default: 0
+            }
+        return sizeBytes + 64 * parts
+    }
+
     /// Whether the time that the request needs depends only on the size of its reply.
     var isQuick: Bool {
         switch body {
@@ -68,6 +81,10 @@ struct EarlierWatches {
     var children: [ZnodePath]
     var persistent: [ZnodePath]
     var recursive: [ZnodePath]
+
+    var count: Int {
+        data.count + exists.count + children.count + persistent.count + recursive.count
+    }
 }
 
 extension OperationCode {

@@ -62,6 +62,11 @@ extension Membership {
     fileprivate func changed(by request: ReconfigOperation, mayWrite: Bool) throws(ErrorCode)
         -> Membership
     {
+        // The leader would need so long for a larger text that its followers would give it up.
+        let texts = [request.joining, request.leaving, request.members]
+        guard texts.allSatisfy({ $0?.count ?? 0 <= 64 << 10 }) else {
+            throw mayWrite ? .badArguments : .noAuth
+        }
         let words = (request.leaving ?? []).filter { $0 > 0x20 }.split(separator: UInt8(ascii: ","))
         let leaving = words.compactMap { PeerID(String(decoding: $0, as: UTF8.self)) }
         guard leaving.count == words.count else { throw .marshallingError }

@@ -119,6 +119,107 @@ private func addWatch(_ path: ZnodePath) -> [UInt8] {
         #expect(try lone.takeReplies(of: client).count == 101)
     }
 
+    @Test func `large writes of closed connections keep later large writes back`() throws {
+        let lone = LoneService()
+        let (earlier, last) = ((0..<5).map { _ in lone.connect() }, lone.connect())
+        let write = setData(Array(repeating: 0, count: 900_000))
+        for client in earlier {
+            lone.send(write, on: client)
+            lone.service.close(client)
+        }
+        lone.send(write, on: last)
+        #expect(lone.service.outstandingWrites == 0)
+        lone.commit()
+        #expect(try lone.takeReplies(of: last).map(\.error) == [.ok])
+        #expect(lone.service.abandonedWrites.sizeBytes == 0)
+    }
+
+    @Test func `small writes of closed connections keep further writes back`() {
+        var options = ClientOptions()
+        options.mostOutstandingWrites = 3
+        let lone = LoneService(options)
+        let (first, second) = (lone.connect(), lone.connect())
+        let writes = Array(repeatElement(setData([1]), count: 3).joined())
+        lone.send(writes, on: first)
+        lone.service.close(first)
+        lone.send(writes, on: second)
+        #expect(lone.service.outstandingWrites == 1)
+    }
+
+    @Test func `a reply that was cut off leaves no memory behind`() {
+        let lone = LoneService()
+        let client = lone.connect()
+        lone.send(setData(Array(repeating: 0, count: 1_000_000)), on: client)
+        lone.commit()
+        lone.areSocketsFull = true
+        lone.send(LoneService.request(11), on: client)
+        let reads = LoneService.request(22) { body in
+            for _ in 0..<20 {
+                body.write(raw: [0, 0, 0, 4, 0, 255, 255, 255, 255])
+                body.write(path: "/")
+                body.write(bool: false)
+            }
+            body.write(raw: [255, 255, 255, 255, 1, 255, 255, 255, 255])
+        }
+        lone.send(reads, on: client)
+        #expect(client.statistics.sent == 4 && client.output.bytes.capacity < 100_000)
+    }
+
+    @Test func `a waiting request with many short paths counts with their memory`() {
+        let lone = LoneService()
+        let client = lone.connect()
+        let watches = LoneService.request(101) { body in
+            body.write(zxid: .zero)
+            body.write(int: 10_000)
+            for _ in 0..<10_000 { body.write(path: "/") }
+            body.write(long: 0)
+        }
+        lone.send(setData([1]) + watches, on: client)
+        #expect(lone.service.memoryBytes > 10 * watches.count)
+    }
+
+    @Test func `a list of children must fit into an eighth of the memory`() throws {
+        var options = ClientOptions()
+        options.memoryBytes = 80_000
+        let lone = LoneService(options)
+        let client = lone.connect()
+        let list = LoneService.request(8) { body in
+            body.write(path: "/")
+            body.write(bool: false)
+        }
+        for letter in "ab".utf8 {
+            let path = ZnodePath(bytes: [UInt8(ascii: "/")] + repeatElement(letter, count: 6_000))
+            lone.send(LoneService.request(.create(CreateOperation(path: path))) + list, on: client)
+            lone.commit()
+        }
+        let errors = try lone.takeReplies(of: client).map(\.error)
+        #expect(errors == [.ok, .ok, .ok, .marshallingError])
+    }
+
+    @Test func `an abandoned write that is never applied stops counting at its deadline`() {
+        var writes = AbandonedWrites()
+        writes.add(session: .none, cxid: 1, sizeBytes: 10, deadline: 100)
+        writes.add(session: .none, cxid: 2, sizeBytes: 20, deadline: 200)
+        writes.expire(100)
+        #expect(writes.sizeBytes == 20)
+    }
+
+    @Test func `small notifications wait together while the socket is full`() throws {
+        let lone = LoneService()
+        let (watcher, writer) = (lone.connect(), lone.connect())
+        lone.areSocketsFull = true
+        lone.send(addWatch("/"), on: watcher)
+        for _ in 0..<10 {
+            lone.send(setData([1]), on: writer)
+            lone.commit()
+        }
+        #expect(try lone.takeReplies(of: watcher).count == 1)
+        lone.areSocketsFull = false
+        lone.service.note(unsentBytes: 0, on: watcher)
+        lone.serve()
+        #expect(try lone.takeReplies(of: watcher).count == 10)
+    }
+
     @Test func `a client that pings keeps its session while its socket is full`() {
         let lone = LoneService()
         let client = lone.connect()

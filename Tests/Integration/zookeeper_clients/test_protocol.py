@@ -27,6 +27,11 @@ def _resident_bytes(member):
 
 
 class TestSessions:
+    def test_a_session_does_not_get_a_longer_timeout_later(self, shared):
+        # A new leader would give it only the first one.
+        session = shared[1].connect(timeout_ms=5_000).credentials
+        assert shared[2].connect(resume=session, timeout_ms=30_000).timeout_ms == 5_000
+
     def test_the_timeout_is_negotiated(self, shared):
         granted = [shared[1].connect(timeout_ms=ms).timeout_ms for ms in (1, 5_000, 999_999)]
         assert granted == [4_000, 5_000, 40_000]
@@ -298,6 +303,13 @@ class TestLimits:
         # The socket's timeout ends the test if the leader needs minutes.
         for fields in ((text, None, None), (None, text, None), (None, None, text)):
             assert client.call(RECONFIG, *fields, Long(-1)).error != 0
+
+    def test_a_long_reconfig_costs_the_leader_little(self, make_served):
+        node = make_served(ALONE, {"reconfigEnabled": "true"}).wait_sessions()[1]
+        client, before = node.connect(), node.process.cpu_seconds()
+        for _ in range(10):
+            assert client.call(RECONFIG, None, None, "server.1=a:1:2," * 69_000, Long(-1)).error != 0
+        assert node.process.cpu_seconds() - before < 2
 
     def test_an_acl_that_grows_on_its_way_does_not_cut_off_a_follower(self, shared, base):
         client = shared.followers()[0].connect()
