@@ -147,6 +147,13 @@ extension Peer {
             }
         }
         guard isLooking else {
+            if belongs, notification.isVoteOfZooKeeper {
+                // Without a pause, an observer and a ZooKeeper server would answer each other
+                // forever.
+                let isDue = missedVoters[sender].map { state.now - $0 >= state.timing.tickTime }
+                guard state.isVoter || isDue ?? true else { return }
+                missedVoters[sender] = state.now
+            }
             if notification.state == .looking { answer(sender) }
             return
         }

@@ -23,6 +23,9 @@ package struct Peer: Sendable {
     /// The number of the current election round. It is not saved, so it begins with 1 again after a
     /// restart.
     private(set) var logicalClock: Int64 = 0
+    /// The ZooKeeper servers that have voted since this server's last election, and when this
+    /// server has last answered each of them.
+    var missedVoters: [PeerID: Milliseconds] = [:]
     /// The vote that won the last election; nil while this server looks for a leader.
     private(set) var settledVote: Vote?
     /// Asks the other voters whether their disks are empty too. Exists only while this server looks
@@ -180,7 +183,8 @@ package struct Peer: Sendable {
     mutating func withElection(_ step: (inout Election, inout PeerState) -> Void) {
         guard case .looking(var election) = role else { return }
         role = .draining
-        state.undecidedSince = state.isQuorumLooking ? state.undecidedSince ?? state.now : nil
+        let isQuorumLooking = state.isQuorumLooking(inRound: election.logicalClock)
+        state.undecidedSince = isQuorumLooking ? state.undecidedSince ?? state.now : nil
         election.standings = state.standings
         election.newVoters = state.newVoters
         election.votesOfZooKeeper = state.reachability.votesOfZooKeeper
@@ -189,14 +193,10 @@ package struct Peer: Sendable {
                 state.isUntriedRestoration(Bound(epoch: $1.epoch, zxid: $1.zxid))
             }.keys)
         step(&election, &state)
-        let mustBroadcast = election.takeBroadcast()
+        let recipients = election.takeRecipients(state)
         role = .looking(election)
         logicalClock = election.logicalClock
-        if mustBroadcast {
-            for voter in state.ensemble.sortedVoters where voter != state.id {
-                notify(voter, .looking, election.proposal)
-            }
-        }
+        for voter in recipients { notify(voter, .looking, election.proposal) }
         if let decision = election.decision { settle(decision) }
     }
 
@@ -299,6 +299,11 @@ package struct Peer: Sendable {
         if state.memberships?.replacement != nil {
             role = .draining
             return report()
+        }
+        // In the same round, a ZooKeeper server does not repeat its vote. It does answer a vote of
+        // an earlier round.
+        for voter in exchange(&missedVoters, with: [:]).keys.sorted() where state.isVoter {
+            notify(voter, .looking, initialVote)
         }
         logicalClock = min(logicalClock + 1, Notification.highestRound)
         emptinessPoll = nil

@@ -180,16 +180,21 @@ package struct PeerState: Sendable {
         let end = bound ?? end
         // If a quorum cannot agree for a long time, perhaps it can follow no other server.
         let isNeeded = undecidedSince.map { now - $0 >= timing.pausePatience } ?? false
+        // Voters that lack this server's uncommitted change cannot know which quorum it needs.
+        let lacksQuorum =
+            memberships?.pending.isEmpty == false
+            && now >= leaderlessSince + timing.electionPatience
+            && !ensemble.quorum.isQuorum(Set(reachable).union(reachability.votesOfZooKeeper.keys))
+        let canLead = integrity == .trusted && (pausesUntil <= now || isNeeded) && !lacksQuorum
         return Notification.Standing(
-            epoch: end.epoch, zxid: end.zxid,
-            canLead: integrity == .trusted && (pausesUntil <= now || isNeeded), reachable: reachable
-        )
+            epoch: end.epoch, zxid: end.zxid, canLead: canLead, reachable: reachable)
     }
 
     /// Whether this server and the voters that look for a leader now are a quorum. Voters that try
     /// to follow another candidate do not count: they answer with FOLLOWING, or not at all.
-    var isQuorumLooking: Bool {
-        let looking = reachability.looking(since: now - 2 * timing.maxNotificationInterval)
+    func isQuorumLooking(inRound round: Int64) -> Bool {
+        let recently = now - 2 * timing.maxNotificationInterval
+        let looking = reachability.looking(since: recently, round: round)
         return ensemble.quorum.isQuorum(looking.union([id]))
     }
 

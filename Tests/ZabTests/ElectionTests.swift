@@ -348,6 +348,8 @@ import Testing
         server.winElection()
         #expect(server.status.role == .leading)
         server.pass(4_000)
+        // Its old vote looks like that of a ZooKeeper server, which would get few notifications.
+        server.step(.lost(2))
         #expect(server.drain().notifications(to: 2).map(\.standing?.canLead) == [false])
         #expect(server.pass(55_000).notifications(to: 2).last?.standing?.canLead == false)
         #expect(server.pass(7_000).notifications(to: 2).last?.standing?.canLead == true)
@@ -418,6 +420,24 @@ import Testing
                 3, for: vote, own: counter, reaching: [1, 2, 3], canLead: false, &server)
             #expect(effects.notifications(to: 1).map(\.leader) == leaders)
         }
+    }
+
+    @Test func `a ZooKeeper server still looks for a leader if it does not repeat its vote`() {
+        var server = PeerHarness(id: 3)
+        server.hear(.looking, for: 2, from: 2)
+        server.pass(10_000)
+        #expect(server.peer.state.isQuorumLooking(inRound: 1))
+        #expect(!server.peer.state.isQuorumLooking(inRound: 2))
+    }
+
+    /// In the same round, the ZooKeeper server would not repeat its vote.
+    @Test func `a ZooKeeper server that has voted too early first gets a vote of an old round`() {
+        var server = PeerHarness()
+        server.follow(epoch: 1)
+        let round = server.peer.logicalClock + 1
+        server.hear(.looking, for: 2, epoch: 1, round: round, from: 2)
+        server.disconnect()
+        #expect(server.drain().notifications(to: 2).map(\.electionEpoch) == [round - 1, round])
     }
 
     @Test func `a voter that is silent or disconnected counts as unreachable`() {
@@ -493,6 +513,17 @@ import Testing
     }
 
     // MARK: Repetition
+
+    @Test func `a ZooKeeper server gets repeated votes ever more rarely, until something changes`()
+    {
+        var server = PeerHarness(of: [1, 2, 3, 4, 5])
+        server.hear(.looking, for: 2, from: 2)
+        server.pass(600_000)
+        let effects = server.pass(120_000)
+        #expect(effects.notifications(to: 2).count == 1 && effects.notifications(to: 3).count > 70)
+        server.hear(.following, for: 2, from: 3)
+        #expect(!server.pass(1_600).notifications(to: 2).isEmpty)
+    }
 
     @Test func `an unanswered notification is repeated, ever more slowly`() {
         var server = PeerHarness()

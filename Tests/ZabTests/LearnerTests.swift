@@ -481,6 +481,22 @@ import Testing
         #expect((follower.status.hold == nil) == hasThem)
     }
 
+    @Test func `what a ZooKeeper leader cuts from its own epoch may still be committed`() {
+        var follower = PeerHarness(
+            log: log(1, 1...3), committed: zxid(1, 2), accepted: 1, current: 1)
+        follower.discover(epoch: 1)
+        for _ in 1...10 {
+            #expect(follower.receive(.trunc, zxid(1, 2)) == [.disconnectFromLeader])
+            follower.pass(1_000)
+            follower.connect()
+            follower.receive(.leaderInfo, zxid(1, 0), data: [0, 1, 0, 0])
+        }
+        let effects = follower.receive(.trunc, zxid(1, 2))
+        #expect(
+            effects.has(.saveLoss(through: zxid(1, 3)), before: .truncateLog(after: zxid(1, 2))))
+        #expect(follower.peer.state.bound == Bound(epoch: 1, zxid: zxid(1, 3)))
+    }
+
     @Test func `being behind is no loss, however far`() {
         var follower = PeerHarness(
             log: log(1, 1...200), committed: zxid(1, 200), accepted: 1, current: 1, mostLost: 0)

@@ -40,11 +40,11 @@ private func change(to members: Membership) -> Proposal {
     }
 
     @Test(arguments: [
-        (PeerID(1), Zxid.zero, PeerID(2)), (4, zxid(1, 1), 4), (1, zxid(1, 2), 1),
-        (3, zxid(1, 1), 3),
+        (PeerID(1), Zxid.zero, Int64(1), PeerID(2)), (4, zxid(1, 1), 1, 4), (1, zxid(1, 2), 1, 1),
+        (3, zxid(1, 1), 1, 3), (3, zxid(1, 1), 0, 2),
     ])
     func `a new voter is not elected if a ZooKeeper server does not know it`(
-        voteOfZooKeeper: PeerID, itsEnd: Zxid, winner: PeerID
+        voteOfZooKeeper: PeerID, itsEnd: Zxid, round: Int64, winner: PeerID
     ) throws {
         let end = zxid(1, 1)
         var server = PeerHarness(
@@ -53,7 +53,7 @@ private func change(to members: Membership) -> Proposal {
         let standing = Notification.Standing(epoch: 1, zxid: end, canLead: true, reachable: [2, 4])
         // After a second, the server prefers a candidate that a quorum can follow.
         server.pass(2_000)
-        server.hear(.looking, for: voteOfZooKeeper, at: itsEnd, epoch: 1, from: 1)
+        server.hear(.looking, for: voteOfZooKeeper, at: itsEnd, epoch: 1, round: round, from: 1)
         var votes = server.effects.notifications(to: 1)
         for _ in 1...4 where server.status.role == .looking {
             server.hear(.looking, for: 4, at: end, epoch: 1, from: 4, standing: standing)
@@ -61,6 +61,53 @@ private func change(to members: Membership) -> Proposal {
             votes += server.pass(500).notifications(to: 1)
         }
         #expect(votes.last?.leader == winner)
+    }
+
+    @Test mutating func `a guest that is ahead is not elected beside a ZooKeeper server`() throws {
+        let end = zxid(1, 1)
+        var guest = Notification(
+            state: .looking, leader: 4, zxid: end, electionEpoch: 9, peerEpoch: 1,
+            config: try members([1, 2, 3]).text,
+            standing: .init(epoch: 1, zxid: end, canLead: true, reachable: [1, 4]))
+        guest.proposedConfig = try members([1, 2, 3, 4], version: end).text
+        var votes: [Notification] = []
+        for _ in 1...6 where server.status.role == .looking {
+            votes += server.step(.notification(guest, from: 4)).notifications(to: 2)
+            votes += server.hear(.looking, for: 2, round: 9, from: 2).notifications(to: 2)
+            votes += server.pass(500).notifications(to: 2)
+        }
+        #expect(votes.contains { $0.leader == 4 } && server.status.leader == 2)
+    }
+
+    @Test mutating func `a ZooKeeper leader that is no longer a voter is left`() throws {
+        server.discover(epoch: 2)
+        server.receive(.diff, .zero)
+        server.receive(.newLeader, zxid(2, 0), data: try members([1, 2], version: zxid(1, 9)).text)
+        #expect(server.receive(.upToDate, .untrusted).endsRole)
+    }
+
+    @Test func `a server lets others lead while it cannot reach a quorum of its new members`()
+        throws
+    {
+        var server = PeerHarness(
+            id: 3, log: [change(to: try members([3, 4, 5], version: zxid(1, 1)))], accepted: 1,
+            current: 1, members: try members([1, 2, 3]))
+        server.hear(.looking, for: 1, from: 1)
+        #expect(server.pass(2_000).notifications(to: 1).last?.standing?.canLead == false)
+        server.hear(.looking, for: 4, from: 4)
+        // The ZooKeeper servers still count when they have been silent for long.
+        #expect(server.pass(20_000).notifications(to: 2).last?.standing?.canLead == true)
+    }
+
+    @Test func `an observer answers a ZooKeeper server only once a tick`() throws {
+        var observer = PeerHarness(id: 4, members: try members([1, 2, 3]))
+        observer.hear(.looking, for: 3, from: 3)
+        observer.hear(.looking, for: 3, from: 1)
+        observer.pass(200)
+        let answers = (1...3).map { _ in
+            observer.hear(.looking, for: 2, from: 2).notifications(to: 2).count
+        }
+        #expect(answers == [1, 0, 0])
     }
 
     @Test mutating func `a new member may have the number of one with foreign data`() throws {

@@ -57,7 +57,8 @@ struct Election: Sendable {
     var restored: Set<PeerID> = []
     /// See `PeerState.newVoters`.
     var newVoters: Set<PeerID> = []
-    var votesOfZooKeeper: [Vote] = []
+    /// See `Reachability.votesOfZooKeeper`.
+    var votesOfZooKeeper: [PeerID: Notification] = [:]
     /// If the election is not decided by this time, some voters probably cannot reach each other.
     /// From then on, this server looks for a candidate that a quorum can reach.
     private let patienceEnds: Milliseconds
@@ -68,6 +69,12 @@ struct Election: Sendable {
     private(set) var decision: Vote?
     /// Whether the proposal must be sent to every voter.
     private var mustBroadcast = true
+    /// Whether the proposal must be sent again, only because some time has passed.
+    private var mustRepeat = false
+    /// When the proposal was last sent to every voter, also to ZooKeeper servers.
+    private var sentToAllAt: Milliseconds = 0
+    /// When `mustBroadcast` was last the reason to send it.
+    private var broadcastAt: Milliseconds = 0
 
     /// Begins a round.
     ///
@@ -95,11 +102,23 @@ struct Election: Sendable {
 
     var nextDeadline: Milliseconds { min(repeatAt, finalizeAt ?? .max) }
 
-    /// Returns whether the vote must now be sent to all voters. The caller must then send it,
-    /// because the next call returns false.
-    mutating func takeBroadcast() -> Bool {
-        defer { mustBroadcast = false }
-        return mustBroadcast
+    /// Returns the voters to which the vote must be sent now. The caller must send it, because the
+    /// next call returns none.
+    ///
+    /// A ZooKeeper server that looks for a leader repeats its own vote, and connects to other
+    /// servers again, only after a silence of up to a minute. So it gets repeated votes ever more
+    /// rarely, as long as nothing changes.
+    mutating func takeRecipients(_ state: PeerState) -> [PeerID] {
+        defer { (mustBroadcast, mustRepeat) = (false, false) }
+        guard mustBroadcast || mustRepeat else { return [] }
+        let others = state.ensemble.sortedVoters.filter { $0 != id }
+        if mustBroadcast { broadcastAt = state.now }
+        let quiet = sentToAllAt - max(broadcastAt, state.reachability.changedAt)
+        guard state.now - sentToAllAt >= min(quiet, timing.longestZooKeeperPause) else {
+            return others.filter { votesOfZooKeeper[$0] == nil }
+        }
+        sentToAllAt = state.now
+        return others
     }
 
     mutating func tick(_ now: Milliseconds) {
@@ -107,7 +126,7 @@ struct Election: Sendable {
         guard decision == nil, now >= repeatAt else { return }
         choose(among: [], now)
         check(now)
-        mustBroadcast = true
+        mustRepeat = true
         notificationInterval = min(2 * notificationInterval, timing.maxNotificationInterval)
         repeatAt = now + notificationInterval
     }
@@ -238,20 +257,24 @@ struct Election: Sendable {
     }
 
     /// A ZooKeeper server ignores all votes for a new voter if it lacks the change that has added
-    /// this voter. If that seems to be the case: the best other candidate, unless the new voter
-    /// is ahead of it.
+    /// this voter. If that seems to be the case: the best other candidate, unless a voter is ahead
+    /// of it. A guest may be ahead, because no quorum needs it.
     private var bestKnownCandidate: Vote? {
         guard !newVoters.isEmpty, !votesOfZooKeeper.isEmpty,
-            newVoters.isDisjoint(with: votesOfZooKeeper.map(\.leader))
+            newVoters.isDisjoint(with: votesOfZooKeeper.values.map(\.leader))
         else { return nil }
-        let candidates = standings.filter { candidate, its in
+        let needed = standings.filter { !quorum.isGuest($0.key) }
+        let candidates = needed.filter { candidate, its in
             its.canLead && !newVoters.contains(candidate) && quorum.weight(of: candidate) != 0
-                && standings.values.allSatisfy { ($0.epoch, $0.zxid) <= (its.epoch, its.zxid) }
+                && needed.values.allSatisfy { ($0.epoch, $0.zxid) <= (its.epoch, its.zxid) }
         }
         guard let (candidate, its) = candidates.max(by: { $0.key < $1.key }) else { return nil }
         // A ZooKeeper server never gives up a better vote, not even one for a dead server. It begins
-        // a new round only when that server has been elected, and does not answer.
-        return votesOfZooKeeper.filter { quorum.voters.contains($0.leader) }
+        // a new round only when that server has been elected, and does not answer. Votes from
+        // earlier rounds are over, even if their sender hangs and sends no new one.
+        return votesOfZooKeeper.values
+            .filter { $0.electionEpoch >= logicalClock && quorum.voters.contains($0.leader) }
+            .map { Vote($0) }
             .reduce(Vote(leader: candidate, zxid: its.zxid, peerEpoch: its.epoch)) {
                 $1.beats($0, in: quorum) ? $1 : $0
             }

@@ -6,10 +6,16 @@ import Jute
 /// - Source: docs/internals/zab.md, "Elections".
 struct Reachability: Sendable {
     private var voters: [PeerID: (last: Notification, heardAt: Milliseconds)] = [:]
+    /// When a voter last said something new about the election.
+    private(set) var changedAt: Milliseconds = 0
 
     /// Stores what a voter says about itself.
     mutating func receive(_ notification: Notification, from voter: PeerID, now: Milliseconds) {
-        voters[voter] = (notification, now)
+        let last = voters.updateValue((notification, now), forKey: voter)?.last
+        let isRepeated =
+            last?.state == notification.state && last?.leader == notification.leader
+            && last?.electionEpoch == notification.electionEpoch
+        if !isRepeated { changedAt = now }
     }
 
     /// Forgets what a voter has said, because the voter cannot be reached or its messages do not
@@ -24,18 +30,21 @@ struct Reachability: Sendable {
         voters.filter { $0.value.heardAt >= time }.mapValues(\.last.standing)
     }
 
-    /// The votes of the ZooKeeper servers that look for a leader, in any order. The age of a vote
-    /// does not matter, because such a server does not repeat its vote while it receives others.
-    var votesOfZooKeeper: [Vote] {
-        var votes: [Vote] = []
-        for (last, _) in voters.values where last.state == .looking && last.standing == nil {
-            if last.zxid != .untrusted { votes.append(Vote(last)) }
-        }
-        return votes
+    /// The last notifications of the ZooKeeper servers that look for a leader. Their age does not
+    /// matter, because such a server does not repeat its vote while it receives others.
+    var votesOfZooKeeper: [PeerID: Notification] {
+        voters.mapValues(\.last).filter(\.value.isVoteOfZooKeeper)
     }
 
-    /// The voters that have sent a notification since this time, and still look for a leader.
-    func looking(since time: Milliseconds) -> Set<PeerID> {
-        Set(voters.filter { $0.value.heardAt >= time && $0.value.last.state == .looking }.keys)
+    /// The voters that still look for a leader: those that have sent a notification since this time,
+    /// and the ZooKeeper servers that have voted in this round.
+    func looking(since time: Milliseconds, round: Int64) -> Set<PeerID> {
+        let recent = voters.filter { $0.value.heardAt >= time && $0.value.last.state == .looking }
+        return Set(recent.keys).union(votesOfZooKeeper.filter { $1.electionEpoch >= round }.keys)
     }
+}
+
+extension Notification {
+    /// Whether a voter that sends this is a ZooKeeper server which looks for a leader.
+    var isVoteOfZooKeeper: Bool { state == .looking && standing == nil && zxid != .untrusted }
 }

@@ -90,6 +90,18 @@ extension Learner {
                 return try askForSnapshot(
                     "TRUNC to \(packet.zxid), where this log cannot be cut", &state)
             }
+            if !isLedByAviary, !observes, state.integrity == .trusted,
+                state.history.durable.epoch == epoch, packet.zxid < state.history.durable
+            {
+                // A ZooKeeper leader cuts its own uncommitted proposals and sends them again. But
+                // it still counts the earlier ACKs, so it can commit what this server then lacks.
+                // So wait until it has committed them. If that takes too long, save a bound.
+                let end = cutsOwnEpochAt ?? state.now + state.timing.syncPeriod
+                cutsOwnEpochAt = end
+                if state.now < end { return connectAgain(after: state.timing.tickTime / 8, &state) }
+                state.giveUpHistory(through: state.history.durable)
+                state.perform(.saveLoss(through: state.history.durable))
+            }
             synchronizedBy = .trunc
             phase = .synchronization(epoch, .truncating)
             state.generation += 1

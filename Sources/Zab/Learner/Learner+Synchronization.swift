@@ -34,6 +34,11 @@ extension Learner {
                 throw RoleEnded("UPTODATE before NEWLEADER")
             }
             beginBroadcast(epoch, &state)
+            // A ZooKeeper leader that has committed its own removal keeps its role, but commits
+            // nothing more. ZooKeeper's followers leave it too.
+            if !isLedByAviary, state.memberships?.committed.voters.contains(leader) == false {
+                throw RoleEnded("server \(leader) has committed a change that ends its vote")
+            }
         default:
             break  // PING and unknown packets of newer versions are ignored, as in ZooKeeper.
         }

@@ -63,6 +63,8 @@ struct Learner: Sendable {
     var connectUntil: Milliseconds
     /// See `lookBehindTrunc`.
     var looksBehindTrunc = false
+    /// From this time on, this server obeys a ZooKeeper leader that cuts its own proposals.
+    var cutsOwnEpochAt: Milliseconds?
     var monitor: Monitor?
 
     init(leader: PeerID, state: inout PeerState) {

@@ -24,6 +24,11 @@ package enum QuorumVerifier: Equatable, Sendable {
         }
     }
 
+    func isGuest(_ peer: PeerID) -> Bool {
+        guard case .joint(let parts, let guests) = self else { return false }
+        return guests.contains(peer) && !parts.contains { $0.voters.contains(peer) }
+    }
+
     /// The weight of a server's vote. A server of weight 0 can never be elected.
     package func weight(of peer: PeerID) -> Int64 {
         switch self {

@@ -116,3 +116,18 @@ def test_a_diff_that_lacks_an_epoch_is_replaced_by_the_whole_state(make_ensemble
     ensemble.start(1).wait_ready()
     eventually(lambda: _count(ensemble[1], "paid") is not None, "it answers")
     assert _count(ensemble[1], "paid") == 700
+
+
+def test_a_vote_that_arrives_before_the_election_is_not_lost(make_ensemble):
+    """ZooKeeper does not repeat its vote while it receives votes."""
+    ensemble = make_ensemble(("aviary", "java", "aviary"), start=False)
+    for member in ensemble.aviaries:
+        (member.data / "initialize").touch()
+    _run(ensemble, (1, 3), (2,))
+    assert ensemble.wait_sessions().leader().id == 3
+    ensemble[1].process.pause()
+    ensemble[3].kill()
+    # ZooKeeper's pauses grow to 3.2 s meanwhile, which is longer than Aviary's longest pause.
+    eventually(lambda: "time out: 6400" in ensemble[2].process.output(), "Java has voted", 30)
+    ensemble[1].process.resume()
+    ensemble.wait_ready(30)
