@@ -9,8 +9,8 @@ use for one request. On a machine with other work, the CPU time varies much less
 the same program can differ by 10 %, depending on where their memory is. So both builds are started
 several times. The table has the median of all rounds, and the median of each start.
 
-The later build counts as slower if it is worse after every start, and by more than 5 % in all.
-Three more starts must confirm this. The exit status is then 1.
+The later build counts as slower if it is worse after three quarters of the starts, and by more than
+5 % in all. Three more starts must confirm this. The exit status is then 1, as after failed requests.
 """
 
 import argparse
@@ -67,11 +67,16 @@ def judge(starts):
         [1 / ratio([[build[0] for build in each] for each in start]) for start in starts],
         [ratio([[build[1] for build in each] for each in start]) for start in starts],
     )
-    if any(min(cost) > 1 and statistics.median(cost) > 1.05 for cost in costs):
+    if any(is_clearly_above_one(cost) for cost in costs):
         return "**slower**"
-    if any(max(cost) < 1 and statistics.median(cost) < 0.95 for cost in costs):
+    if any(is_clearly_above_one([1 / each for each in cost]) for cost in costs):
         return "faster"
     return "no clear change"
+
+
+def is_clearly_above_one(ratios):
+    above = sum(each > 1 for each in ratios)
+    return above >= 0.75 * len(ratios) and statistics.median(ratios) > 1.05
 
 
 def median(rounds, build):
@@ -120,6 +125,8 @@ def measure(build, work, connections, options):
     settings = ["--connections", str(connections), "--seconds", options.seconds, "--warmup", "0.1"]
     before = build.cpu()
     found = load(servers, request, *settings, *KEYS)
+    if found["failures"]:
+        sys.exit(f"{build.binary}: {found['failures']} requests of {work} have failed")
     return found["rate"], (build.cpu() - before) / max(1, found["all"])
 
 

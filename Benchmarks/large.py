@@ -43,7 +43,7 @@ def measure(system, count):
     for fault, name in ((outages.kill, "is killed"), (outages.freeze, "freezes")):
         gap = outages.after(fault, system)
         yield f"time without writes when the leader {name}", f"{1e3 * gap:,.0f} ms"
-    yield "time to start a follower", f"{outages.starts(system, 1, 100_000)[0]:.1f} s"
+    yield "time to start a follower", f"{outages.starts(system, 1, 100_000)[0][0]:.1f} s"
 
 
 def main():

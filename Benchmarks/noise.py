@@ -34,6 +34,11 @@ def spread(values):
     return (middle[-1] - middle[0]) / (statistics.median(values) or 1)
 
 
+def varies(row):
+    """Whether a figure in this row of the table spreads too much."""
+    return any(each["spread"] > TOLERATED_SPREAD for each in row["figures"].values())
+
+
 def alternate(runs, rounds, figure):
     """Calls each system's function in turn, in every round, and returns all results by name.
 

@@ -161,8 +161,8 @@ def newest_snapshot(folder):
 
 
 def starts(system, rounds, tail):
-    """Kills and starts a follower several times; returns the seconds from each start until it
-    serves. It has a snapshot, and `tail` transactions in the log after that."""
+    """Kills and starts a follower several times; returns the seconds and the CPU seconds from each
+    start until it serves. It has a snapshot, and `tail` transactions in the log after that."""
     follower = next(index for index in range(3) if index != system.leader())
     folder = system.folder / f"data-{follower}"
     # Writes a snapshot first, and then `tail` transactions.
@@ -184,5 +184,5 @@ def starts(system, rounds, tail):
         begin = time.monotonic()
         system.start(follower)
         system.wait_served(follower)
-        times.append(time.monotonic() - begin)
+        times.append((time.monotonic() - begin, system.cpu(follower)))
     return times

@@ -1,6 +1,7 @@
 """Plots how far each figure of a run is from its target."""
 
 import matplotlib
+import noise
 
 matplotlib.use("svg")
 # Stores text as text, not as shapes. Writes the same file for the same figures.
@@ -24,8 +25,11 @@ def draw(rows, file):
     bars = [(row, target) for row in rows for target in row["targets"]]
     figure, axes = pyplot.subplots(figsize=(12, 0.24 * len(bars) + 1))
     for position, (row, target) in enumerate(bars):
-        end = min(LONGEST, margin(target))
-        axes.barh(position, end - 1, left=1, color=MET if target["met"] else MISSED, height=0.7)
+        end = max(1 / LONGEST, min(LONGEST, margin(target)))
+        axes.barh(
+            position, end - 1, left=1, height=0.7, color=MET if target["met"] else MISSED,
+            alpha=0.5 if noise.varies(row) else 1,
+        )
         ratio = target["ratio"]
         text = f"{ratio:,.0f}" if ratio >= 100 else f"{ratio:.2f}"
         text += f" × {target['of']}" if target["of"] else f" {row['unit']}"
@@ -37,11 +41,11 @@ def draw(rows, file):
     axes.set_yticks(range(len(bars)), [row["work"] for row, _ in bars], size=8)
     axes.set_ylim(len(bars) - 0.4, -0.6)
     axes.set_xscale("log")
-    axes.set_xlim(0.45, LONGEST * 2.6)
+    axes.set_xlim(min(0.45, *(max(1 / LONGEST, margin(t)) for _, t in bars)), LONGEST * 2.6)
     axes.set_xticks([0.5, 1, 2, LONGEST], ["half as good", "target", "2 × as good", "4 × or more"])
     axes.minorticks_off()
     axes.axvline(1, color="black", linewidth=1)
     met = sum(target["met"] for _, target in bars)
-    axes.set_title(f"Aviary reaches {met} of {len(bars)} targets")
+    axes.set_title(f"Aviary reaches {met} of {len(bars)} targets (pale bars: the rounds vary)")
     figure.tight_layout()
     figure.savefig(file, format="svg", metadata={"Date": None})

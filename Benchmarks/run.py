@@ -12,6 +12,7 @@ ratios are more reliable than the figures.
 
 import argparse
 import contextlib
+import functools
 import json
 import os
 import platform
@@ -97,7 +98,7 @@ def line(row):
         sign = {"<=": "≤", ">=": "≥"}[target["is"]]
         mark = "" if target["met"] else "**missed** "
         told.append(f"{mark}{number(target['ratio'])}{of} ({sign} {target['factor']})")
-    if any(each["spread"] > noise.TOLERATED_SPREAD for each in row["figures"].values()):
+    if noise.varies(row):
         told.append(f"*varies*, {row['figures'][AVIARY]['rounds']} rounds")
     return f"| {row['work']} | {row['unit']} | " + " | ".join([*cells, "; ".join(told)]) + " |"
 
@@ -113,6 +114,15 @@ class Bench:
         folder = Path(tempfile.mkdtemp(dir=self.folder))
         system = kind(folder, *arguments, **sizes)
         self.running.append(system)
+        return system
+
+    def start_filled(self, keys, **more):
+        """Starts Aviary with this many keys. The leader is the last of its servers."""
+        system = self.start(Aviary, **more)
+        system.create_keys(keys)
+        system.servers = system.leader_last()
+        load(system.servers, system.write(), "--seconds", "2", "--keys", str(KEYS))
+        os.sync()
         return system
 
     def end(self, *systems):
@@ -189,7 +199,8 @@ class Bench:
             if connections == 1:
                 self.results.add(what, "/s", rates)
             elif connections != 64:
-                self.results.add(what, "/s", rates, (None, ">=", round(self.peaks["GET"][AVIARY] / 2)))
+                half = round(self.peaks["GET"][AVIARY] / 2)
+                self.results.add(what, "/s", rates, (None, ">=", half))
             else:
                 self.peaks["GET"] = {name: statistics.median(each) for name, each in rates.items()}
                 targets = (BARE, ">=", 0.65), (ETCD, ">=", 4.5), (ZOOKEEPER, ">=", 1.5)
@@ -223,7 +234,8 @@ class Bench:
                         system, system.servers, system.write(), connections
                     )
                     for system in [*self.systems, bare]
-                }
+                },
+                "p50" if connections == 1 else "rate",
             )
             rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
             if connections == 1:
@@ -257,6 +269,7 @@ class Bench:
 
     def latencies(self):
         """In an open loop, at half of the highest rate of the slower peer."""
+        large = self.start_filled(self.options.znodes, settings=["http.loops=1"])
         for work in ("GET", "PUT"):
             peaks = self.peaks[work]
             rate = min(peaks[ZOOKEEPER], peaks[ETCD]) / 2
@@ -271,26 +284,22 @@ class Bench:
                     seconds=2 * self.options.seconds,
                 )
 
-            def run_beside_snapshot(run=run):
-                taking = threading.Thread(target=self.aviary.snapshot)
-                taking.start()
-                found = run(self.aviary)
-                taking.join()
-                return found
+            def run_beside_snapshots(run=run):
+                with large.writing_snapshots(large.servers[0]):
+                    return run(large)
 
             runs = {system.name: lambda system=system: run(system) for system in self.systems}
-            found = self.alternate(runs | {"snapshot": run_beside_snapshot}, "p99")
-            for name, key in (("p99", "p99"), ("p99.9", "p99.9")):
-                values = {
-                    system: [each[key] for each in each_runs]
-                    for system, each_runs in found.items()
-                }
-                beside = values.pop("snapshot")
-                what = f"{work}, {rate:,.0f}/s, {name}"
+            found = self.alternate(runs | {"snapshots": run_beside_snapshots}, "p99")
+            for key in ("p99", "p99.9"):
+                values = {name: [each[key] for each in rounds] for name, rounds in found.items()}
+                beside = values.pop("snapshots")
+                what = f"{work}, {rate:,.0f}/s, {key}"
                 targets = (ETCD, "<=", 1), (ZOOKEEPER, "<=", 1)
                 self.results.add(what, "µs", values, *targets)
                 values[AVIARY] = beside
-                self.results.add(f"{what}, while Aviary takes a snapshot", "µs", values, *targets)
+                what += f", while Aviary writes snapshots of {self.options.znodes:,} znodes"
+                self.results.add(what, "µs", values, *targets)
+        self.end(large)
 
     def syncs(self):
         """How many syncs each node makes for 1,000 writes over one connection."""
@@ -325,7 +334,7 @@ class Bench:
             sys.exit(f"only {least} syncs for 1,000 writes: they were not on disk on a quorum")
 
     def million(self):
-        """Memory, growth, outage and start with many znodes."""
+        """Memory, outage and start with many znodes."""
         count = self.options.znodes
         found = {}
         for kind in (Aviary, ZooKeeper):
@@ -345,7 +354,6 @@ class Bench:
             found[system.name] = {
                 "bytes": [(after - before) / count for before, after in zip(empty, full)],
                 "fixed": [before / 2**20 for before in empty],
-                "growth": self.speed_beside_small(system) if kind is Aviary else None,
                 "outage": [outages.after(outages.kill, system) for _ in range(self.options.rounds)],
                 "start": outages.starts(system, self.options.rounds, self.options.tail),
             }
@@ -355,17 +363,15 @@ class Bench:
         self.results.add(what, "bytes", figures, (None, "<=", 250))
         figures = {name: each["fixed"] for name, each in found.items()}
         self.results.add("memory of a node before that, with 1,000 znodes", "MiB", figures)
-        for work in ("GET", "PUT"):
-            figures = {AVIARY: found[AVIARY]["growth"][work]}
-            what = f"{work} speed: {count:,} znodes ÷ 1,000 znodes"
-            self.results.add(what, "×", figures, (None, ">=", 0.9))
         figures = {name: [1e3 * t for t in each["outage"]] for name, each in found.items()}
         what = f"time without writes after kill -9 of the leader, {count:,} znodes"
         self.results.add(what, "ms", figures, (None, "<=", 300))
-        figures = {name: [1e3 * t for t in each["start"]] for name, each in found.items()}
+        figures = {name: [1e3 * t for t, _ in each["start"]] for name, each in found.items()}
         size = f"{count:,} znodes and {self.options.tail:,} log records"
         what = f"time to start a follower with {size}"
         self.results.add(what, "ms", figures, (ZOOKEEPER, "<=", 0.3))
+        figures = {name: [cpu / t for t, cpu in each["start"]] for name, each in found.items()}
+        self.results.add("cores that this start uses: CPU time ÷ time", "×", figures)
 
     def failovers(self):
         """The time without writes after the leader has failed. Each server has its own network
@@ -417,28 +423,46 @@ class Bench:
             self.results.add(what, "/s", {AVIARY: [each["rate"] for each in runs]})
             self.add_cpu(what, {AVIARY: runs})
 
-    def speed_beside_small(self, large):
-        """The speed of an Aviary ensemble ÷ that of one with 1,000 znodes, in each round."""
-        small = self.start(Aviary)
-        load(small.servers[:1], small.preload(), "--sequential", "--keys", str(KEYS))
+    def growth(self):
+        """Compares a large tree with a small one. Two more rows tell the causes apart: the large
+        tree when only a few of its znodes are used, and a second small tree."""
+        count = self.options.znodes
+        large, small, twin = map(self.start_filled, (count, KEYS, KEYS))
         # In their first ten seconds, the members poll each other more often.
-        load(small.servers, small.write(), "--seconds", "10", "--keys", str(KEYS))
-        ratios = {}
-        for work, run in (
-            ("GET", lambda each: self.measure(each, each.leader_last()[:1], each.read(), 64)),
-            ("PUT", lambda each: self.measure(each, each.servers, each.write(), 64)),
-        ):
-            found = self.alternate({each: lambda each=each: run(each) for each in (large, small)})
-            ratios[work] = [a["rate"] / b["rate"] for a, b in zip(found[large], found[small])]
-        self.end(small)
-        return ratios
+        time.sleep(10)
+        rows = {
+            f"{count:,} znodes": (large, count),
+            f"{KEYS:,} of {count:,} znodes": (large, KEYS),
+            f"another ensemble with {KEYS:,} znodes": (twin, KEYS),
+        }
+        for work in ("GET", "PUT"):
+
+            def run(system, keys, is_read=work == "GET"):
+                servers = system.servers[:1] if is_read else system.servers
+                request = system.read() if is_read else system.write()
+                return self.measure(system, servers, request, 64, "--keys", str(keys))
+
+            found = self.alternate(
+                {
+                    name: functools.partial(run, *each)
+                    for name, each in ({"small": (small, KEYS)} | rows).items()
+                }
+            )
+            base = found.pop("small")
+            for name, runs in found.items():
+                ratios = [each["rate"] / other["rate"] for each, other in zip(runs, base)]
+                targets = [(None, ">=", 0.9)] if rows[name] == (large, count) else []
+                what = f"{work} speed: {name} ÷ {KEYS:,} znodes"
+                self.results.add(what, "×", {AVIARY: ratios}, *targets)
+        self.end(large, small, twin)
 
     def nodes(self):
         """Measures the leader's CPU time and the latency of writes, in larger ensembles.
 
-        At a fixed rate over six connections, through all servers but the leader.
+        At a fixed rate over six connections, through all servers but the leader. The rate is low,
+        because all servers share this machine's cores.
         """
-        rate = 1000
+        rate = 300
         for voters, observers in ((3, 0), (5, 0), (7, 0), (3, 4)):
             systems, leaders = {}, {}
             for kind in (Aviary, ZooKeeper):
@@ -460,13 +484,13 @@ class Bench:
                 return found
 
             found = self.alternate(
-                {name: lambda system=system: run(system) for name, system in systems.items()}
+                {name: lambda system=system: run(system) for name, system in systems.items()}, "p50"
             )
             self.end(*systems.values())
             size = f"{voters} voters" + (f" and {observers} observers" if observers else "")
             for what, unit, key, scale in (
-                ("CPU of the leader for 1,000 writes", "ms", "leader", 1e6),
-                ("CPU of all nodes for 1,000 writes", "ms", "cpu", 1e6),
+                ("CPU of the leader for a write", "µs", "leader", 1e6),
+                ("CPU of all nodes for a write", "µs", "cpu", 1e6),
                 ("p50", "µs", "p50", 1),
             ):
                 figures = {
@@ -501,12 +525,17 @@ class Bench:
         )
         found = json.loads(file.read_text())
         what = "time from a write until all 10,000 reads that wait for it are answered"
-        figures = {AVIARY: [1e3 * found["wakeUp"]["all"]], BARE: [1e3 * found["bareWakeUp"]["all"]]}
-        self.results.add(what, "ms", figures, (None, "<=", 200))
+        rounds = {AVIARY: found["wakeUp"]["rounds"], BARE: found["bareWakeUp"]["rounds"]}
+
+        def figures(key):
+            return {name: [1e3 * each[key] for each in runs] for name, runs in rounds.items()}
+
+        self.results.add(what, "ms", figures("all"), (None, "<=", 200))
+        self.results.add("CPU of the server for these answers", "ms", figures("cpu"))
 
 
 QUICK = ("reads", "linearizable", "writes", "transactions", "latencies")
-FULL = (*QUICK, "loops", "syncs", "failovers", "million", "nodes", "children", "waits")
+FULL = (*QUICK, "loops", "syncs", "failovers", "million", "growth", "nodes", "children", "waits")
 
 
 def machine():
@@ -561,7 +590,11 @@ def main():
     options.seconds = options.seconds or (1 if options.quick else 2)
     options.rounds = options.rounds or (2 if options.quick else 3)
     options.warm = 5 if options.quick else 15
-    sections = options.only or (QUICK if options.quick else FULL)
+    wanted = set(options.only or (QUICK if options.quick else FULL))
+    if "latencies" in wanted:
+        # Their rates follow from the highest speeds.
+        wanted |= {"reads", "writes"}
+    sections = [each for each in FULL if each in wanted]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
     folder = Path(tempfile.mkdtemp(prefix="aviary-bench-"))
     bench = Bench(options, folder)

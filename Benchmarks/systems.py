@@ -5,6 +5,7 @@ whose key has eight digits.
 """
 
 import base64
+import contextlib
 import json
 import os
 import re
@@ -13,8 +14,11 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
+import urllib.error
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -255,6 +259,40 @@ class Aviary(System):
         """Makes one node write a snapshot."""
         http("POST", f"{self.urls[index]}/v1/snapshots", b"")
 
+    @contextlib.contextmanager
+    def writing_snapshots(self, server):
+        """Makes the node with this address write one snapshot after the other."""
+        url, is_over = f"{self.scheme}://{server}", threading.Event()
+
+        def write():
+            while not is_over.is_set():
+                # A node does not write the same state twice.
+                http("PUT", f"{url}/v1/znodes/bench", VALUE.encode())
+                try:
+                    http("POST", f"{url}/v1/snapshots", b"")
+                except urllib.error.HTTPError as error:
+                    if json.load(error)["code"] != "snapshot-running":
+                        raise
+                    time.sleep(0.05)
+
+        with ThreadPoolExecutor(1) as pool:
+            writing = pool.submit(write)
+            try:
+                yield
+            finally:
+                is_over.set()
+            writing.result()
+
+    def create_keys(self, count):
+        """The znodes for `read` and `write`; many in a transaction."""
+        for first in range(0, count, 1000):
+            numbers = range(first, min(count, first + 1000))
+            self.transact([{"op": "create", "path": f"/bench/{n:08}", "text": VALUE} for n in numbers])
+
+    def transact(self, operations):
+        body = json.dumps({"operations": operations}).encode()
+        http("POST", f"{self.urls[0]}/v1/transactions", body, **{"Content-Type": "application/json"})
+
     def create_many(self, count):
         """Znodes of 20 characters with 100 bytes, below 100 parents; many in a transaction."""
         for first in range(0, count, 1000):
@@ -265,17 +303,12 @@ class Aviary(System):
             ]
             if first % 10_000 == 0:
                 operations.insert(0, {"op": "create", "path": parent})
-            body = json.dumps({"operations": operations}).encode()
-            url = f"{self.urls[0]}/v1/transactions"
-            http("POST", url, body, **{"Content-Type": "application/json"})
+            self.transact(operations)
 
     def fill_windows(self):
         """Fills the memory of fixed size in which a node keeps its newest transactions."""
-        operations = [{"op": "set", "path": "/bench", "text": VALUE}] * 1000
-        body = json.dumps({"operations": operations}).encode()
         for _ in range(300):
-            url = f"{self.urls[0]}/v1/transactions"
-            http("POST", url, body, **{"Content-Type": "application/json"})
+            self.transact([{"op": "set", "path": "/bench", "text": VALUE}] * 1000)
 
     def wait_served(self, index):
         self.wait_ready(index)

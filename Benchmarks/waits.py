@@ -313,15 +313,14 @@ def measure_wake_up(node, options):
         crowd.begin("answers", 60)
         # Wait until the connections have left libmicrohttpd. This is the usual state of held reads.
         time.sleep(2.5)
-        begin = time.monotonic()
+        cpu, begin = node.cpu(), time.monotonic()
         http("PUT", target, f"{number:0100}".encode())
         written = time.monotonic() - begin
         results = crowd.results()
         check_statuses(results, "200")
         times = sorted(each - begin for part, _ in results for each in part)
-        rounds.append(
-            {"write": written, "half": times[len(times) // 2], "all": times[-1]}
-        )
+        half = times[len(times) // 2]
+        rounds.append({"write": written, "half": half, "all": times[-1], "cpu": node.cpu() - cpu})
         crowd.call("again", held_read())
     node.wait_for(options.satisfied)
     # Bare libmicrohttpd would not notice that waiting clients have left.
@@ -330,7 +329,7 @@ def measure_wake_up(node, options):
     node.wait_for(0)
     return {
         key: statistics.median(each[key] for each in rounds) for key in ("write", "half", "all")
-    } | {"worst": max(each["all"] for each in rounds)}
+    } | {"worst": max(each["all"] for each in rounds), "rounds": rounds}
 
 
 def write_rate(node, seconds, folder):
