@@ -337,6 +337,8 @@ extension NodeLoop: ReplicaEnvironment {
         shared.waits.applied(result)
         companion?.applied(result)
         beatIfBusy(now)
+        // An ordinary heartbeat ends the learners' patience, but freeing many changes takes long too.
+        replica?.expectWork(microseconds: 5 * result.changes.count)
     }
 
     func beginLongWork() { beat(isBeforeLongWork: true) }
