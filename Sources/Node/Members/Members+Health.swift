@@ -33,10 +33,16 @@ extension Members {
         // Usually, followers send each other no messages. If HTTP does not work either, an open
         // connection is the only sign that the member runs. But the connection also stays open if
         // the member hangs. So a leader whose heartbeats have stopped must send a message first.
+        // And a leader does not need this sign, because its learners answer its PINGs.
         let isGivenUp = evidence.givenUpAt.map { $0 >= status.heardAt[peer] ?? $0 } ?? false
-        if reports[peer] == nil, evidence.isConnected, !isGivenUp { evidence.heardAt = .now }
+        let isLeading = status.role == .leading
+        if reports[peer] == nil, evidence.isConnected, !isGivenUp, !isLeading {
+            evidence.heardAt = .now
+        }
         evidence.heardAt = [evidence.heardAt, reports[peer]?.receivedAt, status.heardAt[peer]]
             .compactMap { $0 }.max()
+        // The other members know only that their connections to a ZooKeeper server are open.
+        if isLeading, !hasAddress { return evidence }
         for (witness, dated) in reports where witness != peer && dated.isFresh {
             guard let told = dated.report.peers[peer], told.isUp, let ago = told.lastContact
             else { continue }

@@ -156,6 +156,23 @@ def test_aviary_leads_java_followers(make_ensemble, kazoo):
     _agree(ensemble, clients)
 
 
+def test_the_leader_shows_a_frozen_java_follower_as_silent(make_ensemble):
+    """Its election connection stays open, and it has no HTTP port that could stop answering."""
+    ensemble = _led_by_aviary(make_ensemble)
+    frozen, other = ensemble.javas
+
+    def health(server):
+        peers = ensemble[3].http.get("/v1/node").expect(200).json["peers"]
+        return next((peer["up"], peer["failure"]) for peer in peers if peer["id"] == server.id)
+
+    eventually(lambda: health(frozen) == (True, None), "it is up")
+    frozen.process.pause()
+    eventually(lambda: health(frozen) == (False, "silent"), "it is silent", timeout=20)
+    assert health(other) == (True, None)
+    frozen.process.resume()
+    eventually(lambda: health(frozen) == (True, None), "it is up again")
+
+
 def _log_alone(ensemble):
     """The Aviary leader has a transaction in its log that nobody else has ever seen, and is down;
     the Java servers have elected another one."""
