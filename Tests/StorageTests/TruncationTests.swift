@@ -80,6 +80,18 @@ import Testing
         #expect(try member.recover().zxids == zxids(1, 1...3) + zxids(4, 1...3))
     }
 
+    @Test func `a cut that is refused keeps the snapshots`() throws {
+        let member = Member()
+        let first = try member.recover()
+        try first.directory.snapshots.write(exact: .zero)
+        var log = first.log()
+        try log.write(records(1, 1...3) + records(4, 1...3))
+        try first.directory.snapshots.write(exact: zxid(4, 2))
+        #expect(try first.directory.truncate(to: zxid(2, 9), &log) == .needsSnapshot)
+        member.disk.restart()
+        #expect(try member.recover().state.snapshot?.name.zxid == zxid(4, 2))
+    }
+
     @Test(arguments: [["log"], ["log", "aviary.log"], []])
     func `a cut does not hide that the log was damaged after the start`(removed: [String]) throws {
         let (member, directory, state) = try TruncationTests.member()

@@ -24,10 +24,11 @@ extension DataDirectory {
             }
         }
         guard let base else { return .needsSnapshot }
-        try log.roll()
-        try disk.setAside(tainted.map(\.fileName), of: snapshotPath, because: .truncation)
         log.base = base
-        guard let last = try log.truncate(to: zxid) else { return .needsSnapshot }
+        let last = try log.truncate(to: zxid) { () throws(StorageError) in
+            try disk.setAside(tainted.map(\.fileName), of: snapshotPath, because: .truncation)
+        }
+        guard let last else { return .needsSnapshot }
         return .truncated(last: last, reload: !tainted.isEmpty)
     }
 

@@ -8,20 +8,26 @@ extension TransactionLog {
     /// removed first, a crash could leave a watermark after the last record, and the next start
     /// would report lost records.
     ///
-    /// - Parameter zxid: The last transaction to keep.
+    /// - Parameters:
+    ///   - zxid: The last transaction to keep.
+    ///   - prepare: Called before the first change, and only if the result is not nil.
     /// - Returns: The last transaction that is left. Nil if the log files do not have `zxid`, for
     ///   example because a file was deleted. Then nothing is changed, so that the next start still
     ///   finds the damage.
     /// - Throws: `.damagedLog` if a record up to `zxid` cannot be read, `.disk`, `.dead`.
     /// - Source: docs/internals/files.md, "Cutting a log back".
-    package mutating func truncate(to zxid: Zxid) throws(StorageError) -> Zxid? {
+    package mutating func truncate(
+        to zxid: Zxid, prepare: () throws(StorageError) -> Void = {}
+    ) throws(StorageError) -> Zxid? {
         try roll()
-        guard zxid < lastAppended else { return lastAppended }
+        guard zxid < lastAppended else {
+            try prepare()
+            return lastAppended
+        }
         return try untilFirstError { log throws(StorageError) in
             let base = min(log.base, zxid)
-            guard try log.disk.truncateLogs(to: zxid, after: base, in: log.directory) else {
-                return nil
-            }
+            guard try log.disk.truncateLogs(to: zxid, after: base, in: log.directory, prepare)
+            else { return nil }
             log.lastAppended = zxid
             log.lastSynced = zxid
             return zxid
@@ -35,11 +41,13 @@ extension Disk {
     ///
     /// - Returns: False if `zxid` is neither `base` nor in the log files. Then nothing is changed.
     fileprivate func truncateLogs(
-        to zxid: Zxid, after base: Zxid, in directory: String
+        to zxid: Zxid, after base: Zxid, in directory: String,
+        _ prepare: () throws(StorageError) -> Void
     ) throws(StorageError) -> Bool {
         let logs = try logs(in: directory)
         guard let index = logs.lastIndex(where: { $0 <= zxid }) else {
             guard zxid == base else { return false }
+            try prepare()
             try expectNoLog(in: directory)
             try removeLogs(logs[...], in: directory)
             return true
@@ -49,6 +57,7 @@ extension Disk {
             logs.contains(base.next) && zxid == base
             ? (nil, nil) : try part(ofLog: name, in: directory, after: base, upTo: zxid)
         guard zxid == base || zxid == kept.last else { return false }
+        try prepare()
         try expectLog(name, in: directory)
         try removeLogs(logs[(index + 1)...], in: directory)
         if let end = kept.end {
