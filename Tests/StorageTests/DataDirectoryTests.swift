@@ -123,6 +123,19 @@ import Testing
         #expect(try found.directory.markers().isEmpty)
     }
 
+    @Test func `a damaged counter is no loss, and is written again`() throws {
+        var member = Member()
+        member.configuration.logDirectory = "logs"
+        let first = try member.recover()
+        try first.directory.establish(StorageIdentity(history: 1, node: 2, disk: 3))
+        try first.directory.snapshots.write(exact: .zero)
+        let path = "logs/version-2/" + FileNames.counter
+        member.disk.flip(bit: 0, at: 3, of: path)
+        member.disk.restart()
+        #expect(try member.recover().state.loss == nil)
+        #expect(try member.disk.content(of: path)?.starts(with: "counter 2\n".utf8) == true)
+    }
+
     @Test func `data are not opened without the separate folder of their logs`() throws {
         var member = Member()
         member.configuration.logDirectory = "logs"

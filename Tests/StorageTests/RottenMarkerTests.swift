@@ -42,6 +42,26 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func `a bound rises to the end of a log that ZooKeeper has written`(isForeign: Bool) throws {
+        let member = try TornTailTests.member(synced: 6)
+        let found = try member.recover()
+        try found.directory.noteLoss(.through(zxid(1, 7)))
+        let marker = try member.content(of: "aviary.begun")
+        var log = found.log()
+        try log.write(records(1, 7...9))
+        try log.flushWatermark()
+        if isForeign {
+            try member.disk.remove(Member.folder + "/aviary.log.100000007")
+            try member.replace("aviary.begun", with: marker)
+        }
+        for _ in 0..<2 {
+            member.disk.restart()
+            #expect(
+                try member.recover().state.loss == .through(zxid(1, isForeign ? 9 : 7)))
+        }
+    }
+
     @Test func `a rotten order to rebuild is not obeyed`() throws {
         let (member, directory) = try RebuildTests.member()
         try directory.orderRebuild(keepingPromises: true)

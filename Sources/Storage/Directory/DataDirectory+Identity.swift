@@ -84,13 +84,17 @@ extension DataDirectory {
 
 extension Disk {
     /// The counter that the folder of the logs must have at least, and the one that it has. A
-    /// missing or damaged counter is 0.
+    /// missing counter is 0. A damaged counter is no sign of an outdated copy, so it is accepted.
     func counters(
         _ snapshotPath: String, _ logPath: String
     ) throws(StorageError) -> (expected: UInt64, found: UInt64) {
         // In this order, because a running node may raise both meanwhile.
-        let expected = try value("counter", in: snapshotPath + "/" + FileNames.logFolder)
-        let found = try value("counter", in: logPath + "/" + FileNames.counter)
-        return (expected.flatMap { UInt64($0) } ?? 0, found.flatMap { UInt64($0) } ?? 0)
+        let expected =
+            try value("counter", in: snapshotPath + "/" + FileNames.logFolder)
+            .flatMap { UInt64($0) } ?? 0
+        guard let bytes = try content(of: logPath + "/" + FileNames.counter) else {
+            return (expected, 0)
+        }
+        return (expected, ChecksummedText(bytes)?["counter"].flatMap { UInt64($0) } ?? expected)
     }
 }

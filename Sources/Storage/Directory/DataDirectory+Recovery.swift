@@ -71,7 +71,10 @@ extension DataDirectory {
 
         var loss = try knownLoss()
         let bound = max(outcome.bound, failed.map(\.zxid).max() ?? .zero)
-        if bound > outcome.last { loss = Loss.through(bound).joined(with: loss) }
+        // ZooKeeper ignores `aviary.loss`. It may have acknowledged transactions above that bound.
+        if bound > outcome.last || (loss != nil && recovery.endsWithForeignLog) {
+            loss = Loss.through(max(bound, outcome.last)).joined(with: loss)
+        }
         if !outcome.isBoundKnown { loss = .unknown }
         // The log after a jump may continue a snapshot that is damaged or gone.
         for jump in outcome.unprovenJumps

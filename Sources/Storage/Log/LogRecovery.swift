@@ -81,6 +81,9 @@ struct LogRecovery {
         logs.first.map { !sidecars.contains($0) } ?? false
     }
 
+    /// Whether ZooKeeper has written the newest log.
+    var endsWithForeignLog: Bool { lastForeign != nil && lastForeign == logs.last }
+
     /// Reads all transactions after a snapshot.
     ///
     /// - Parameters:
