@@ -169,7 +169,7 @@ import ZnodeTree
         for (output, replaced) in [("first", [7]), ("second", [7, 0])] {
             let restoration = try Restoration(to: nil, from: DataSource(source, on: disk))
             try restoration.write(to: output)
-            let tree = try opened(output, on: disk)
+            let tree = try opened(output, on: disk.copy())
             let lineage = try #require(Lineage(in: tree))
             #expect(lineage.replaced.count == replaced.count && lineage.replaced.first == 7)
             #expect(!lineage.replaced.contains(lineage.ensemble))
@@ -298,6 +298,38 @@ import ZnodeTree
         try disk.remove("out/version-2/aviary.identity")
         try disk.replaceContent(of: "out/version-2/aviary.restored", with: marker)
         #expect(try DataDirectory(configuration, on: disk).openingLoss == .unknown)
+    }
+
+    @Test func `old logs that only ZooKeeper has written are not applied`() throws {
+        let disk = MemoryDisk()
+        _ = try restored(on: disk)
+        for name in try disk.names(in: "logs/version-2") where name.hasPrefix("aviary.") {
+            try disk.remove("logs/version-2/\(name)")
+        }
+        _ = try opened("out", logs: "logs", on: disk)
+        #expect(try disk.names(in: "logs/version-2").contains("log.100000001"))
+    }
+
+    @Test func `logs that a standalone ZooKeeper has written after a restore are kept`() throws {
+        let disk = MemoryDisk()
+        let configuration = try restored(on: disk)
+        let epoch = try #require(Inspection(of: DataSource("out", on: disk)).epochs?.accepted)
+        let log = "log." + Zxid(epoch: epoch, counter: 1).fileSuffix
+        try disk.replaceContent(of: "logs/version-2/" + log, with: [])
+        _ = try DataDirectory(configuration, on: disk)
+        #expect(try disk.names(in: "logs/version-2").filter { $0.contains("log.") } == [log])
+    }
+
+    @Test func `the newest state of ZooKeeper's folder is not restored without its logs`() throws {
+        let disk = MemoryDisk()
+        _ = try history(on: disk)
+        for name in try disk.names(in: "data/version-2") where !name.hasPrefix("snapshot.") {
+            try disk.remove("data/version-2/" + name)
+        }
+        let error = #expect(throws: StorageError.self) {
+            try Restoration(to: nil, from: DataSource("data", on: disk))
+        }
+        #expect(error.map { "\($0)".contains("--data-log-dir") } == true)
     }
 
     @Test func `logs that an earlier version has written after a restore are kept`() throws {

@@ -5,6 +5,14 @@ import Jute
 // The first start with restored data sets these files aside. Each step can be repeated. So if a
 // start is interrupted, the next start continues the work.
 
+extension DataDirectory {
+    /// Whether a node has used the directory, or a restore has written it.
+    func isWrittenByAviary() throws(StorageError) -> Bool {
+        if isOurs { return true }
+        return try disk.exists(snapshotPath + "/" + FileNames.restored)
+    }
+}
+
 extension Disk {
     /// Sets the old logs aside at the first start with restored data.
     ///
@@ -34,7 +42,7 @@ extension Disk {
             if known != marker, try !exists(snapshotPath + "/" + FileNames.identity),
                 try EpochFiles(on: self, in: snapshotPath).highestAccepted == epoch
             {
-                try setLogsAside(in: logPath)
+                try setLogsAside(in: logPath, except: epoch)
             }
             try write(marker, as: FileNames.restored, in: logPath)
         }
@@ -42,12 +50,15 @@ extension Disk {
         try syncDirectory(snapshotPath)
     }
 
-    private func setLogsAside(in folder: String) throws(StorageError) {
+    /// Keeps the logs of the restored `epoch`. Only a standalone ZooKeeper writes such logs: it
+    /// continues the restored data without a new epoch.
+    private func setLogsAside(in folder: String, except epoch: Epoch) throws(StorageError) {
         // If the folder has no identity, it has no old logs of Aviary.
         guard try exists(folder + "/" + FileNames.identity) else { return }
         try expectNoLog(in: folder)
         let aside = try SetAside(on: self, from: folder, because: .replacedEnsemble)
-        for name in try names(in: folder) where FileNames.isState(name) {
+        for name in try names(in: folder)
+        where FileNames.isState(name) && FileNames.log(named: name)?.epoch != epoch {
             try aside.move(name)
         }
         try aside.finish()

@@ -95,6 +95,14 @@ package struct Restoration: Sendable {
                     """)
             }
             let history = try LogSurvey(of: directory, path: source.path)
+            // ZooKeeper's folder does not show whether its logs are in another folder.
+            if point == nil, !history.hasLog, try !directory.isWrittenByAviary() {
+                throw .refused(
+                    """
+                    \(source.path) has no log, so the newest transactions may be missing: add \
+                    --data-log-dir, or name a snapshot file
+                    """)
+            }
             let target = try history.target(for: point)
             tree = try Self.tree(at: target, in: directory, history)
             isKnownCommitted = tree.lastApplied <= history.committed
