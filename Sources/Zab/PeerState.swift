@@ -143,9 +143,11 @@ package struct PeerState: Sendable {
         guard end.epoch > Leader.longestEpochJump, end.zxid == Zxid(epoch: end.epoch, counter: 0)
         else { return false }
         // If the restored data come from ZooKeeper, they have no lineage, and `restoredAt` is nil.
-        // The end of the first epoch above `longestEpochJump` is then used instead.
+        // The end of the first epoch above `longestEpochJump` is then used instead. If this epoch
+        // has transactions, the restore was earlier.
+        if let restoredAt { return end.zxid <= restoredAt }
         let first = history.ends.list.first { $0.last.epoch > Leader.longestEpochJump }?.last
-        return end.zxid <= restoredAt ?? first ?? end.zxid
+        return first.map { end.epoch < $0.epoch || end.zxid == $0 } ?? true
     }
 
     mutating func perform(_ effect: Effect) {

@@ -112,6 +112,17 @@ import Testing
         #expect(leader.status.phase == .synchronization)
     }
 
+    /// This leader does not know the restore: it has taken over a later snapshot of ZooKeeper.
+    @Test func `the beginning of an epoch with transactions does not count as restored data`() {
+        let last = zxid(1 << 20, 150)
+        var leader = PeerHarness(
+            id: 3, floor: last, committed: last, accepted: last.epoch, current: last.epoch)
+        leader.winElection()
+        let member = leader.introduce(1, accepted: last.epoch)
+        leader.promise(current: Int32(last.epoch), last: zxid(last.epoch, 0), on: member)
+        #expect(leader.status.phase == .synchronization)
+    }
+
     @Test func `a member with restored data may have had what its leader sends`() {
         let start = zxid(1 << 20, 0)
         let last = zxid(start.epoch + 1, 5)
