@@ -37,9 +37,12 @@ extension OpenedNode {
         _ settings: NodeSettings, saved: Memberships?, tree: DataTree
     ) -> Memberships? {
         guard settings.allowsChanges || saved != nil else { return nil }
+        // A node without lines has read its settings from `aviary.members` when its process began.
+        // The file may have changed since then.
         var configured = settings.membership
+        if settings.own != nil, let saved { configured = saved.committed }
         // The members from before a restore may be gone, so the lines replace them. A node without
-        // lines has read `configured` from its old file. It must learn the new members from others.
+        // lines must learn the new members from others.
         if settings.own == nil, let restoredAt = Lineage(in: tree)?.discarded.last?.base {
             configured.version = max(configured.version, restoredAt)
         }

@@ -410,6 +410,19 @@ class TestRestarts:
         assert roles(three[1]).keys() == {1, 2, 3}
         member.start().wait_ready().http.get(znode("/own")).expect(200)
 
+    def test_a_joined_node_follows_a_new_ensemble_after_the_flag(self, three):
+        observer = join(newcomer(three, 4), three[1], "--observer")
+        three.kill()
+        for number in 1, 2, 3:
+            shutil.rmtree(three[number].data / "version-2")
+            (three[number].data / "aviary.members").unlink(missing_ok=True)
+        three.start(1, 2, 3).wait_ready()
+        observer.start()
+        eventually(lambda: observer.http.get("/v1/recovery").json["state"] == "held", "it is held")
+        tag = observer.http.get("/v1/recovery/report").expect(200).etag
+        observer.http.put("/v1/recovery/flag", b"", If_Match=tag).expect(202)
+        observer.wait_ready()
+
     def test_a_replaced_machine_does_not_keep_a_follower_from_its_leader(self, three, tmp_path):
         three.stop()
         old, seat = three[3], Seat.take(3)
