@@ -86,9 +86,11 @@ struct Contender: Sendable {
         let observers = [
             Task { _ = lost.yield("its session cannot be renewed: \(await renewal.value)") },
             Task {
-                if await client.isDeleted(znode, after: entry[cell: "zxid"]) {
-                    lost.yield("its entry was deleted or has expired")
+                // The read can be refused for a while, for example by a proxy.
+                while await !client.isDeleted(znode, after: entry[cell: "zxid"]) {
+                    guard await pause(.seconds(1)) else { return }
                 }
+                lost.yield("its entry was deleted or has expired")
             },
             Task {
                 let step = Duration.milliseconds(100)

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 from harness import aviary, tls
-from harness.access import admin_token
+from harness.access import admin_token, audit_lines, token_of, write_tokens
 from harness.client import znode
 from harness.events import wait_held
 from harness.ports import free_port
@@ -329,6 +329,26 @@ class TestLocks:
         assert holder.wait(30) == LOST
         assert (tmp_path / "late").read_text() == f"{LOST}\n"
         assert run("get", "/early") == "x\n"
+
+    def test_a_holder_watches_its_entry_again_after_a_refusal(
+        self, make_ensemble, make_shell, tmp_path
+    ):
+        tokens = write_tokens(tmp_path / "tokens", alice="write")
+        node = make_ensemble(["aviary"], {"http.tokens": tokens})[1]
+        run = make_shell([node])
+        # No keepalive is due while the token is revoked.
+        options = ("--token", token_of("alice"), "--session-timeout", "90s")
+        holder = run.start("lock", "/l", *options, *SLEEPER)
+        run.wait_for_pid()
+        write_tokens(tokens)
+        eventually(
+            lambda: any("/v1/znodes/l/" in line["path"] for line in audit_lines(node, "refusals.log")),
+            "the watch is refused",
+        )
+        write_tokens(tokens, alice="write")
+        run("rm", "-r", "/l", "--token", admin_token(node))
+        assert holder.wait(30) == LOST
+        assert "its entry was deleted" in holder.tail()
 
     def test_the_command_does_not_outlive_a_killed_holder(self, run):
         holder = run.start("lock", "/killed", *SHORT, *SLEEPER)
