@@ -2656,7 +2656,7 @@ components:
             kept: {type: integer}
             acl: {type: integer}
         truncated:
-          description: Whether a list was cut at `limit`.
+          description: Whether a list was cut, at `limit` or at 4 MiB of paths.
           type: boolean
         create: {type: array, items: {$ref: '#/components/schemas/DifferentZnode'}}
         change: {type: array, items: {$ref: '#/components/schemas/DifferentZnode'}}

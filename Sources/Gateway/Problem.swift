@@ -77,7 +77,10 @@ package struct Problem: Error, Sendable {
         }
         if let allow { headers.add("Allow", allow) }
         if let etag { headers.add("ETag", bytes: etag.text) }
-        return HTTPResponse(status: status, headers: headers, body: body)
+        var response = HTTPResponse(status: status, headers: headers, body: body)
+        // The body can repeat a path of several megabytes.
+        response.isRepeatable = outcome == .notApplied
+        return response
     }
 }
 

@@ -170,8 +170,16 @@ import Testing
         }
         try withServer({ $0.answerMemoryBytes = 500_000 }) { server, _ in
             let client = try Client(port: server.port)
+            // The only large answer may exceed the limit.
             try client.send(get)
-            #expect(try client.response()?["x-code"] == "overloaded")
+            #expect(try client.response()?.status == 200)
+            // This client reads none of its answers, and the system's buffers take only some.
+            let other = try Client(port: server.port)
+            try other.send(String(repeating: get, count: 64))
+            try eventually {
+                try client.send(get)
+                return try client.response()?["x-code"] == "overloaded"
+            }
             // A write has been applied, and its answer says so.
             try client.send("PUT /long HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n")
             #expect(try client.response()?.status == 200)

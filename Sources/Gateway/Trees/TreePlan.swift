@@ -146,9 +146,23 @@ struct TreePlan: Sendable {
                 json.member(name, entries.count)
             }
         }
-        json.member("truncated", lists.contains { $0.entries.count > limit })
-        for (name, entries) in lists {
-            json.objects(name, entries.prefix(limit)) { write($1, to: &$0) }
+        let shown = lists.map { beginning(of: $0.entries, limit: limit) }
+        json.member("truncated", zip(lists, shown).contains { $0.entries.count > $1.count })
+        for (list, entries) in zip(lists, shown) {
+            json.objects(list.name, entries) { write($1, to: &$0) }
+        }
+    }
+
+    /// A list of a dry run ends when its paths have this total size.
+    private static let listBytes = 4 << 20
+
+    private func beginning(
+        of entries: [TreeDifference.Entry], limit: Int
+    ) -> ArraySlice<TreeDifference.Entry> {
+        var bytes = 0
+        return entries.prefix(limit).prefix { entry in
+            bytes += difference.path(of: entry).bytes.count
+            return bytes <= TreePlan.listBytes
         }
     }
 

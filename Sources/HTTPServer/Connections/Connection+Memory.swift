@@ -26,7 +26,7 @@ extension Connection {
         let bytes = response.body.count
         guard bytes > Connection.reservedBodyBytes else { return true }
         let total = loop.counters.answers.add(bytes, ordering: .relaxed).newValue
-        if total > loop.configuration.answerMemoryBytes, mayRefuse(response) {
+        if exceedsLimit(total, with: bytes), mayRefuse(response) {
             loop.counters.answers.subtract(bytes, ordering: .relaxed)
             return false
         }
@@ -46,6 +46,12 @@ extension Connection {
         return AnswerReservation(reserved: reserved)
     }
 
+    /// Whether an answer of `bytes`, which `total` includes, is too much. The only large answer may
+    /// exceed the limit. Otherwise its client could never get it, however often it asks.
+    private func exceedsLimit(_ total: Int, with bytes: Int) -> Bool {
+        total > max(bytes, loop.configuration.answerMemoryBytes)
+    }
+
     private func mayRefuse(_ response: HTTPResponse) -> Bool {
         (isRead || response.isRepeatable) && !response.isEssential
     }
@@ -58,7 +64,7 @@ extension Connection {
         var response = response
         response.queued = QueuedAnswer(bytes: response.body.count, counters: counters)
         // `isRead` does not change while the request is in progress.
-        guard counters.madeAnswers > loop.configuration.answerMemoryBytes,
+        guard exceedsLimit(counters.madeAnswers, with: response.body.count),
             exchange.withLock({ $0.holds(number) && mayRefuse(response) })
         else { return response }
         response.discard()

@@ -57,6 +57,15 @@ def test_recursive_deletes_with_long_paths_share_a_limit(make_ensemble):
     assert follower.process.peak_memory_bytes() - before < 200 * MIB
 
 
+def test_a_dry_run_does_not_list_all_znodes_below_a_long_name(node):
+    long = "/d/" + "n" * 500_000
+    create(node, "/d", long)
+    for number in range(20):
+        create(node, f"{long}/{number}")
+    plan = node.http.put("/v1/tree/d?dryRun&prune", b'{"path":"/"}').expect(200).json
+    assert (plan["counts"]["delete"], len(plan["delete"]), plan["truncated"]) == (21, 8, True)
+
+
 def test_reads_of_the_past_do_not_copy_the_tree_while_they_wait(node):
     at = node.http.put(znode("/t")).zxid
     for start in range(0, 100_000, 20_000):

@@ -174,6 +174,35 @@ def test_100_answers_of_56_mb_that_nobody_reads_stay_within_the_budget(make_ense
 
 
 @pytest.mark.timing
+@pytest.mark.parametrize(
+    ("resource", "operation"), [("reads", "get"), ("transactions", "set")]
+)
+def test_unread_refusals_that_repeat_a_long_path_stay_within_the_budget(
+    make_ensemble, send, tmp_path, resource, operation
+):
+    """The budget for answers is 16 MiB."""
+    tokens = write_tokens(tmp_path / "tokens", alice="write /alice")
+    node = make_ensemble(ALONE, {"http.memory.max": "32MiB", "http.tokens": tokens})[1]
+    body = json.dumps({"operations": [{"op": operation, "path": "/" + "a" * 3 * MIB}]})
+    head = f"POST /v1/{resource} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n"
+    lengths = []
+    for _ in range(20):
+        sender = send(node)
+        sender.sendall(f"{head}Authorization: Bearer {token_of('alice')}\r\n\r\n{body}".encode())
+        lengths.append(begin_answer(sender).length)
+    assert lengths[0] > 3 * MIB and sum(lengths) < 32 * MIB
+
+
+def test_a_batch_of_events_that_is_larger_than_the_budget_can_be_read(make_ensemble):
+    """The budget for answers is 16 MiB. A refusal would keep the reader at its cursor for ever."""
+    node = make_ensemble(ALONE, {"http.memory.max": "32MiB"})[1]
+    since = node.http.put(znode("/a")).expect(201).zxid
+    for _ in range(4):
+        node.http.put(znode("/a"), b"\1" * LARGE).expect(200)
+    assert len(node.http.get(events("/a", include="value", since=since)).expect(200).body) > 16 * MIB
+
+
+@pytest.mark.timing
 def test_bodies_above_the_budget_get_503_until_the_old_ones_are_disconnected(make_ensemble, send):
     node = make_ensemble(ALONE, {"http.memory.max": "32MiB"})[1]
     senders = [send(node, "POST /v1/transactions", 4 * MIB) for _ in range(4)]
