@@ -144,9 +144,8 @@ package final class Authenticator: Sendable {
             ? .admin : options.anonymous
     }
 
-    /// Whether a proxy may have forwarded the request. nginx adds no header unless it is told to,
-    /// but it uses HTTP/1.0. Other proxies pass on the `Host` that a client on another machine has
-    /// sent.
+    /// Whether the request has a sign of a proxy. Not every proxy leaves one. Older versions of
+    /// nginx use HTTP/1.0, and other proxies pass on the `Host` that their client has sent.
     private static func mayBeForwarded(_ head: HTTPRequestHead) -> Bool {
         head.isVersion10 || !OriginCheck.isLoopback(head.headers["Host"])
             || head.headers.containsName { name in
