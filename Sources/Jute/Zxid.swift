@@ -24,6 +24,10 @@ package struct Zxid: Hashable, Sendable, RawRepresentable {
     /// (docs/internals/zab.md, "Integrity").
     package static let untrusted = Zxid(rawValue: -1)
 
+    /// The zxid with which a learner asks a ZooKeeper leader for its whole state
+    /// (docs/internals/quorum-protocol.md, "Discovery").
+    package static let belowUntrusted = Zxid(rawValue: -2)
+
     /// The epoch of `.untrusted` is -1, as in ZooKeeper.
     @inlinable
     package var epoch: Epoch { rawValue >> 32 }

@@ -149,7 +149,7 @@ import Testing
     @Test func `it joins an established leader, is not counted and asks for the whole state`() {
         var server = PeerHarness(integrity: .mayHaveLost(bound: nil))
         let effects = server.discover(epoch: 5)
-        let answer = QuorumPacket(.ackEpoch, zxid: .untrusted, data: Self.uncounted)
+        let answer = QuorumPacket(.ackEpoch, zxid: .belowUntrusted, data: Self.uncounted)
         #expect(effects.contains(.sendToLeader(answer)))
     }
 
@@ -292,7 +292,7 @@ extension Vote {
         #expect(effects == [.disconnectFromLeader])
         server.pass(25)
         server.connect()
-        let answer = QuorumPacket(.ackEpoch, zxid: .untrusted, data: Self.uncounted)
+        let answer = QuorumPacket(.ackEpoch, zxid: .belowUntrusted, data: Self.uncounted)
         #expect(
             server.receive(.leaderInfo, zxid(5, 0), data: [0, 1, 0, 0])
                 .contains(.sendToLeader(answer)))
@@ -321,7 +321,7 @@ extension Vote {
         var server = PeerHarness(
             log: log(1, 1...2), accepted: 5, current: 1,
             integrity: .mayHaveLost(bound: Bound(epoch: 1, zxid: zxid(1, 5))))
-        let answer = QuorumPacket(.ackEpoch, zxid: .untrusted, data: Self.uncounted)
+        let answer = QuorumPacket(.ackEpoch, zxid: .belowUntrusted, data: Self.uncounted)
         #expect(server.discover(epoch: 5).contains(.sendToLeader(answer)))
     }
 
@@ -329,7 +329,7 @@ extension Vote {
         var server = PeerHarness(
             id: 4, log: log(1, 1...2), accepted: 1, current: 1,
             integrity: .mayHaveLost(bound: Bound(epoch: 1, zxid: zxid(1, 5))))
-        let answer = QuorumPacket(.ackEpoch, zxid: .untrusted, data: Self.uncounted)
+        let answer = QuorumPacket(.ackEpoch, zxid: .belowUntrusted, data: Self.uncounted)
         #expect(server.discover(epoch: 5).contains(.sendToLeader(answer)))
     }
 

@@ -224,7 +224,7 @@ import Testing
         #expect(!effects.endsRole)
         #expect(follower.pass(25).contains(.connect(to: 3)))
         follower.connect()
-        #expect(follower.receive(.leaderInfo, zxid(2, 0)).toLeader == ["ACKEPOCH -1"])
+        #expect(follower.receive(.leaderInfo, zxid(2, 0)).toLeader == ["ACKEPOCH -2"])
     }
 
     @Test func `a leader says in LEADERINFO whether it is one of Aviary's`() {

@@ -398,5 +398,5 @@ extension [Effect] {
 
 /// `2|5`, as the reference writes it.
 private func name(_ zxid: Zxid) -> String {
-    zxid == .untrusted ? "-1" : "\(zxid.epoch)|\(zxid.counter)"
+    zxid < .zero ? "\(zxid.rawValue)" : "\(zxid.epoch)|\(zxid.counter)"
 }

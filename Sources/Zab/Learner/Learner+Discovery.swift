@@ -41,6 +41,8 @@ extension Learner {
             }
         }
         asksForSnapshot = last == .untrusted
+        // A ZooKeeper leader that was an observer may believe that its log begins at -1.
+        if asksForSnapshot, !isLedByAviary { last = .belowUntrusted }
         phase = .choosing(epoch)
         let told = AckEpoch(
             currentEpoch: counted, ends: state.history.ends, needsSnapshot: state.needsSnapshot)

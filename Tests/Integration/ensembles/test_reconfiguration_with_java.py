@@ -1,6 +1,7 @@
 """Aviary and ZooKeeper servers change their members together."""
 
 import contextlib
+import shutil
 
 import pytest
 from harness.client import znode
@@ -75,6 +76,30 @@ def test_under_an_aviary_leader_until_java_leads(make_ensemble):
     _agree(ensemble, {1, 2, 4})
     assert ensemble.leader().kind == "java"
     assert node.role() == "observer"
+
+
+def test_a_java_leader_that_was_an_observer_sends_its_whole_state(make_ensemble):
+    """It has the writes that came during its synchronization under the zxid -1."""
+    ensemble = make_ensemble(settings=CHANGEABLE).wait_sessions()
+    seat, node = Seat.take(4, "observer"), ensemble[1]
+    body = {"id": 4, "host": "127.0.0.1", "quorumPort": seat.quorum, "electionPort": seat.election}
+    text = node.http.post(MEMBERS, {**body, "client": f"127.0.0.1:{seat.client}"}).json["text"]
+    lines = [line for line in text.splitlines() if line.startswith("server.")]
+    java = ensemble.members[4] = JavaServer(seat, ensemble.folder / "4-java", lines, CHANGEABLE)
+    java.start()
+    # Only a few writes, because ZooKeeper keeps the newest 500.
+    with node.client() as client:
+        eventually(lambda: client.put(znode("/a")) and java.ready(), "it is ready", 60, 0.03)
+    members_command(node, "replace", 3, 4)
+    ensemble.members.pop(3).stop()
+    _agree(ensemble, {1, 2, 4})
+    if (leader := ensemble.leader()) is not java:
+        leader.kill()
+        assert ensemble.leader() is java
+        leader.start().wait_ready()
+    node.kill()
+    shutil.rmtree(node.data / "version-2")
+    node.start().wait_ready().http.get(znode("/a")).expect(200)
 
 
 @pytest.mark.parametrize("leader", [2, 3], ids=["aviary leads", "java leads"])
