@@ -159,7 +159,11 @@ final class EnsembleClient: Sendable {
             else { break }
             (request.target, endpoint) = (String(target), other)
         }
-        throw ClientFailure(.other, "\(endpoint) has sent a redirect that cannot be followed")
+        // Behind a proxy, the other members may be out of reach. But a node usually gets its
+        // missing history within seconds.
+        var failure = ClientFailure(.unavailable, "its redirect cannot be followed")
+        (failure.isTemporary, failure.hasReachedNode) = (true, true)
+        throw failure
     }
 
     private func ask(

@@ -8,8 +8,10 @@ import shutil
 import signal
 import socket
 import subprocess
+import threading
 import time
 from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import pytest
@@ -433,6 +435,20 @@ class TestTrouble:
         eventually(lambda: "reaches 1 of 3 voters" in run("status", status=UNAVAILABLE), "no quorum")
         assert run("get", "/", "--local") == "\n"
         run("set", "/a", "x", "--timeout", "1s", status=UNAVAILABLE)
+
+    def test_a_redirect_that_cannot_be_followed_is_no_final_failure(self, run, shared):
+        class Redirect(BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_response(307)
+                self.send_header("Location", "https://127.0.0.1:1" + self.path)
+                self.send_header("Content-Length", "0")
+                self.end_headers()
+
+        with HTTPServer(("127.0.0.1", 0), Redirect) as server:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            ports = server.server_port, shared[1].seat.http
+            run("get", "/", "--endpoints", ",".join(f"127.0.0.1:{port}" for port in ports))
+            server.shutdown()
 
     def test_a_write_avoids_a_node_that_hangs_and_is_never_applied_twice(self, make_ensemble, make_shell):
         ensemble = make_ensemble()
