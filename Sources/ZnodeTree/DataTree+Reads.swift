@@ -236,7 +236,10 @@ extension DataTree {
 
     /// The memory that the znodes, their ACLs and the quotas need, roughly. Memory that was freed
     /// does not count, even if the tree keeps it for later znodes.
-    package var liveBytes: Int { store.liveBytes + acls.liveBytes + quotas.liveBytes }
+    ///
+    /// ACLs count four times. One transaction can delete all of them, and each reader of the history
+    /// then has its own copy.
+    package var liveBytes: Int { store.liveBytes + 4 * acls.liveBytes + quotas.liveBytes }
 
     /// Computes the digest again from all bytes. The result differs from `digest` only if memory is
     /// damaged or the code has a bug.

@@ -36,7 +36,7 @@ import ZnodeTree
         #expect(applied.tree.names(below: "/p", after: Array("zz".utf8)) == [])
     }
 
-    @Test func `what is deleted needs no memory, and ACLs count too`() {
+    @Test func `what is deleted needs no memory, and ACLs count four times`() {
         var applied = AppliedTree()
         let empty = applied.tree.liveBytes
         for number in 0..<1_000 {
@@ -45,7 +45,7 @@ import ZnodeTree
             ]
             applied.create(ZnodePath("/n\(number)"), String(repeating: "v", count: 300), acl: acl)
         }
-        #expect((500_000..<700_000).contains(applied.tree.liveBytes - empty))
+        #expect((900_000..<1_300_000).contains(applied.tree.liveBytes - empty))
         for number in 0..<1_000 {
             applied.apply(.delete(path: ZnodePath("/n\(number)"), container: false))
         }
