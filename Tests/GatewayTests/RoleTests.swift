@@ -171,6 +171,13 @@ import Testing
         try await LoneGateway.run(options) { lone in
             for guess in 0..<100 { _ = await lone.get("/v1/whoami", token("\(guess)")) }
             #expect(await lone.get("/v1/whoami", token(long)).json["role"] == .text("admin"))
+            // Its passwords have their own limit.
+            var statuses: [Int] = []
+            for guess in 0..<100 {
+                let password = [("Aviary-Auth", "digest bob:\(guess)")]
+                statuses.append(await lone.get("/v1/whoami", token(long) + password).status)
+            }
+            #expect(statuses.prefix(20).allSatisfy { $0 == 200 } && statuses.contains(429))
         }
     }
 

@@ -61,9 +61,11 @@ package final class Authenticator: Sendable {
                 credentials.principal = find(Principal.Proof(subject: certificate.subject))
             }
         }
-        if let principal = strongToken(in: head.headers) {
-            credentials.principal = principal
-        } else if head.headers.contains("Authorization") || head.headers.contains("Aviary-Auth") {
+        let owner = strongToken(in: head.headers)
+        if let owner { credentials.principal = owner }
+        if head.headers.contains("Aviary-Auth")
+            || (owner == nil && head.headers.contains("Authorization"))
+        {
             try readGuessable(head, into: &credentials)
         }
         if credentials.principal?.role == .admin || isSuperUser(credentials) {
@@ -75,13 +77,9 @@ package final class Authenticator: Sendable {
         return credentials
     }
 
-    /// The owner of a token that is too long to be guessed, if the request has no other credentials
-    /// in its headers. Such a request is never slowed down, so strangers behind the same proxy
-    /// cannot lock its client out.
+    /// The owner of a token that is too long to be guessed. Such a token is never slowed down, so
+    /// strangers behind the same proxy cannot lock its client out.
     private func strongToken(in headers: HTTPHeaders) -> Principal? {
-        guard headers.contains("Authorization"), !headers.contains("Aviary-Auth") else {
-            return nil
-        }
         let values = headers.values("Authorization")
         guard values.count == 1, isSame(values[0].prefix(7), as: "bearer ") else { return nil }
         let token = trimmed(values[0].dropFirst(7))
@@ -92,15 +90,20 @@ package final class Authenticator: Sendable {
     private func readGuessable(
         _ head: HTTPRequestHead, into credentials: inout Credentials
     ) throws(Problem) {
+        let attempt = GuessLimit.Attempt(head, by: credentials.principal)
         do throws(Problem) {
-            try guesses.admit(head)
+            try guesses.admit(attempt)
             try readHeaders(head.headers, into: &credentials)
         } catch {
             guesses.failures.add(1, ordering: .relaxed)
-            if error.code != .throttled { guesses.countGuess(head) }
+            if error.code != .throttled { guesses.countGuess(attempt) }
             throw error
         }
-        if credentials.hasPassword { guesses.countGuess(head) } else { guesses.rememberToken(head) }
+        if credentials.hasPassword {
+            guesses.countGuess(attempt)
+        } else {
+            guesses.rememberToken(attempt)
+        }
     }
 
     private func readHeaders(

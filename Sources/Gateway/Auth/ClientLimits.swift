@@ -88,9 +88,32 @@ final class RateLimit: Sendable {
 /// An address may make 20 guesses at once, and then one each second. A guess is a wrong token or a
 /// password that the address has not sent before. Even a right password is a guess, because only
 /// the ACLs that it meets later show whether it is right. Further new credentials are refused
-/// without being checked. Known ones still work, so a client that guesses does not lock out other
-/// clients behind the same proxy.
+/// without being checked. Known ones still work, unless many guesses have displaced them.
 final class GuessLimit: Sendable {
+    /// The credentials of one request, and the client for which they count.
+    struct Attempt {
+        fileprivate let client: String
+        fileprivate let hash: Int
+        fileprivate let time: ContinuousClock.Instant
+
+        /// - Parameters:
+        ///   - head: The request.
+        ///   - proven: The owner of the request's certificate or long token. This client has its
+        ///     own limit, so that strangers behind the same proxy cannot lock it out.
+        init(_ head: HTTPRequestHead, by proven: Principal?) {
+            var hasher = Hasher()
+            for name: StaticString in ["Authorization", "Aviary-Auth"] {
+                // Without the lengths, each way to split one text into two headers has the same
+                // hash.
+                hasher.combine(head.headers[name]?.count)
+                head.headers[name]?.withUnsafeBytes { hasher.combine(bytes: $0) }
+            }
+            hash = hasher.finalize()
+            client = proven.map { "\(head.peerNetwork) \($0.name)" } ?? head.peerNetwork
+            time = head.receivedAt
+        }
+    }
+
     private struct State {
         var allowance = Allowance(perSecond: 1, burst: 20)
         /// The hashes of earlier guesses, and of right tokens.
@@ -98,44 +121,37 @@ final class GuessLimit: Sendable {
         var tokens = RecentHashes()
     }
 
-    private let addresses = Mutex(RecentClients(State()))
+    private let clients = Mutex(RecentClients(State()))
     /// How many requests had credentials that were refused.
     let failures = Atomic(0)
 
-    func admit(_ head: HTTPRequestHead) throws(Problem) {
-        let isRefused = update(head) { state, hash in
-            state.allowance.isUsedUp(at: head.receivedAt) && !state.tokens.contains(hash)
-                && !state.guesses.contains(hash)
+    func admit(_ attempt: Attempt) throws(Problem) {
+        let isRefused = update(attempt) { state in
+            state.allowance.isUsedUp(at: attempt.time) && !state.tokens.contains(attempt.hash)
+                && !state.guesses.contains(attempt.hash)
         }
         guard isRefused else { return }
         throw Problem(.throttled, "Your address has tried too many tokens or passwords.")
     }
 
-    func countGuess(_ head: HTTPRequestHead) {
-        update(head) { state, hash in
-            if state.guesses.remember(hash) { state.allowance.count(at: head.receivedAt) }
+    func countGuess(_ attempt: Attempt) {
+        update(attempt) { state in
+            if state.guesses.remember(attempt.hash) { state.allowance.count(at: attempt.time) }
         }
     }
 
-    func rememberToken(_ head: HTTPRequestHead) {
-        update(head) { state, hash in _ = state.tokens.remember(hash) }
+    func rememberToken(_ attempt: Attempt) {
+        update(attempt) { _ = $0.tokens.remember(attempt.hash) }
     }
 
     private func update<Result: Sendable>(
-        _ head: HTTPRequestHead, _ change: (inout State, _ hash: Int) -> Result
+        _ attempt: Attempt, _ change: (inout State) -> Result
     ) -> Result {
-        var hasher = Hasher()
-        for name: StaticString in ["Authorization", "Aviary-Auth"] {
-            // Without the lengths, each way to split one text into two headers has the same hash.
-            hasher.combine(head.headers[name]?.count)
-            head.headers[name]?.withUnsafeBytes { hasher.combine(bytes: $0) }
-        }
-        let (hash, address) = (hasher.finalize(), head.peerNetwork)
-        return addresses.withLock { $0.update(address) { change(&$0, hash) } }
+        clients.withLock { $0.update(attempt.client, change) }
     }
 }
 
-/// The 256 hashes that were used last. So new guesses do not replace a password that is in use.
+/// The 256 hashes that were used last.
 struct RecentHashes {
     /// For each hash, the value of `uses` at its last use.
     private var hashes: [Int: Int] = [:]
