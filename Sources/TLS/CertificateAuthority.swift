@@ -111,9 +111,7 @@ package final class CertificateAuthority {
             gnutls_x509_privkey_deinit(key)
         }
         try check(gnutls_x509_crt_init(&certificate), subject)
-        try check(gnutls_x509_privkey_init(&key), subject)
-        try check(
-            gnutls_x509_privkey_generate(key, GNUTLS_PK_ECDSA, CGnuTLSCurveP256(), 0), subject)
+        try generate(&key, for: subject)
         // The first byte makes the serial number positive.
         let serial = [0x40] + (0..<15).map { _ in UInt8.random(in: .min ... .max) }
         let now = time(nil)
@@ -142,6 +140,21 @@ package final class CertificateAuthority {
             gnutls_x509_privkey_export2_pkcs8(
                 key, GNUTLS_X509_FMT_PEM, nil, GNUTLS_PKCS_PLAIN.rawValue, &keyText), subject)
         return Pair(certificate: [UInt8](taking: text), key: [UInt8](taking: keyText))
+    }
+
+    /// Makes a key whose secret number is written with exactly 32 bytes, as RFC 5915 demands. GnuTLS
+    /// writes 33 bytes for half of all keys, and strict parsers refuse these.
+    private static func generate(
+        _ key: inout gnutls_x509_privkey_t?, for subject: String
+    ) throws(TLSError) {
+        var secret = gnutls_datum_t()
+        repeat {
+            gnutls_x509_privkey_deinit(key.take())
+            try check(gnutls_x509_privkey_init(&key), subject)
+            try check(
+                gnutls_x509_privkey_generate(key, GNUTLS_PK_ECDSA, CGnuTLSCurveP256(), 0), subject)
+            try check(gnutls_x509_privkey_export_ecc_raw(key, nil, nil, nil, &secret), subject)
+        } while [UInt8](taking: secret).count != 32
     }
 
     private static func setKeyID(

@@ -13,6 +13,7 @@ import subprocess
 import time
 
 import pytest
+from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from harness import aviary, tls
 from harness.client import Client, znode
 from harness.ports import free_port
@@ -95,6 +96,14 @@ def test_bad_arguments_are_explained_and_nothing_is_written(tmp_path, arguments,
     assert ended.returncode > 0
     assert naming in ended.stderr.splitlines()[0]
     assert not list(tmp_path.iterdir())
+
+
+def test_a_strict_parser_reads_every_key(tmp_path):
+    clients = [f"client{number}" for number in range(40)]
+    ended = aviary.run("certificates", str(tmp_path), "--nodes", "a", "--clients", ",".join(clients))
+    assert ended.returncode == 0, ended.stderr
+    for name in ["ca.key", "a.pem", *(f"{client}.pem" for client in clients)]:
+        load_pem_private_key((tmp_path / name).read_bytes(), None)
 
 
 def test_an_authority_without_its_key_is_not_replaced(tmp_path):
