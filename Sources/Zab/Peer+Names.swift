@@ -40,10 +40,8 @@ extension Peer {
             // different, uncommitted name, there are two possible reasons. Perhaps a newer leader
             // of the same ensemble never received this name, and chose another one. The candidate's
             // history is then ahead of this log. Otherwise, the sender belongs to another ensemble.
-            // Restored data of ZooKeeper have no name, and replace every history that is behind.
             let theirs = Bound(epoch: notification.peerEpoch, zxid: notification.zxid)
-            let takesAnyName = state.ensembleID == nil && !state.isUntriedRestoration(state.end)
-            guard takesAnyName || theirs > state.end else { return false }
+            guard state.ensembleID == nil || theirs > state.end else { return false }
             // If this server's log has a different name, this server gives up its history only if
             // the sender's own history is ahead. A vote shows the sender's history only if the
             // sender votes for itself.

@@ -6,9 +6,7 @@ import time
 import pytest
 from harness import aviary
 from harness.client import znode
-from harness.ensemble import Seat
 from harness.waiting import eventually
-from harness.zookeeper import JavaServer
 
 EPOCHS = ("acceptedEpoch", "currentEpoch", "aviary.epochs.1", "aviary.epochs.2")
 
@@ -260,30 +258,6 @@ def restore(ensemble, *arguments):
 def install(restored, member):
     shutil.rmtree(member.data / "version-2")
     shutil.copytree(restored / "version-2", member.data / "version-2")
-
-
-def test_restored_data_of_zookeeper_replace_an_ensemble_whose_member_still_runs(
-    make_ensemble, tmp_path, java
-):
-    """These data have no name of an ensemble, and the votes of the old member have one."""
-    server = JavaServer(Seat.take(1), tmp_path / "java", [], {}).start().wait_ready()
-    server.connect().create("/restored")
-    server.stop()
-    ended = aviary.run("data", "restore", str(server.data), "--output", str(tmp_path / "out"))
-    assert ended.returncode == 0, ended.stderr
-    ensemble = make_ensemble()
-    write(ensemble, "/old")
-    ensemble.wait_equal()
-    for number in 1, 2:
-        ensemble[number].kill()
-        install(tmp_path / "out", ensemble[number])
-    # First alone with the old member, so that it gets this member's votes.
-    ensemble.start(1)
-    nobody_leads(ensemble, 1, 3, seconds=1)
-    ensemble.start(2)
-    for number in 1, 2:
-        ensemble[number].wait_ready().http.get(znode("/restored")).expect(200)
-    eventually(lambda: ensemble[3].http.get("/v1/recovery").json["state"] == "held", "it is held")
 
 
 def test_restored_data_replace_logs_in_a_separate_folder(make_ensemble):
