@@ -310,14 +310,18 @@ import ZnodeTree
         #expect(try disk.names(in: "logs/version-2").contains("log.100000001"))
     }
 
-    @Test func `logs that a standalone ZooKeeper has written after a restore are kept`() throws {
+    /// A log with a sidecar is Aviary's, from an earlier restore that has drawn a similar epoch.
+    @Test(arguments: [false, true])
+    func `of the restored epoch, only logs of ZooKeeper are kept`(hasSidecar: Bool) throws {
         let disk = MemoryDisk()
         let configuration = try restored(on: disk)
         let epoch = try #require(Inspection(of: DataSource("out", on: disk)).epochs?.accepted)
         let log = "log." + Zxid(epoch: epoch, counter: 1).fileSuffix
         try disk.replaceContent(of: "logs/version-2/" + log, with: [])
+        if hasSidecar { try disk.replaceContent(of: "logs/version-2/aviary." + log, with: []) }
         _ = try DataDirectory(configuration, on: disk)
-        #expect(try disk.names(in: "logs/version-2").filter { $0.contains("log.") } == [log])
+        let left = try disk.names(in: "logs/version-2").filter { $0.contains("log.") }
+        #expect(left == (hasSidecar ? [] : [log]))
     }
 
     @Test func `the newest state of ZooKeeper's folder is not restored without its logs`() throws {

@@ -50,17 +50,25 @@ extension Disk {
         try syncDirectory(snapshotPath)
     }
 
-    /// Keeps the logs of the restored `epoch`. Only a standalone ZooKeeper writes such logs: it
-    /// continues the restored data without a new epoch.
+    /// Keeps the logs that ZooKeeper has written in the restored `epoch`, because a standalone server
+    /// continues the restored data without a new epoch. Aviary's own logs of this epoch belong to an
+    /// earlier restore.
     private func setLogsAside(in folder: String, except epoch: Epoch) throws(StorageError) {
         // If the folder has no identity, it has no old logs of Aviary.
         guard try exists(folder + "/" + FileNames.identity) else { return }
         try expectNoLog(in: folder)
         let aside = try SetAside(on: self, from: folder, because: .replacedEnsemble)
-        for name in try names(in: folder)
-        where FileNames.isState(name) && FileNames.log(named: name)?.epoch != epoch {
-            try aside.move(name)
+        let files = try names(in: folder).filter(FileNames.isState)
+        let sidecars = files.filter { FileNames.sidecar(named: $0) != nil }
+        for name in files where !sidecars.contains(name) {
+            let isKept = FileNames.log(named: name).map {
+                $0.epoch == epoch && !sidecars.contains(FileNames.sidecar($0))
+            }
+            if isKept != true { try aside.move(name) }
         }
+        // The sidecars are moved after their logs, because a log without one counts as ZooKeeper's.
+        try aside.finish()
+        for name in sidecars { try aside.move(name) }
         try aside.finish()
         // The identity is moved last. So if this start is interrupted, the next start still finds
         // the identity, and continues the work.
