@@ -69,27 +69,20 @@ import Testing
         #expect(try member.recover().state.loss != nil)
     }
 
-    @Test func `a cut at a missing transaction changes nothing`() throws {
+    @Test(arguments: [false, true])
+    func `a cut at a missing transaction changes nothing`(hasLaterSnapshot: Bool) throws {
         let member = Member()
         let first = try member.recover()
         try first.directory.snapshots.write(exact: .zero)
         var log = first.log()
         try log.write(records(1, 1...3) + records(4, 1...3))
+        if hasLaterSnapshot { try first.directory.snapshots.write(exact: zxid(4, 2)) }
         #expect(try first.directory.truncate(to: zxid(2, 9), &log) == .needsSnapshot)
         member.disk.restart()
-        #expect(try member.recover().zxids == zxids(1, 1...3) + zxids(4, 1...3))
-    }
-
-    @Test func `a cut that is refused keeps the snapshots`() throws {
-        let member = Member()
-        let first = try member.recover()
-        try first.directory.snapshots.write(exact: .zero)
-        var log = first.log()
-        try log.write(records(1, 1...3) + records(4, 1...3))
-        try first.directory.snapshots.write(exact: zxid(4, 2))
-        #expect(try first.directory.truncate(to: zxid(2, 9), &log) == .needsSnapshot)
-        member.disk.restart()
-        #expect(try member.recover().state.snapshot?.name.zxid == zxid(4, 2))
+        let found = try member.recover()
+        #expect(found.state.snapshot?.name.zxid == (hasLaterSnapshot ? zxid(4, 2) : .zero))
+        let all = zxids(1, 1...3) + zxids(4, 1...3)
+        #expect(found.zxids == (hasLaterSnapshot ? [zxid(4, 3)] : all))
     }
 
     @Test(arguments: [["log"], ["log", "aviary.log"], []])

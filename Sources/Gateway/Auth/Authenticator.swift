@@ -77,8 +77,8 @@ package final class Authenticator: Sendable {
         return credentials
     }
 
-    /// The owner of a token that is too long to be guessed. Such a token is never slowed down, so
-    /// strangers behind the same proxy cannot lock its client out.
+    /// The owner of a token that is too long to be guessed. Such a token does not count for
+    /// the guesses of its address, so strangers behind the same proxy cannot lock its client out.
     private func strongToken(in headers: HTTPHeaders) -> Principal? {
         let values = headers.values("Authorization")
         guard values.count == 1, isSame(values[0].prefix(7), as: "bearer ") else { return nil }
