@@ -418,7 +418,7 @@ class TestRestarts:
             (three[number].data / "aviary.members").unlink(missing_ok=True)
         three.start(1, 2, 3).wait_ready()
         observer.start()
-        eventually(lambda: observer.http.get("/v1/recovery").json["state"] == "held", "it is held")
+        eventually(lambda: observer.http.get("/v1/recovery").json["report"], "it is held")
         tag = observer.http.get("/v1/recovery/report").expect(200).etag
         observer.http.put("/v1/recovery/flag", b"", If_Match=tag).expect(202)
         observer.wait_ready()
