@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness.access import bearer, token_of, write_tokens
 from harness.client import children, znode
+from harness.waiting import eventually
 
 _numbers = itertools.count()
 
@@ -125,4 +126,10 @@ def test_a_java_leader_enforces_the_same_quota(java, make_ensemble):
     http.put("/v1/quotas/team", {"maxZnodes": 2}).expect(200)
     for path in ("/team", "/team/a"):
         http.put(znode(path)).expect(201)
+    # A ZooKeeper leader counts only what it has applied, and a follower can be ahead of it.
+    leader = ensemble.leader().kazoo()
+    try:
+        eventually(lambda: leader.exists("/team/a"), "the leader has applied the writes")
+    finally:
+        leader.stop()
     http.put(znode("/team/b")).problem(507, "quota")
