@@ -300,14 +300,45 @@ import ZnodeTree
         #expect(try DataDirectory(configuration, on: disk).openingLoss == .unknown)
     }
 
-    @Test func `old logs that only ZooKeeper has written are not applied`() throws {
+    @Test func `old logs that only ZooKeeper has written are set aside too`() throws {
         let disk = MemoryDisk()
         _ = try restored(on: disk)
         for name in try disk.names(in: "logs/version-2") where name.hasPrefix("aviary.") {
             try disk.remove("logs/version-2/\(name)")
         }
         _ = try opened("out", logs: "logs", on: disk)
-        #expect(try disk.names(in: "logs/version-2").contains("log.100000001"))
+        #expect(try !disk.names(in: "logs/version-2").contains("log.100000001"))
+    }
+
+    /// Lets the restored data in `out` have their next epoch, as after an election among ZooKeeper
+    /// servers.
+    private func beginEpoch(on disk: MemoryDisk) throws -> Epoch {
+        let epoch = try #require(Inspection(of: DataSource("out", on: disk)).epochs?.accepted) + 1
+        for name in [FileNames.acceptedEpoch, FileNames.currentEpoch] {
+            try disk.replaceContent(of: "out/version-2/" + name, with: Array("\(epoch)".utf8))
+        }
+        return epoch
+    }
+
+    @Test func `restored data that ZooKeeper servers have used are no loss`() throws {
+        let disk = MemoryDisk()
+        let configuration = try restored(on: disk)
+        let log = FileNames.log(Zxid(epoch: try beginEpoch(on: disk), counter: 1))
+        try disk.replaceContent(of: "logs/version-2/" + log, with: [])
+        #expect(try DataDirectory(configuration, on: disk).openingLoss == nil)
+        #expect(try disk.names(in: "logs/version-2").filter { $0.contains("log.") } == [log])
+    }
+
+    @Test func `restored data that ZooKeeper servers have used are not restored without logs`()
+        throws
+    {
+        let disk = MemoryDisk()
+        _ = try restored(on: disk)
+        _ = try beginEpoch(on: disk)
+        let error = #expect(throws: StorageError.self) {
+            try Restoration(to: nil, from: DataSource("out", on: disk))
+        }
+        #expect(error.map { "\($0)".contains("--data-log-dir") } == true)
     }
 
     /// A log with a sidecar is Aviary's, from an earlier restore that has drawn a similar epoch.
@@ -339,9 +370,8 @@ import ZnodeTree
     @Test func `logs that an earlier version has written after a restore are kept`() throws {
         let disk = MemoryDisk()
         let configuration = try restored(on: disk)
-        let restored = try #require(Inspection(of: DataSource("out", on: disk)).epochs?.accepted)
-        let epoch = Array("\(restored + 1)".utf8)
-        try disk.replaceContent(of: "out/version-2/acceptedEpoch", with: epoch)
+        let identity = try #require(try disk.content(of: "logs/version-2/aviary.identity"))
+        try disk.replaceContent(of: "out/version-2/aviary.identity", with: identity)
         _ = try DataDirectory(configuration, on: disk)
         #expect(try disk.names(in: "logs/version-2").contains("log.100000001"))
         #expect(try !disk.exists("out/version-2/aviary.restored"))

@@ -6,10 +6,13 @@ import Jute
 // start is interrupted, the next start continues the work.
 
 extension DataDirectory {
-    /// Whether a node has used the directory, or a restore has written it.
+    /// Whether a node has used the directory, or a restore has written it and no ensemble of
+    /// ZooKeeper servers has used it since.
     func isWrittenByAviary() throws(StorageError) -> Bool {
         if isOurs { return true }
-        return try disk.exists(snapshotPath + "/" + FileNames.restored)
+        let marker = snapshotPath + "/" + FileNames.restored
+        guard let restored = try disk.value("epoch", in: marker) else { return false }
+        return try Epoch(restored) == epochFiles().highestAccepted
     }
 }
 
@@ -36,13 +39,10 @@ extension Disk {
             // second time. The logs were written after the first copy, so they are kept. The folder
             // of the snapshots has no identity, so the start reports the loss `.unknown`.
             let known = try content(of: logPath + "/" + FileNames.restored)
-            // An earlier version of Aviary, or ZooKeeper, may have used the restored data without
-            // removing the marker. In this case, the folder of the snapshots has an identity or a
-            // higher epoch, and the logs belong to the restored data.
-            if known != marker, try !exists(snapshotPath + "/" + FileNames.identity),
-                try EpochFiles(on: self, in: snapshotPath).highestAccepted == epoch
-            {
-                try setLogsAside(in: logPath, except: epoch)
+            // An earlier version of Aviary may have used the restored data without removing the
+            // marker. In this case, the folder of the snapshots has an identity.
+            if known != marker, try !exists(snapshotPath + "/" + FileNames.identity) {
+                try setLogsAside(in: logPath, restored: epoch)
             }
             try write(marker, as: FileNames.restored, in: logPath)
         }
@@ -50,29 +50,23 @@ extension Disk {
         try syncDirectory(snapshotPath)
     }
 
-    /// Keeps the logs that ZooKeeper has written in the restored `epoch`, because a standalone server
-    /// continues the restored data without a new epoch. Aviary's own logs of this epoch belong to an
+    /// Keeps the logs that ZooKeeper has written from the `restored` epoch on, because ZooKeeper uses
+    /// restored data without removing the marker. Aviary's own logs of such epochs belong to an
     /// earlier restore.
-    private func setLogsAside(in folder: String, except epoch: Epoch) throws(StorageError) {
-        // If the folder has no identity, it has no old logs of Aviary.
-        guard try exists(folder + "/" + FileNames.identity) else { return }
+    private func setLogsAside(in folder: String, restored: Epoch) throws(StorageError) {
         try expectNoLog(in: folder)
         let aside = try SetAside(on: self, from: folder, because: .replacedEnsemble)
         let files = try names(in: folder).filter(FileNames.isState)
         let sidecars = files.filter { FileNames.sidecar(named: $0) != nil }
         for name in files where !sidecars.contains(name) {
             let isKept = FileNames.log(named: name).map {
-                $0.epoch == epoch && !sidecars.contains(FileNames.sidecar($0))
+                $0.epoch >= restored && !sidecars.contains(FileNames.sidecar($0))
             }
             if isKept != true { try aside.move(name) }
         }
         // The sidecars are moved after their logs, because a log without one counts as ZooKeeper's.
         try aside.finish()
-        for name in sidecars { try aside.move(name) }
-        try aside.finish()
-        // The identity is moved last. So if this start is interrupted, the next start still finds
-        // the identity, and continues the work.
-        try aside.move(FileNames.identity)
+        for name in sidecars + [FileNames.identity] { try aside.move(name) }
         try aside.finish()
     }
 }
