@@ -62,14 +62,14 @@ import ZnodeTree
         for copy in life.copies {
             let zxid = copy.lastApplied
             for path in ["/", "/a", "/a/a"] as [ZnodePath] {
-                let changed = try await life.lookBack { reader throws(HistoryGone) in
-                    try reader.changedChildren(of: path, at: zxid, now: now)
+                let deleted = try await life.lookBack { reader throws(HistoryGone) in
+                    try reader.deletedChildren(of: path, at: zxid, now: now)
                 }
-                var names = Set(life.tree.names(below: path) ?? [])
-                for (name, existed) in changed {
-                    if existed { names.insert(name) } else { names.remove(name) }
+                let kept = (life.tree.names(below: path) ?? []).filter { name in
+                    life.tree.stat(of: path.appending(name)).map { $0.czxid <= zxid } == true
                 }
-                #expect(names == Set(copy.names(below: path) ?? []), "\(path) at \(zxid)")
+                let names = (kept + deleted).sorted { $0.precede($1) }
+                #expect(names == copy.names(below: path) ?? [], "\(path) at \(zxid)")
             }
         }
     }
@@ -237,7 +237,7 @@ import ZnodeTree
         #expect(found.count == 1)
     }
 
-    @Test func `children that existed neither then nor now are not collected`() async throws {
+    @Test func `children that were created later are not collected`() async throws {
         let life = try RandomLife(seed: 3, windowBytes: 1)
         life.perform(.create(CreateOperation(path: "/p")))
         let then = life.now
@@ -247,10 +247,10 @@ import ZnodeTree
         }
         life.perform(.create(CreateOperation(path: "/p/back")))
         let now = life.now
-        let changed = try await life.lookBack { reader throws(HistoryGone) in
-            try reader.changedChildren(of: "/p", at: then, now: now)
+        let deleted = try await life.lookBack { reader throws(HistoryGone) in
+            try reader.deletedChildren(of: "/p", at: then, now: now)
         }
-        #expect(changed.map(\.name) == [Array("back".utf8)] && changed.map(\.existed) == [false])
+        #expect(deleted.isEmpty)
     }
 
     @Test func `only the first change of a znode is read`() async throws {
@@ -269,15 +269,15 @@ import ZnodeTree
             life.disk.flip(bit: 1, at: 60, of: "/data/history/\(name)")
         }
         let (tree, now) = (life.tree, life.now)
-        let (changed, children, past) = try await life.lookBack { reader throws(HistoryGone) in
+        let (deleted, children, past) = try await life.lookBack { reader throws(HistoryGone) in
             (
-                try reader.changedChildren(of: "/p", at: then, now: now),
+                try reader.deletedChildren(of: "/p", at: then, now: now),
                 try reader.children(
                     [Array("a".utf8)], of: "/p", at: then, now: tree, through: now, dataLimit: .max),
                 try reader.tree("/p", at: then, now: tree, through: now)
             )
         }
-        #expect(changed.isEmpty)
+        #expect(deleted.isEmpty)
         #expect(children.map(\.znode) == [PastZnode("/p/a", in: before)])
         #expect(PastZnode("/p/a", in: past)?.data == [1])
     }
@@ -363,5 +363,15 @@ import ZnodeTree
 extension DataTree {
     fileprivate func names(below path: ZnodePath) -> [[UInt8]]? {
         find(path).map { namedChildren(of: $0).map(\.name) }
+    }
+}
+
+extension HistoryReader {
+    fileprivate func deletedChildren(
+        of path: ZnodePath, at zxid: Zxid, now: Zxid
+    ) throws(HistoryGone) -> [[UInt8]] {
+        var names: [[UInt8]] = []
+        try forEachDeletedChild(of: path, at: zxid, now: now) { names.append($0) }
+        return names
     }
 }

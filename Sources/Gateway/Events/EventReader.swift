@@ -140,6 +140,7 @@ struct EventReader: Sendable {
                     }
                     batch.events.append(event)
                     bytes += event.path.bytes.count + event.valueBytes(filter)
+                    if !partsTransactions { bytes += event.escapeBytes(filter) }
                 }
                 return !partsTransactions || !isFull
             }

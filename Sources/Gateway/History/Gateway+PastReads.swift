@@ -62,13 +62,7 @@ extension Gateway {
         try readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
             var found = PastChildren(parent: try PastAndPresent(path, reader, moment))
             guard found.parent.past != nil else { return found }
-            let changed = try reader.changedChildren(
-                of: path, at: moment.zxid, now: moment.now)
-            found.page = .read(
-                path, in: moment.present, changed, after: request.start, limit: request.limit)
-            if let end = found.page.names.firstIndex(where: { !$0.starts(with: request.prefix) }) {
-                found.page = ChildrenNames(names: Array(found.page.names[..<end]))
-            }
+            found.page = try ChildrenNames(below: path, request, reader, moment)
             guard request.includesAnything else { return found }
             let closed = [ACL([], .anyone)]
             let children = try reader.children(
@@ -134,49 +128,64 @@ private struct PastChildren: Sendable {
 struct ChildrenNames: Sendable {
     var names: [[UInt8]] = []
     var hasMore = false
+}
 
-    /// Makes a page from the present children, and from the children that were created or deleted
-    /// after the earlier moment.
+extension ChildrenNames {
+    /// Reads a page. Keeps at most a few pages in memory, because all names together may be larger
+    /// than the tree.
     ///
-    /// - Parameters:
-    ///   - path: The path of the parent.
-    ///   - tree: The present state.
-    ///   - changed: The children that were created or deleted after the earlier moment, sorted by
-    ///     name. `existed` says whether the child existed at that moment.
-    ///   - last: The last name of the previous page; nil for the first page.
-    ///   - limit: The largest number of names.
-    /// - Returns: The page.
-    static func read(
-        _ path: ZnodePath, in tree: DataTree, _ changed: [(name: [UInt8], existed: Bool)],
-        after last: [UInt8]?, limit: Int
-    ) -> ChildrenNames {
-        let changedNames = Set(changed.map(\.name))
-        // Read one name more than the limit, to find out whether there is another page.
-        var names =
-            changed
-            .filter { $0.existed && last?.precede($0.name) != false }
-            .prefix(limit + 1).map(\.name)
+    /// - Throws: An error if the history does not reach back to `moment`.
+    init(
+        below path: ZnodePath, _ request: ChildrenRequest, _ reader: HistoryReader,
+        _ moment: Gateway.PastMoment
+    ) throws(HistoryGone) {
+        self.init()
+        let (tree, start) = (moment.present, request.start)
+        var bytes = 0
         if let parent = tree.find(path) {
-            var (unchanged, bytes) = (0, 0)
-            tree.forEachChild(of: parent, after: last) { child in
-                let name = tree.name(of: child)
-                if changedNames.contains(name) { return true }
-                names.append(name)
-                unchanged += 1
-                defer { bytes += name.count }
-                return unchanged <= limit && bytes < ChildrenRequest.mostPageBytes
+            tree.forEachChild(of: parent, after: start) { child in
+                guard tree.withName(of: child, { $0.starts(with: request.prefix) }) else {
+                    return false
+                }
+                guard tree.stat(of: child).czxid <= moment.zxid else { return true }
+                hasMore = isFull(names[...], bytes: bytes, request)
+                if hasMore { return false }
+                names.append(tree.name(of: child))
+                bytes += names[names.count - 1].count
+                return true
             }
         }
-        names.sort { $0.precede($1) }
-        var (page, bytes) = (ChildrenNames(), 0)
-        for name in names {
-            page.hasMore =
-                page.names.count == limit
-                || ChildrenRequest.isFull(bytes: bytes, lastName: page.names.last?.count ?? 0)
-            if page.hasMore { break }
-            page.names.append(name)
+        try reader.forEachDeletedChild(of: path, at: moment.zxid, now: moment.now) { name in
+            guard name.starts(with: request.prefix), start?.precede(name) != false else { return }
+            names.append(name)
             bytes += name.count
+            if names.count > 2 * request.limit || bytes > 2 * ChildrenRequest.mostPageBytes {
+                bytes = trim(to: request)
+            }
         }
-        return page
+        trim(to: request)
+    }
+
+    /// Sorts the names, and removes those that do not fit on the page. Further names can only make
+    /// the page end at an earlier name, so a removed name is never needed again.
+    ///
+    /// - Returns: The size of the remaining names.
+    @discardableResult
+    private mutating func trim(to request: ChildrenRequest) -> Int {
+        names.sort { $0.precede($1) }
+        var (count, bytes) = (0, 0)
+        while count < names.count, !isFull(names[..<count], bytes: bytes, request) {
+            bytes += names[count].count
+            count += 1
+        }
+        if count < names.count { hasMore = true }
+        names.removeSubrange(count...)
+        return bytes
+    }
+
+    private func isFull(_ page: ArraySlice<[UInt8]>, bytes: Int, _ request: ChildrenRequest) -> Bool
+    {
+        page.count == request.limit
+            || ChildrenRequest.isFull(bytes: bytes, lastName: page.last?.count ?? 0)
     }
 }

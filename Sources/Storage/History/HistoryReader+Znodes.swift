@@ -142,30 +142,24 @@ extension HistoryReader {
         return children
     }
 
-    /// The children of a znode that were created or deleted after `zxid`. Children that existed
-    /// neither then nor now are left out.
+    /// Visits the names of the children that existed directly after the transaction `zxid`, and were
+    /// deleted later. The other children of that time are the present ones whose czxid is not above
+    /// `zxid`.
     ///
-    /// - Returns: The sorted names, and whether each child existed directly after the transaction
-    ///   `zxid`.
     /// - Throws: An error if the history does not reach back to `zxid`.
-    package func changedChildren(
-        of path: ZnodePath, at zxid: Zxid, now: Zxid
-    ) throws(HistoryGone) -> [(name: [UInt8], existed: Bool)] {
-        var existed: [[UInt8]: Bool] = [:]
+    package func forEachDeletedChild(
+        of path: ZnodePath, at zxid: Zxid, now: Zxid, _ body: ([UInt8]) -> Void
+    ) throws(HistoryGone) {
         let list = HistorySubject(path, .children)
         // Reads only transactions that have created or deleted children.
         try forEachChange(
             HistorySubject(path, .attributes), after: zxid, through: now,
             where: { $0.isOfChildren }
         ) { change in
-            let name = Array(change.path.name)
-            guard list.concerns(change), existed[name] != true else { return }
-            // Forget a child that was created and deleted. The history may have more such names
-            // than fit into the memory.
-            existed[name] = existed[name] == nil ? change.kind == .deleted : nil
+            guard change.kind == .deleted, change.znode.stat.czxid <= zxid, list.concerns(change)
+            else { return }
+            body(Array(change.path.name))
         }
-        return existed.sorted { $0.key.precede($1.key) }
-            .map { (name: $0.key, existed: $0.value) }
     }
 }
 

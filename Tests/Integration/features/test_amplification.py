@@ -379,3 +379,19 @@ def test_earlier_children_do_not_each_keep_a_copy_of_their_acl(make_ensemble):
     before = node.start().wait_ready().process.peak_memory_bytes()
     node.http.get(children("/p", at=at, include="stat", limit=10_000)).expect(200)
     assert node.process.peak_memory_bytes() - before < 70 * MIB
+
+
+def test_a_page_of_earlier_children_does_not_need_all_their_names(node):
+    create(node, "/p")
+    paths = [f"/p/{number:03}" + "x" * 500_000 for number in reversed(range(280))]
+    for path in paths:
+        then = create(node, path).zxid
+    for path in paths:
+        node.http.post("/v1/transactions", {"operations": [{"op": "delete", "path": path}]}).expect(200)
+    node.stop()
+    node.start().wait_ready()
+    eventually(lambda: node.process.reset_peak_memory() < 70 * MIB, "the start's memory is returned", 60)
+    before = node.process.reset_peak_memory()
+    page = node.http.get(children("/p", at=then, limit=1)).expect(200).json
+    assert page["children"] == [paths[-1].removeprefix("/p/")] and page["next"]
+    assert node.process.peak_memory_bytes() - before < 90 * MIB

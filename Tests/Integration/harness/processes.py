@@ -123,6 +123,11 @@ class Process:
         status = Path(f"/proc/{self.pid}/status").read_text()
         return int(status.partition("VmHWM:")[2].split()[0]) << 10
 
+    def reset_peak_memory(self):
+        """Lets the peak begin anew, and returns the memory that it uses now."""
+        Path(f"/proc/{self.pid}/clear_refs").write_text("5")
+        return self.peak_memory_bytes()
+
     def output(self):
         return self.log.read_text(errors="replace") if self.log.exists() else ""
 

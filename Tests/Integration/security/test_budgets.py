@@ -196,10 +196,20 @@ def test_unread_refusals_that_repeat_a_long_path_stay_within_the_budget(
 def test_a_batch_of_events_that_is_larger_than_the_budget_can_be_read(make_ensemble):
     """The budget for answers is 16 MiB. A refusal would keep the reader at its cursor for ever."""
     node = make_ensemble(ALONE, {"http.memory.max": "32MiB"})[1]
+    for number in range(4):
+        since = node.http.put(znode(f"/a/{number}", parents=True), b"\1" * LARGE).expect(201).zxid
+    node.http.delete(znode("/a", recursive=True)).expect(200, 204)
+    batch = node.http.get(events("/a", scope="subtree", include="previous", since=since)).expect(200)
+    assert len(batch.body) > 16 * MIB
+
+
+def test_control_characters_count_with_their_size_in_json(make_ensemble):
+    node = make_ensemble(ALONE)[1]
     since = node.http.put(znode("/a")).expect(201).zxid
-    for _ in range(4):
-        node.http.put(znode("/a"), b"\1" * LARGE).expect(200)
-    assert len(node.http.get(events("/a", include="value", since=since)).expect(200).body) > 16 * MIB
+    for _ in range(8):
+        node.http.put(znode("/a"), b"\1" * 1_000_000).expect(200)
+    batch = node.http.get(events("/a", include="value", since=since)).expect(200).json
+    assert len(batch["events"]) == 2 and batch["more"]
 
 
 @pytest.mark.timing
