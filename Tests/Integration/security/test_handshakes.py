@@ -11,6 +11,7 @@ import time
 import pytest
 from harness import tls
 from harness.tls import Authority
+from harness.waiting import eventually
 
 HANDSHAKE = b"\x16\x03\x01"
 
@@ -23,7 +24,17 @@ def authority(tmp_path_factory):
 @pytest.fixture(scope="module")
 def node(make_shared_ensemble, authority):
     ensemble = make_shared_ensemble(start=False)
-    return tls.secure(ensemble, authority, authority).start().wait_ready()[1]
+    member = tls.secure(ensemble, authority, authority).start().wait_ready()[1]
+
+    def is_idle():
+        before = member.process.cpu_seconds()
+        time.sleep(1)
+        return member.process.cpu_seconds() - before < 0.05
+
+    # For ten seconds after an election, the members poll each other ten times a second. Each poll
+    # is a handshake, and the tests must not count its CPU time.
+    eventually(is_idle, "the members have stopped polling in a hurry", 60)
+    return member
 
 
 @pytest.mark.parametrize("port", ["http", "election"])
