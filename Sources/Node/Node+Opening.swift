@@ -100,7 +100,10 @@ extension OpenedNode {
         // history would record these changes wrongly, so it begins after them.
         let history = try keepHistory.map { keep throws(StorageError) in
             let start = max(floor, exactAfter)
-            return try keep(start, max(start, state.committed), identity)
+            // The history itself never uses the reserve. But a node cannot start without its folder.
+            return try directory.withReserve { () throws(StorageError) in
+                try keep(start, max(start, state.committed), identity)
+            }
         }
         // Even if a snapshot does not say where it ends, it has nothing of a later epoch.
         let snapshotEnd = state.snapshot?.upperBound ?? floor

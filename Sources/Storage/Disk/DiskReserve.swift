@@ -136,7 +136,7 @@ final class ReservedDisk: Disk {
     ///   - operation: The operation. It may run several times.
     /// - Returns: The result of `operation`.
     /// - Throws: The error of `operation` when the reserve is used up.
-    fileprivate func withReserve<Result>(
+    func withReserve<Result>(
         _ path: String, bytes: Int = 64 << 10, _ operation: () throws(StorageError) -> Result
     ) throws(StorageError) -> Result {
         while true {
@@ -198,6 +198,17 @@ final class ReservedDisk: Disk {
 
     func freeBytes(in directory: String) throws(StorageError) -> Int {
         try disk.freeBytes(in: directory)
+    }
+}
+
+extension DataDirectory {
+    /// Runs an operation that writes to `dataDir` without using the reserve. If the disk is full,
+    /// releases a part of the reserve, and runs the operation again.
+    package func withReserve<Result>(
+        _ operation: () throws(StorageError) -> Result
+    ) throws(StorageError) -> Result {
+        guard let disk = disk as? ReservedDisk else { return try operation() }
+        return try disk.withReserve(snapshotPath, operation)
     }
 }
 

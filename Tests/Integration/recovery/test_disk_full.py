@@ -440,6 +440,15 @@ def test_a_lost_history_is_logged_and_is_an_alarm(make_ensemble):
         disk.unmount()
 
 
+def test_nodes_start_on_full_disks_after_their_history_was_deleted(small):
+    small.kill()
+    for member in small:
+        shutil.rmtree(member.data / "aviary-history")
+        member.disk.fill()
+    small.start().wait_ready()
+    reads_and_deletes_go_on(small[1], range(3))
+
+
 def test_the_default_reserve_leaves_room_on_a_small_disk(make_ensemble):
     with alone(make_ensemble, "48m", settings={"tickTime": 400}) as member:
         member.disk.fill()
