@@ -55,12 +55,10 @@ struct Event: Sendable {
             + (filter.includesPrevious ? previous?.data?.count ?? 0 : 0)
     }
 
-    /// About how much larger the values are in JSON, where a control character takes six bytes.
-    /// Reads the whole values.
+    /// How many bytes the values grow by in JSON. Reads the whole values.
     func escapeBytes(_ filter: EventFilter) -> Int {
-        func added(_ value: [UInt8]?) -> Int { 5 * (value?.count { $0 < 0x20 && $0 != 0x0A } ?? 0) }
-        return (filter.includesValue ? added(data) : 0)
-            + (filter.includesPrevious ? added(previous?.data) : 0)
+        (filter.includesValue ? JSONWriter.growth(ofData: data ?? []) : 0)
+            + (filter.includesPrevious ? JSONWriter.growth(ofData: previous?.data ?? []) : 0)
     }
 
     /// The cursor directly after this event.

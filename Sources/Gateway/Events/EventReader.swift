@@ -58,7 +58,9 @@ struct EventReader: Sendable {
     /// answer stays in memory until the client has read it. `longestPiece` is for batches that can
     /// end within a transaction, and `longestBatch` is for other batches.
     private static let longestPiece = 256 << 10
-    private static let longestBatch = 8 << 20
+    /// A client that reads an answer slowly is disconnected if the answer uses more than half of the
+    /// memory for answers. So a batch must be smaller, or such a client could never continue.
+    private var longestBatch: Int { min(8 << 20, gateway.options.unreadEventBytes / 4) }
     /// A batch also ends after a transaction if this many bytes of paths and ACLs were examined.
     /// Otherwise events that the client does not get could keep the thread busy.
     private static let mostExaminedBytes = 1 << 20
@@ -115,7 +117,7 @@ struct EventReader: Sendable {
         var progress = progress
         var access = RememberedAccess(for: credentials.identities)
         var (bytes, examinedBytes) = (0, 0)
-        let mostBytes = partsTransactions ? EventReader.longestPiece : EventReader.longestBatch
+        let mostBytes = partsTransactions ? EventReader.longestPiece : longestBatch
         var isFull: Bool { batch.events.count >= limit || bytes >= mostBytes }
         var mustEnd: Bool { isFull || examinedBytes >= EventReader.mostExaminedBytes }
         var isTooSlow: Bool { isQuick && examinedBytes > EventReader.mostQuickBytes }

@@ -88,6 +88,19 @@ extension JSONWriter {
             base64(data)
         }
     }
+
+    /// How many bytes a value grows by when `data(_:)` writes it.
+    static func growth(ofData data: [UInt8]) -> Int {
+        guard data.withUnsafeBufferPointer({ $0.isEmpty || isValidUTF8($0) }) else {
+            return data.count / 3
+        }
+        return data.reduce(0) { sum, byte in
+            switch Unicode.Scalar(byte) {
+            case "\n", "\r", "\t", "\"", "\\": sum + 1
+            default: byte < 0x20 ? sum + 5 : sum
+            }
+        }
+    }
 }
 
 /// Whether the bytes are valid UTF-8. For ASCII, this is faster than `String(validating:as:)`,

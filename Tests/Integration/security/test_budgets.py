@@ -203,6 +203,17 @@ def test_a_batch_of_events_that_is_larger_than_the_budget_can_be_read(make_ensem
     assert len(batch.body) > 16 * MIB
 
 
+@pytest.mark.parametrize("byte", [b"a", b'"', b"\1", b"\xff"])
+def test_a_batch_of_small_transactions_leaves_room_for_a_slow_reader(make_ensemble, byte):
+    """Above 8 MiB of unread answers, this node disconnects the clients that need more than 5 s."""
+    node = make_ensemble(ALONE, {"http.memory.max": "32MiB"})[1]
+    since = node.http.put(znode("/a")).expect(201).zxid
+    for _ in range(90):
+        node.http.put(znode("/a"), byte * 100_000).expect(200)
+    batch = node.http.get(events("/a", include="value", since=since)).expect(200)
+    assert 4 * MIB < len(batch.body) < 5 * MIB and batch.json["more"]
+
+
 def test_control_characters_count_with_their_size_in_json(make_ensemble):
     node = make_ensemble(ALONE)[1]
     since = node.http.put(znode("/a")).expect(201).zxid
