@@ -100,7 +100,7 @@ extension OpenedNode {
         // history would record these changes wrongly, so it begins after them.
         let history = try keepHistory.map { keep throws(StorageError) in
             let start = max(floor, exactAfter)
-            // The history itself never uses the reserve. But a node cannot start without its folder.
+            // The history uses the reserve only here, because a node cannot start without it.
             return try directory.withReserve { () throws(StorageError) in
                 try keep(start, max(start, state.committed), identity)
             }

@@ -202,8 +202,8 @@ final class ReservedDisk: Disk {
 }
 
 extension DataDirectory {
-    /// Runs an operation that writes to `dataDir` without using the reserve. If the disk is full,
-    /// releases a part of the reserve, and runs the operation again.
+    /// Lets an operation use the reserve, although it writes to `dataDir` through the plain disk. If
+    /// the disk is full, the operation runs several times.
     package func withReserve<Result>(
         _ operation: () throws(StorageError) -> Result
     ) throws(StorageError) -> Result {

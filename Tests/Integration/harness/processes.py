@@ -124,7 +124,7 @@ class Process:
         return int(status.partition("VmHWM:")[2].split()[0]) << 10
 
     def reset_peak_memory(self):
-        """Lets the peak begin anew, and returns the memory that it uses now."""
+        """Resets the peak, and returns the current memory use."""
         Path(f"/proc/{self.pid}/clear_refs").write_text("5")
         return self.peak_memory_bytes()
 

@@ -33,7 +33,7 @@ def node(make_shared_ensemble, authority):
 
     # For ten seconds after an election, the members poll each other ten times a second. Each poll
     # is a handshake, and the tests must not count its CPU time.
-    eventually(is_idle, "the members have stopped polling in a hurry", 60)
+    eventually(is_idle, "the member is idle", 60)
     return member
 
 
