@@ -58,6 +58,9 @@ package final class ElectionTransport {
         /// When this server last asked the peer to call back. Only for peers with a larger id.
         var announcedAt: NIODeadline?
         var lastDialFailed = false
+        /// The address that this server has dialed, and when to look it up again. Nil if the peer has
+        /// opened the connection.
+        var dialed: (address: PeerAddress, nextLookup: NIODeadline)?
     }
 
     /// The largest number of connections from servers that are not in the configuration. It is also
@@ -67,6 +70,9 @@ package final class ElectionTransport {
 
     /// How long a server with a larger id may take to call back before it is asked again.
     private static let callBackTime = TimeAmount.milliseconds(500)
+
+    /// The shortest time between two lookups of a connected peer's name.
+    private static let lookupInterval = TimeAmount.seconds(2)
 
     package var onMessage: (PeerID, [UInt8]) -> Void = { _, _ in }
     package var onPeerLost: (PeerID) -> Void = { _ in }
@@ -138,6 +144,7 @@ package final class ElectionTransport {
         links[peer, default: Link()].queued = message
         deliver(to: peer)
         dial(peer)
+        redialIfMoved(peer)
     }
 
     /// Closes the connections to all peers, and stops dialing them. The peers can open new ones.
@@ -200,14 +207,37 @@ extension ElectionTransport {
             links[peer]?.dial = nil
             switch result {
             case .success(let channel):
-                connected(channel, to: peer)
+                connected(channel, to: peer, at: address)
             case .failure(let error):
                 failedDial(to: peer, at: address, error)
             }
         }
     }
 
-    private func connected(_ channel: any Channel, to peer: PeerID) {
+    /// Replaces the connection to a peer if the peer's name now has other addresses. With an outdated
+    /// address, this server may have reached another member. It cannot notice this in any other way,
+    /// because the side that accepts a connection does not send its id.
+    private func redialIfMoved(_ peer: PeerID) {
+        guard let connection = links[peer]?.connection, let dialed = links[peer]?.dialed,
+            NIODeadline.now() >= dialed.nextLookup
+        else { return }
+        links[peer]?.dialed?.nextLookup = .now() + ElectionTransport.lookupInterval
+        let (address, reached) = (dialed.address, connection.channel.remoteAddress?.ipAddress)
+        guard (try? SocketAddress(ipAddress: address.host, port: address.port)) == nil else {
+            return
+        }
+        HostNames.system.addresses(of: address.host, port: address.port, on: eventLoop)
+            .assumeIsolated().whenSuccess { [self] found in
+                guard links[peer]?.connection === connection,
+                    !found.contains(where: { $0.ipAddress == reached })
+                else { return }
+                logger.info("server \(peer) at \(address) has a new IP address")
+                drop(peer)
+                dial(peer, at: address)
+            }
+    }
+
+    private func connected(_ channel: any Channel, to peer: PeerID, at dialed: PeerAddress) {
         links[peer]?.lastDialFailed = false
         let connection: ElectionConnection
         do {
@@ -231,6 +261,7 @@ extension ElectionTransport {
             links[peer]?.announcedAt = .now()
         } else {
             establish(connection, with: peer)
+            links[peer]?.dialed = (dialed, .now() + ElectionTransport.lookupInterval)
         }
     }
 
@@ -321,6 +352,7 @@ extension ElectionTransport {
         link.connection?.close()
         link.dial.take()?.cancel()
         link.announcedAt = nil
+        link.dialed = nil
         link.connection = connection
         if link.queued == nil { link.queued = link.lastSent }
         links[peer] = link

@@ -3,6 +3,7 @@ within syncLimit ticks in any case."""
 
 import json
 import re
+import subprocess
 import time
 from http.client import HTTPConnection
 
@@ -384,6 +385,22 @@ def test_a_leader_is_elected_while_dns_does_not_answer(make_networked_ensemble):
 
     for member in rest:
         eventually(lambda member=member: writes(member), f"{member.id} has a leader", 30)
+
+
+def test_a_member_that_has_dialed_with_outdated_addresses_dials_again(make_networked_ensemble):
+    """Member 3 takes the messages of member 1 for those of member 2, and the other way round."""
+    members = make_networked_ensemble(settings=SETTINGS, named=True)
+    members[3].kill()
+    for number in 1, 2:
+        eventually(lambda n=number: members[n].http.put(znode(f"/{n}")).status < 300, "a leader")
+    hosts = members.folder / "hosts"
+    right = hosts.read_text()
+    hosts.write_text(re.sub("member([12])", lambda old: f"member{3 - int(old[1])}", right))
+    members[3].start()
+    command = ["ip", "netns", "exec", members.network.namespace(3), "ss", "-Htn", "dport", "3888"]
+    eventually(lambda: subprocess.check_output(command).count(b"ESTAB") == 2, "it has dialed both")
+    hosts.write_text(right)
+    members[3].wait_ready()
 
 
 def test_writes_of_a_broken_connection_are_settled_when_the_node_is_back(networked):
