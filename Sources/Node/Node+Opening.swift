@@ -118,7 +118,9 @@ extension OpenedNode {
             let result = tree.apply(try record(of: proposal))
             history?.applied(result)
         }
-        if isRestored, Lineage(in: tree) == nil, saved.take() != nil {
+        // If the first start with restored data was interrupted, their marker is already gone.
+        let isCopied = isRestored || (!directory.isOurs && floor > .zero && settings.own == nil)
+        if isCopied, Lineage(in: tree) == nil, saved.take() != nil {
             // Restored data of ZooKeeper have no lineage that would show that the file is outdated.
             try directory.removeMembers()
         }

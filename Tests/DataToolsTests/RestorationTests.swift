@@ -268,6 +268,24 @@ import ZnodeTree
         #expect(bytes(of: try opened("out", on: disk)) == moment.body)
     }
 
+    @Test(arguments: 0..<20)
+    func `restored data that were copied without a sync survive a power failure`(seed: UInt64)
+        throws
+    {
+        let disk = MemoryDisk()
+        let moments = try history(on: disk)
+        try Restoration(to: nil, from: DataSource("data", on: disk)).write(to: "out")
+        try disk.makeDirectory("copy/version-2")
+        for name in try disk.names(in: "out/version-2") {
+            let bytes = try #require(try disk.content(of: "out/version-2/\(name)"))
+            try disk.open("copy/version-2/\(name)", .create).write(bytes, at: 0)
+        }
+        _ = try opened("copy", on: disk)
+        var generator = SeededGenerator(seed: seed)
+        disk.crash(using: &generator)
+        #expect(bytes(of: try opened("copy", on: disk)) == moments.last?.body)
+    }
+
     /// Restored data, with the folder of the logs as the old ensemble has left it.
     private func restored(on disk: MemoryDisk) throws -> DataDirectory.Configuration {
         _ = try history(on: disk)

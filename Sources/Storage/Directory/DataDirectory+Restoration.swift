@@ -17,6 +17,23 @@ extension DataDirectory {
 }
 
 extension Disk {
+    /// Makes the data in a folder durable if no node has used the folder yet. Programs such as `cp`
+    /// do not sync what they write. So a power failure could destroy the snapshot that acknowledged
+    /// writes depend on.
+    ///
+    /// - Throws: `.disk`.
+    func syncCopiedData(in folder: String, of directory: String) throws(StorageError) {
+        let names = try names(in: folder)
+        guard !names.contains(FileNames.identity), names.contains(where: FileNames.isState)
+        else { return }
+        let others = [FileNames.currentEpoch, FileNames.acceptedEpoch, FileNames.restored]
+        for name in names where FileNames.isState(name) || others.contains(name) {
+            try open(folder + "/" + name, .read).sync()
+        }
+        try syncDirectory(folder)
+        try syncDirectory(directory)
+    }
+
     /// Sets the old logs aside at the first start with restored data.
     ///
     /// - Throws: `.damagedFile`, `.disk`.

@@ -69,7 +69,7 @@ package final class DataDirectory: Sendable {
     /// replaces the data.
     let nextIdentity = Mutex<StorageIdentity?>(nil)
     /// Whether Aviary has used the directory before.
-    let isOurs: Bool
+    package let isOurs: Bool
     private let locks: Mutex<[any DiskLock]>
 
     /// Opens a data directory, and creates it if it is missing.
@@ -125,6 +125,8 @@ package final class DataDirectory: Sendable {
             }
             try disk.finishInstall(snapshotPath, logPath)
             try disk.finishRebuild(snapshotPath, folders)
+            try disk.syncCopiedData(in: snapshotPath, of: dataDirectory)
+            try disk.syncCopiedData(in: logPath, of: logDirectory)
             try disk.finishRestoration(snapshotPath, logPath)
             try disk.removeTemporaryFiles(in: folders)
         }

@@ -41,10 +41,12 @@ def _patch(member, number, body):
     return member.http.request("PATCH", f"{MEMBERS}/{number}", json.dumps(body))
 
 
-def _restore(ensemble, source, output):
-    """Starts the members 1 to 3 with restored data."""
+def _restore(ensemble, source, output, lacking=()):
+    """Starts the members 1 to 3 with restored data, without the files in `lacking`."""
     ended = aviary.run("data", "restore", source, "--output", output)
     assert ended.returncode == 0, ended.stderr
+    for name in lacking:
+        (output / "version-2" / name).unlink()
     for number in (1, 2, 3):
         shutil.rmtree(ensemble[number].data / "version-2", ignore_errors=True)
         shutil.copytree(output / "version-2", ensemble[number].data / "version-2")
@@ -481,8 +483,9 @@ class TestRestarts:
             eventually(lambda file=saved: "server.2=" in file.read_text(), "it saves the members")
             three[number].stop()
 
+    @pytest.mark.parametrize("first_start", ["whole", "interrupted"])
     def test_restored_data_of_zookeeper_have_the_members_of_the_configuration(
-        self, make_ensemble, tmp_path, java
+        self, make_ensemble, tmp_path, java, first_start
     ):
         server = JavaServer(Seat.take(1), tmp_path / "java", [], {}).start().wait_ready()
         server.connect().create("/old")
@@ -494,5 +497,7 @@ class TestRestarts:
             members_command(ensemble[1], "replace", old, new)
             ensemble[old].stop()
         ensemble.kill()
-        _restore(ensemble, server.data, tmp_path / "second")
+        # A start removes the marker before it loads the tree.
+        lacking = ["aviary.restored"] if first_start == "interrupted" else []
+        _restore(ensemble, server.data, tmp_path / "second", lacking)
         assert voters(ensemble[1]) == {1, 2, 3}
