@@ -112,11 +112,10 @@ extension NodeSimulation {
         learner.dials += 1
         let dial = learner.dials
         let fail = {
-            // If the learner has dialed again, this attempt no longer matters.
             if learner.dials == dial { learner.tell(life, .disconnectedFromLeader) }
         }
         after(learner.pause + delay(faults.delay)) { [self] in
-            guard learner.life == life, learner.isRunning else { return }
+            guard learner.life == life, learner.isRunning, learner.dials == dial else { return }
             let target = self[leader]
             guard network.joins(learner.id, leader), target.hasPower, network.filtered != leader
             else { return after(Self.dialTimeout, fail) }

@@ -16,6 +16,7 @@ extension SimulatedNode: ReplicaEnvironment {
         case .disconnectFromLeader:
             if let uplink, acts() { world.hangUp(uplink, from: id) }
             uplink = nil
+            dials += 1
         case .close(let learner, let reason):
             world.note("\(id) closes connection \(learner): \(reason)")
             if acts() { world.hangUp(learner, from: id) }

@@ -62,7 +62,7 @@ final class SimulatedNode {
     var isListening = false
     /// The number of the connection to the node's leader.
     var uplink: Int?
-    /// How often the node has tried to connect to a leader.
+    /// The number of the node's attempt to connect to a leader. A new number cancels the attempt.
     var dials = 0
     /// How many learners are receiving the whole state of this node.
     var transfers = 0
