@@ -61,6 +61,8 @@ package final class ElectionTransport {
         /// The address that this server has dialed, and when to look it up again. Nil if the peer has
         /// opened the connection.
         var dialed: (address: PeerAddress, nextLookup: NIODeadline)?
+        /// Whether the last dialed address came from the peer's hello.
+        var isAddressFromHello = false
     }
 
     /// The largest number of connections from servers that are not in the configuration. It is also
@@ -113,7 +115,7 @@ package final class ElectionTransport {
     }
 
     /// The election addresses of the ensemble. A connection to a peer whose address changes stays
-    /// open, until the peer restarts with its new address.
+    /// open, until the peer restarts with its new address, or another member gets the old one.
     package var peers: [PeerID: PeerAddress] {
         get { configuration.peers }
         set {
@@ -142,6 +144,7 @@ package final class ElectionTransport {
             return
         }
         links[peer, default: Link()].queued = message
+        if hasDialedOtherMember(peer) { drop(peer) }
         deliver(to: peer)
         dial(peer)
         redialIfMoved(peer)
@@ -203,6 +206,7 @@ extension ElectionTransport {
         }
         let dial = Dial(eventLoop: eventLoop, tls: configuration.tls)
         links[peer, default: Link()].dial = dial
+        links[peer]?.isAddressFromHello = told != nil
         dial.start(to: address, timeout: configuration.connectTimeout) { [self] result in
             links[peer]?.dial = nil
             switch result {
@@ -212,6 +216,14 @@ extension ElectionTransport {
                 failedDial(to: peer, at: address, error)
             }
         }
+    }
+
+    /// Whether the connection to a peer leads to an address that another member has taken over.
+    private func hasDialedOtherMember(_ peer: PeerID) -> Bool {
+        guard let link = links[peer], !link.isAddressFromHello, let address = link.dialed?.address,
+            let present = configuration.peers[peer]
+        else { return false }
+        return present != address && configuration.peers.values.contains(address)
     }
 
     /// Replaces the connection to a peer if the peer's name now has other addresses. With an outdated
@@ -233,7 +245,7 @@ extension ElectionTransport {
                 else { return }
                 logger.info("server \(peer) at \(address) has a new IP address")
                 drop(peer)
-                dial(peer, at: address)
+                dial(peer, at: links[peer]?.isAddressFromHello == true ? address : nil)
             }
     }
 

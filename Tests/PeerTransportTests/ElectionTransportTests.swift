@@ -332,6 +332,25 @@ import Testing
         await listener.close()
     }
 
+    @Test(arguments: [true, false])
+    func `a peer is dialed again only if another member has got its address`(isTakenOver: Bool)
+        async throws
+    {
+        let (old, oldAddress) = try await RawListener.listen(on: others)
+        let (new, newAddress) = try await RawListener.listen(on: others)
+        let server = ElectionServer(5, on: loop, peers: [1: oldAddress])
+        try await server.start()
+        await server.send([1], to: 1)
+        try await eventually("it is connected") { await server.connectedPeers == [1] }
+        await server.setPeers([1: newAddress, 2: isTakenOver ? oldAddress : Self.nobody])
+        await server.send([2], to: 1)
+        let socket = try await (isTakenOver ? new : old).first()
+        try await eventually("the message comes") { await socket.received.suffix(5) == framed([2]) }
+        await server.stop()
+        await old.close()
+        await new.close()
+    }
+
     @Test func `a peer that does not answer holds up no other (ZOOKEEPER-2930, -3756)`()
         async throws
     {
