@@ -127,7 +127,9 @@ extension Peer {
             // answer each other's answers, forever.
             if notification.state == .looking { answer(sender) }
             // A new member may have the number of a removed voter.
-            if [nil, state.ensembleID].contains(notification.ensemble) { forgetStranger(sender) }
+            if [nil, state.ensembleID].contains(notification.ensemble) {
+                forgetStranger(sender, hasName: notification.ensemble != nil)
+            }
             // A restored server may not know the leader of the ensemble that it claims to replace.
             if let name = notification.ensemble, isLooking, isLiveOriginal(notification) {
                 hold(.otherEnsemble(name))

@@ -29,7 +29,7 @@ extension Peer {
     mutating func belongs(_ notification: Notification, from sender: PeerID) -> Bool {
         if let name = notification.ensemble { confirm(name) }
         guard let name = notification.ensemble, name != state.ensembleID else {
-            forgetStranger(sender)
+            forgetStranger(sender, hasName: notification.ensemble != nil)
             // Perhaps the sender has no name yet, and votes for a server of another ensemble. Such
             // a vote does not count.
             return state.strangers[notification.leader] == nil
@@ -71,10 +71,15 @@ extension Peer {
     }
 
     /// Called when a server shows that it has no data of another ensemble.
-    mutating func forgetStranger(_ server: PeerID) {
-        let wasStranger = state.strangers.removeValue(forKey: server) != nil
-        if wasStranger, state.strangers.isEmpty, case .otherEnsemble? = status.hold {
-            state.perform(.restart(reason: "no server has the data of another ensemble now"))
+    ///
+    /// If the server has this ensemble's name, the hold ends as soon as the strangers are no quorum.
+    /// A member that has failed cannot show that a stranger has only used its id.
+    mutating func forgetStranger(_ server: PeerID, hasName: Bool) {
+        guard state.strangers.removeValue(forKey: server) != nil, case .otherEnsemble? = status.hold
+        else { return }
+        let isMinority = !state.ensemble.quorum.isQuorum(Set(state.strangers.keys))
+        if state.strangers.isEmpty || (hasName && isMinority) {
+            state.perform(.restart(reason: "no quorum has the data of another ensemble now"))
         }
     }
 

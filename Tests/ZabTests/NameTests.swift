@@ -47,9 +47,17 @@ import Testing
         var server = server()
         for sender in PeerID(2)...3 { server.hear(.looking, for: sender, from: sender, 8) }
         #expect(server.status.hold == .otherEnsemble(8))
-        server.hear(.looking, for: 2, from: 2, 7)
+        server.hear(.looking, for: 2, from: 2, nil)
         #expect(server.effects.isEmpty)
-        server.hear(.looking, for: 3, from: 3, 7)
+        server.hear(.looking, for: 3, from: 3, nil)
+        #expect(server.effects.contains { if case .restart = $0 { true } else { false } })
+    }
+
+    @Test func `a hold ends when a voter of the own ensemble leaves the strangers no quorum`() {
+        var server = server()
+        for sender in PeerID(2)...3 { server.hear(.looking, for: sender, from: sender, 8) }
+        #expect(server.status.hold == .otherEnsemble(8))
+        server.hear(.looking, for: 2, from: 2, 7)
         #expect(server.effects.contains { if case .restart = $0 { true } else { false } })
     }
 
