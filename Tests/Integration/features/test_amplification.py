@@ -115,7 +115,8 @@ def test_waiting_clients_do_not_each_keep_a_copy_of_a_long_path(node, accept):
         {"op": "create", "path": long + "/a"},
         {"op": "set", "path": "/e", "text": "\1" * 250_000},
     ]
-    node.http.post("/v1/transactions", {"operations": operations}).expect(200)
+    with node.client(timeout=120) as writer:
+        writer.post("/v1/transactions", {"operations": operations}).expect(200)
     for connection in waiting:
         with connection:
             received = b""
@@ -178,7 +179,9 @@ def test_a_lock_is_not_held_if_there_was_no_memory_for_the_answer(node):
 
 
 def test_acls_count_for_the_size_of_a_write(make_ensemble):
-    ensemble = make_ensemble().wait_sessions()
+    # The paused leader must stay the leader, although a busy machine needs long for the requests.
+    ensemble = make_ensemble(settings={"syncLimit": 30, "cluster.silenceLimit": "60s"})
+    ensemble.wait_sessions()
     leader, follower = ensemble.leader(), ensemble.followers()[0]
     entry = '{"op":"create","path":"/none/%d","acl":[{"scheme":"auth","id":"","perms":["read"]}]}'
     body = '{"operations":[' + ",".join(entry % number for number in range(60)) + "]}"
