@@ -157,12 +157,15 @@ def test_100_large_bodies_that_never_end_stay_within_the_budget(make_ensemble, s
 def test_100_answers_of_56_mb_that_nobody_reads_stay_within_the_budget(make_ensemble, send):
     """The budget for answers is 64 MiB. An answer is counted only after it was made."""
     node = make_ensemble(ALONE, {"http.memory.max": "128MiB"})[1]
-    since = node.http.put(znode("/a")).expect(201).zxid
-    for _ in range(9):
-        # JSON needs six bytes for each of these bytes.
-        node.http.put(znode("/a"), b"\1" * LARGE).expect(200)
+    # Only a single transaction makes a batch this large. JSON needs six bytes for each of these bytes.
+    paths = [f"/a/{number}" for number in range(8)]
+    for path in paths:
+        since = node.http.put(znode(path, parents=True), b"\1" * LARGE).expect(201).zxid
+    operations = [{"op": "delete", "path": path} for path in paths]
+    operations.append({"op": "set", "path": "/a", "base64": "AQEB" * 340_000})
+    node.http.post("/v1/transactions", {"operations": operations}).expect(200)
     observer = Observer(node)
-    target = events("/a", include="value", since=since)
+    target = events("/a", scope="subtree", include="value,previous", since=since)
     readers = [send(node, f"GET {target}") for _ in range(100)]
     eventually(lambda: observer.ask() or len(answered(readers)) == 100, "all are answered", 60, 0.1)
     # The clients stay connected, so the node must free the memory by itself.
