@@ -56,7 +56,13 @@ def _fill(ensemble):
     ).expect(200)
     # Large enough for Java to record digests on the way.
     for number in range(300):
-        client.put(znode(f"/app/n{number}"), b"n" * number).expect(201)
+        last = client.put(znode(f"/app/n{number}"), b"n" * number).expect(201).zxid
+    # A quorum has it all by now, which need not be every member.
+    for member in ensemble:
+        eventually(
+            lambda member=member: min(map(member.view().get, ("zxid", "durable"))) >= last,
+            f"member {member.id} has applied and saved all writes",
+        )
     return {
         "/app": b"",
         "/app/text": b"again",
@@ -88,11 +94,6 @@ def test_java_opens_the_data_of_every_member(make_ensemble, open_in_java, end):
     # Few transactions between snapshots, so that there are several, with logs between them.
     ensemble = make_ensemble(settings={"snapCount": 100})
     expected = _fill(ensemble)
-    # A quorum has it all by now, which need not be every member.
-    eventually(
-        lambda: len({member.http.get(znode("/")).zxid for member in ensemble}) == 1,
-        "everyone has applied the same transactions",
-    )
     getattr(ensemble, end)()
     for member in ensemble:
         assert member.snapshot_files() or end == "kill"
