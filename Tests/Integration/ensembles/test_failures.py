@@ -151,7 +151,7 @@ def test_a_leader_is_elected_over_connections_that_a_firewall_has_forgotten(ense
 
     def writes():
         with rest[0].client(timeout=3) as client:
-            return client.put(znode("/after"), b"x").status == 201
+            return client.put(znode("/after"), b"x").status in (200, 201)
 
     eventually(writes, "the other two have a leader", 30)
 

@@ -311,6 +311,11 @@ def test_a_damaged_aviary_helps_a_whole_java_server_to_lead(make_ensemble, kazoo
     for number in range(20):
         node.http.put(znode(f"/kept-{number}"), b"k").expect(201)
     _wait_for_everyone(ensemble)
+    # A ZooKeeper server applies what a quorum has, even if its own log does not have it yet.
+    eventually(
+        lambda: any(b"/kept-19" in log.read_bytes() for log in whole.data.glob("version-2/log.*")),
+        "the Java server has logged the writes",
+    )
     ensemble.kill()
     newest = node.log_files()[-1]
     content = bytearray(newest.read_bytes())

@@ -185,6 +185,8 @@ def account(ensemble, journal, folder):
     events, cursor = [], journal.since
     query = f"path={journal.base}/{folder}&scope=subtree&include=value&limit=10000"
     with ensemble[1].client() as http:
+        # A member that is ready may still be behind.
+        http.get(znode("/", consistency="linearizable")).expect(200)
         while True:
             batch = http.get(f"/v1/events?{query}&since={cursor}").expect(200).json
             events += batch["events"]

@@ -993,10 +993,12 @@ def test_the_death_of_a_follower_is_told_to_who_watches_the_cluster(ensemble):
     killed = time.monotonic()
     victim.kill()
     for member, each in zip((watching, leader), held):
-        view = each.answer().expect(200).json
-        while _role(view, victim) != "down":
+        answer = each.answer().expect(200)
+        while _role(answer.json, victim) != "down":
             assert time.monotonic() - killed < 15
-            view = _hold_cluster(member).answer().expect(200).json
+            # With the tag of this answer: a newer tag may include the death already.
+            again = Held(member, "/v1/cluster", If_None_Match=answer.etag, Prefer="wait=30")
+            answer = again.answer().expect(200)
     for stream in streams:
         for message in stream.messages():
             if _role(message.data, victim) == "down":

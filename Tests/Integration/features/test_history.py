@@ -113,6 +113,7 @@ def test_writes_that_a_quorum_has_lost_are_in_no_history(make_ensemble, more):
     alone.start()
     ensemble.wait_ready()
     write(alone, ["together"])
+    ensemble.wait_equal()
     expected = values(one)
     assert not any(value.startswith("lost") for value in expected)
     eventually(lambda: values(alone) == expected, "all tell the same")

@@ -681,8 +681,11 @@ class TestWithKazoo:
             runs.append(InBackground(by_kazoo, clients[n % 2], f"kazoo {n}"))
             enter(f"kazoo {n}")
         for client in clients:
-            client.sync(path)
-            assert client.WriteLock(path).contenders() == entered
+            # At a ZooKeeper leader, a sync does not wait until the leader has applied a commit.
+            eventually(
+                lambda client=client: client.WriteLock(path).contenders() == entered,
+                "kazoo sees the same queue",
+            )
         first.release()
         for run in runs:
             run.result(60)

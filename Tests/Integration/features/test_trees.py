@@ -136,6 +136,8 @@ class TestSnapshots:
         assert export(http) != state
         seen = http.get("/v1/events?path=/new").expect(200).json["next"]
 
+        # A dry run compares with the node's own state, which may be behind.
+        ensemble.wait_equal()
         other = ensemble[2].http
         dry = other.put(tree("/", dryRun=True, **BACK), file).expect(200)
         assert {entry["path"] for entry in dry.json["delete"]} >= {"/new", "/new/below"}

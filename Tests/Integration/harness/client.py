@@ -7,11 +7,15 @@ import http.client
 import json
 import re
 import socket
+import time
 from dataclasses import dataclass
 from urllib.parse import quote, urlencode
 
 # As text, anywhere in an answer.
 ZXID = re.compile(r"[0-9a-f]{16}")
+
+# A node closes a connection that has been idle for 75 s. A client gives it up before.
+_LONGEST_IDLE_SECONDS = 60
 
 
 @dataclass
@@ -64,6 +68,7 @@ class Client:
     def __init__(self, port, host="127.0.0.1", timeout=20, headers=None, tls=None):
         self.host, self.port = host, port
         self._headers = headers or {}
+        self._used_at = time.monotonic()
         if tls:
             self._connection = http.client.HTTPSConnection(host, port, timeout=timeout, context=tls)
         else:
@@ -71,6 +76,8 @@ class Client:
 
     def request(self, method, target, body=None, headers=None):
         """Sends one request. `target` goes out as it is; an error closes the connection."""
+        if time.monotonic() - self._used_at > _LONGEST_IDLE_SECONDS:
+            self._connection.close()
         try:
             self._connection.request(
                 method, target, body=body, headers={**self._headers, **(headers or {})}
@@ -80,6 +87,8 @@ class Client:
         except (OSError, http.client.HTTPException):
             self._connection.close()
             raise
+        finally:
+            self._used_at = time.monotonic()
 
     def get(self, target, **headers):
         return self.request("GET", target, headers=_named(headers))

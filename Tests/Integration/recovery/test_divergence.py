@@ -1,7 +1,7 @@
 """A state that is not the quorum's, although the node has applied the same transactions."""
 
 import pytest
-from harness.client import znode
+from harness.client import children, znode
 from harness.faults.disk import falsify
 from harness.load import Load
 from harness.faults.memory import rot
@@ -127,6 +127,11 @@ def expect_scrubs(member, count=2):
 
 def scrubbed_ensemble(make_ensemble):
     ensemble = make_ensemble(settings=SCRUBBING)
+    # Each node publishes its address a moment after it is ready, and that changes the digest.
+    eventually(
+        lambda: len(ensemble[1].http.get(children("/aviary/nodes")).json["children"]) == 3,
+        "all have published their addresses",
+    )
     ensemble[1].http.put(znode("/x"), RIGHT).expect(201)
     ensemble.wait_equal()
     return ensemble

@@ -139,6 +139,7 @@ def test_the_data_of_another_ensemble_never_take_part(make_ensemble):
     ensemble, other = make_ensemble(), make_ensemble()
     fill(ensemble[1], "/ours", 2)
     fill(other[1], "/theirs", 300)
+    other.wait_equal()
     other.stop()
     ensemble[3].stop()
     swap_data(other[3], ensemble[3])
@@ -224,6 +225,7 @@ def test_a_name_in_the_configuration_that_is_not_the_datas_holds_the_node(make_e
     ensemble = make_ensemble(settings={"cluster.id": "blue"})
     fill(ensemble[1], "/ours", 2)
     assert ensemble[1].cluster()["id"] == "blue"
+    ensemble.wait_equal()
     victim = ensemble[3]
     victim.stop()
     text = victim.config.read_text()

@@ -238,6 +238,7 @@ class TestDiff:
     def test_members_of_an_ensemble_are_equal(self, make_ensemble):
         ensemble = make_ensemble()
         write_some(ensemble.leader().http, 11, 30)
+        ensemble.wait_equal()
         ensemble.stop()
         ended = data("diff", ensemble[1].data, ensemble[2].data)
         assert len(ended.stdout.splitlines()) == 2
@@ -292,7 +293,8 @@ class TestScheduledBackups:
             return node.cluster()["alarms"]
 
         eventually(lambda: "backup-failed" in alarms(), "the alarm is raised")
-        assert f"cannot list {folder}: no such file or directory" in node.process.output()
+        line = f"cannot list {folder}: no such file or directory"
+        eventually(lambda: line in node.process.output(), "the reason is printed")
         assert not folder.exists()
         folder.mkdir()
         eventually(lambda: "backup-failed" not in alarms(), "the alarm is over")

@@ -99,10 +99,20 @@ class TestMessages:
 
     def test_a_slow_request_has_its_id_and_its_stage(self, make_ensemble):
         ensemble = as_json(make_ensemble(settings={"log.slowRequest": "300ms"}, start=False))
-        leader = ensemble.start().wait_ready().leader()
+        leader = ensemble.start().wait_ready().wait_sessions().leader()
         follower = ensemble.followers()[0]
+
+        def writes_pending():
+            return follower.view()["queues"]["writesPending"]
+
+        def resume_later():
+            """The node measures from the arrival of the request, so the second begins after it."""
+            eventually(writes_pending, "the write is on its way")
+            threading.Timer(1, leader.process.resume).start()
+
+        eventually(lambda: not writes_pending(), "the node's own writes are done")
         leader.process.pause()
-        threading.Timer(1, leader.process.resume).start()
+        threading.Thread(target=resume_later).start()
         follower.http.put(znode("/a"), "x", Request_Id="waits").expect(201)
         time.sleep(0.2)
 
@@ -176,6 +186,7 @@ class TestMonitoring:
         promtool("test", "rules", aviary.ROOT / "Tests/Integration/tools/alerts_test.yml")
 
     def test_the_commands_of_zookeeper(self, shared):
+        shared.wait_equal()
         leader, follower = shared.leader(), shared.followers()[0]
 
         def command(member, name):

@@ -122,6 +122,7 @@ def test_every_link_leads_to_a_file_and_a_heading():
 def test_the_first_steps(make_ensemble, tmp_path):
     ensemble = make_ensemble().wait_sessions()
     documents.run(ensemble, documents.blocks(START, language="console"), tmp_path)
+    ensemble.wait_equal()
     assert ensemble[3].http.get(znode("/report")).expect(200).json["text"] == "mine"
 
 
