@@ -52,7 +52,7 @@ extension Peer {
         case .snapshotReceived:
             withLearner { learner, state throws(RoleEnded) in try learner.snapshotReceived(&state) }
         case .snapshotFailed(let reason):
-            withLearner { _, _ throws(RoleEnded) in throw RoleEnded(reason) }
+            withLearner { learner, state in learner.refuseLeader(reason, &state) }
         case .snapshotInstalled:
             withLearner { learner, state throws(RoleEnded) in try learner.snapshotInstalled(&state)
             }

@@ -415,6 +415,16 @@ import Testing
         #expect(follower.drain().notifications(to: 2).map(\.zxid) == [zxid(1, 2)])
     }
 
+    @Test func `a follower waits a tick before it asks again for a state that it cannot read`() {
+        var follower = PeerHarness(log: log(1, 1...2), accepted: 1, current: 1)
+        follower.discover(epoch: 2)
+        follower.receive(.snap, zxid(1, 7))
+        let effects = follower.step(.snapshotFailed(reason: "unreadable"))
+        #expect(effects.contains(.discardSnapshot) && effects.contains(.disconnectFromLeader))
+        #expect(!effects.endsRole && !follower.pass(Timing().tickTime - 1).endsRole)
+        #expect(follower.pass(1).endsRole)
+    }
+
     @Test func `a follower that loses its leader after a SNAP saves its bound and restarts`() {
         for isInstalled in [false, true] {
             var follower = PeerHarness(log: log(1, 1...2), accepted: 1, current: 1)

@@ -18,11 +18,8 @@ extension Learner {
             // If a voter has promised a higher epoch, an Aviary leader gives up its role, but a
             // ZooKeeper leader does not. The next election will find the same leader, so wait
             // before this election.
-            refusal = RoleEnded("\(reason): restart ZooKeeper server \(leader) to get a new epoch")
-            state.perform(.disconnectFromLeader)
-            phase = .connecting(retryAt: nil)
-            deadline = state.now + state.timing.tickTime
-            return
+            return refuseLeader(
+                "\(reason): restart ZooKeeper server \(leader) to get a new epoch", &state)
         }
         // Only the first promise to follow an epoch counts. If this server has promised this epoch
         // before, perhaps the promise was to another leader.

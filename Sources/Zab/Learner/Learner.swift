@@ -163,6 +163,15 @@ struct Learner: Sendable {
             retryAt: state.now + min(max(1, waited), state.timing.leaderConnectDelay))
     }
 
+    /// Disconnects now, and ends the role a tick later. The next election will find the same
+    /// leader, so without this pause the same attempt would fail many times a second.
+    mutating func refuseLeader(_ reason: String, _ state: inout PeerState) {
+        leave(&state)
+        refusal = RoleEnded(reason)
+        phase = .connecting(retryAt: nil)
+        deadline = state.now + state.timing.tickTime
+    }
+
     // MARK: Packets
 
     mutating func receive(_ packet: QuorumPacket, _ state: inout PeerState) throws(RoleEnded) {
