@@ -28,6 +28,8 @@ final class NodeLoop {
     /// The time when this node became unfit to lead, or when it last gave up the leadership because
     /// it was unfit. See `leaveLeadershipIfUnfit`.
     private var unfitSince: Milliseconds?
+    /// When this node last had too little room.
+    private var lastFullAt: Milliseconds?
     /// How long a leader that is unfit to lead waits before it gives up the leadership.
     private var patienceIfUnfit = NodeLoop.shortestPatience
     /// Nil if no disk space is reserved.
@@ -219,7 +221,10 @@ final class NodeLoop {
     /// disks are full.
     private func leaveLeadershipIfUnfit(_ now: Milliseconds) {
         let isSlow = storage.isFarBehind
+        if spaceGuard.isFullHere { lastFullAt = now }
         guard let replica, isSlow || spaceGuard.isFullHere else {
+            // A disk that has room only for a moment does not make the leader wait again.
+            if let lastFullAt, now - lastFullAt < Self.shortestPatience { return }
             (unfitSince, patienceIfUnfit) = (nil, Self.shortestPatience)
             return
         }

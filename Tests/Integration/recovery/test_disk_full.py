@@ -164,6 +164,20 @@ def test_a_full_leader_makes_way_for_one_with_room(small):
     assert same_processes(ensemble) == processes
 
 
+def test_a_leader_makes_way_although_its_disk_has_room_every_few_seconds(small):
+    full = small.leader()
+
+    def has_made_way():
+        full.disk.clear()
+        eventually(lambda: "no-space" not in alarms(full), "it has room", 10)
+        full.disk.fill()
+        # A leader waits five seconds before it makes way.
+        time.sleep(3)
+        return small.leader() is not full
+
+    eventually(has_made_way, "another member leads", 40)
+
+
 def test_the_leader_and_a_follower_are_full(small):
     ensemble = small
     processes = same_processes(ensemble)
