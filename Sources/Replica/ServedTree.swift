@@ -8,6 +8,8 @@ package final class ServedTree: Sendable {
     /// The lineage that was last read, and the mzxid of its znode at that time.
     private let knownLineage = Mutex<(mzxid: Zxid, lineage: Lineage?)?>(nil)
 
+    private let secretDeleted = Atomic(false)
+
     package init(_ tree: DataTree) {
         self.tree = Mutex(tree)
     }
@@ -33,6 +35,13 @@ package final class ServedTree: Sendable {
         let data = read { ($0.data(of: SystemPath.secret) ?? nil) ?? [] }
         let length = ServedTree.secretBytes
         return stride(from: 0, to: data.count, by: length).map { Array(data[$0...].prefix(length)) }
+    }
+
+    /// Whether a transaction has deleted the secret since this state was loaded. Only a client of a
+    /// ZooKeeper server can do this, and this client may have chosen the present secret.
+    package var wasSecretDeleted: Bool {
+        get { secretDeleted.load(ordering: .acquiring) }
+        set { secretDeleted.store(newValue, ordering: .releasing) }
     }
 
     /// The length of one key.

@@ -2,6 +2,7 @@ import HTTPServer
 import JSON
 import Jute
 import Node
+import Replica
 import Storage
 import ZnodeTree
 
@@ -147,6 +148,9 @@ extension Gateway {
         let place = HistoryPlace(zxid: after, remaining: Int(remaining))
         guard call.credentials.isMember else {
             throw Problem(.forbidden, "This is for other members of the ensemble.")
+        }
+        guard !node.served.wasSecretDeleted else {
+            throw Problem(.forbidden, "The ensemble's secret was deleted, so it proves nothing.")
         }
         node.history.export(after: place, through: min(through, node.history.last)) { piece in
             // Signing a long answer takes too long for the waits thread.

@@ -334,6 +334,7 @@ extension NodeLoop: ReplicaEnvironment {
         if DigestLog.keepsDigest(at: result.zxid) {
             digests.add(result.zxid, served.read { $0.digest })
         }
+        watchSecret(result)
         storage.history.applied(result)
         shared.endedSessions.applied(result)
         shared.waits.applied(result)
@@ -341,6 +342,20 @@ extension NodeLoop: ReplicaEnvironment {
         beatIfBusy(now)
         // An ordinary heartbeat ends the learners' patience, but freeing many changes takes long too.
         replica?.expectWork(microseconds: 5 * result.changes.count)
+    }
+
+    /// ZooKeeper 3.9.3 lets any client delete any znode without children, see docs/security.md.
+    private func watchSecret(_ result: TxnResult) {
+        let changes = result.changes
+        guard changes.contains(where: { $0.kind == .deleted && $0.path == SystemPath.secret })
+        else { return }
+        served.wasSecretDeleted = true
+        logger.error(
+            """
+            a client of a ZooKeeper server has deleted the ensemble's secret, and may have planted \
+            its own: until its next start, this node gives its history to no other member. Revoke \
+            the secret (docs/security.md)
+            """)
     }
 
     func beginLongWork() { beat(isBeforeLongWork: true) }

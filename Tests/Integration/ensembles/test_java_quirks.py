@@ -4,9 +4,11 @@ import os
 import shutil
 
 import pytest
+from harness import peers
 from harness.aviary import AviaryMember
 from harness.client import children, znode
 from harness.waiting import eventually
+from harness.zookeeper import SUPER_USER
 from kazoo.exceptions import NoAuthError
 
 pytestmark = pytest.mark.usefixtures("java")
@@ -54,6 +56,29 @@ def test_a_failed_multi_in_a_diff_is_understood(java_leads):
         assert node.synchronizations()[-1] == "DIFF"
         node.http.get(znode("/new")).problem(404, "no-node")
         node.kill()
+
+
+def test_a_secret_that_replaces_a_deleted_one_does_not_open_the_history(java_leads):
+    """The super user does here what any client can do under a leader with ZooKeeper 3.9.3."""
+    node, client = java_leads[1], java_leads[3].kazoo()
+    client.add_auth("digest", SUPER_USER)
+    planted = bytes(32)
+
+    def ask(secret):
+        node.http.get(znode("/", consistency="linearizable")).expect(200)
+        return node.http.get(peers.HISTORY, Aviary_Peer=peers.sign(secret, node))
+
+    try:
+        ask(client.get("/aviary/secret")[0]).expect(200, 410)
+        transaction = client.transaction()
+        transaction.delete("/aviary/secret")
+        transaction.create("/aviary/secret", planted)
+        assert transaction.commit() == [True, "/aviary/secret"]
+    finally:
+        client.stop()
+        client.close()
+    assert "deleted" in ask(planted).problem(403, "forbidden")["detail"]
+    eventually(lambda: "has deleted the ensemble's secret" in node.process.output(), "it warns")
 
 
 def test_no_acl_grows_in_the_log_of_a_java_leader(java_leads):

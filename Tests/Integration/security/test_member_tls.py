@@ -2,24 +2,21 @@
 
 import contextlib
 import hashlib
-import hmac
 import re
-import secrets
 import shutil
 import socket
 import ssl
 import struct
-import time
 
 import pytest
-from harness import tls
+from harness import peers, tls
 from harness.client import znode
 from harness.joining import CHANGEABLE, join, members_command, newcomer
 from harness.load import Load
+from harness.peers import HISTORY
 from harness.tls import REFUSED, Authority
 from harness.waiting import eventually
 
-HISTORY = "/v1/peer/history?after=0000000000000000&through=0000000100000001"
 STRANGERS = ["no certificate", "client", "foreign member", "other host"]
 
 
@@ -162,17 +159,15 @@ class TestStrangers:
 
 
 class TestSignedRequests:
-    """The tests read the ensemble's secret from a member's log, and sign as in PeerProof.swift."""
+    """The tests read the ensemble's secret from a member's log."""
 
     @staticmethod
-    def code(member, message):
+    def secret(member):
         log = b"".join(file.read_bytes() for file in member.log_files())
-        secret = re.search(rb"/aviary/secret\0\0\0\x20(.{32})", log, re.DOTALL)[1]
-        return hmac.new(secret, b"aviary peer " + message, "sha256").hexdigest()
+        return re.search(rb"/aviary/secret\0\0\0\x20(.{32})", log, re.DOTALL)[1]
 
     def sign(self, member, target=HISTORY, age_seconds=0):
-        start = f"{int((time.time() - age_seconds) * 1_000)}.1{secrets.token_hex(15)}"
-        return f"{start}.{self.code(member, f'request {start} {member.id} {target}'.encode())}"
+        return peers.sign(self.secret(member), member, target, age_seconds)
 
     @staticmethod
     def ask(member, context, proof):
@@ -188,7 +183,7 @@ class TestSignedRequests:
         answer = self.ask(two[1], as_member, proof).expect(200)
         when, code = answer.headers["Aviary-Peer"].split(".")
         start = f"answer {int(proof.split('.')[1], 16)} {when} 200 ".encode()
-        assert code == self.code(two[1], start + hashlib.sha256(answer.body).digest())
+        assert code == peers.code(self.secret(two[1]), start + hashlib.sha256(answer.body).digest())
         self.ask(two[1], as_member, proof).problem(403, "forbidden")
 
     def test_a_request_is_not_accepted_again_after_a_restart(
