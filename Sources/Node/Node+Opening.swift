@@ -218,7 +218,7 @@ extension OpenedNode {
         return OpenedNode(
             peer: Peer(
                 id: settings.id, ensemble: ensemble, memberships: memberships,
-                timing: settings.timing,
+                clusterName: settings.clusterName, timing: settings.timing,
                 history: History(
                     floor: floor, ends: EpochEnds(try directory.epochEnds(through: floor)),
                     proposals: proposals, lastCommitted: tree.lastApplied,

@@ -129,6 +129,11 @@ package final class ElectionTransport {
         Set(links.lazy.filter { $0.value.connection != nil }.map(\.key))
     }
 
+    /// The address at the other end of the connection to a peer; nil without a connection.
+    package func remoteName(of peer: PeerID) -> String? {
+        links[peer]?.connection?.channel.remoteName
+    }
+
     /// Sends a message. If there is no connection, keeps the message and opens a connection first.
     /// The message replaces an earlier message that still waits. Does nothing if the peer is
     /// neither configured nor connected.
@@ -394,7 +399,8 @@ extension ElectionTransport {
         drop(peer)
     }
 
-    private func drop(_ peer: PeerID) {
+    /// Closes the connection to a peer. The next message for the peer opens a new one.
+    package func drop(_ peer: PeerID) {
         guard let connection = links[peer]?.connection else { return }
         links[peer]?.connection = nil
         connection.close()

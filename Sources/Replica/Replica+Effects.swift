@@ -8,7 +8,7 @@ extension Replica {
         switch effect {
         case .notify, .saveAcceptedEpoch, .saveCurrentEpoch, .saveLoss, .trustHistory, .append,
             .connect, .sendToLeader, .disconnectFromLeader, .restart, .listen, .stopListening,
-            .send, .sendSnapshot, .awaitLearner, .readLog, .close, .metStranger,
+            .send, .sendSnapshot, .awaitLearner, .readLog, .close, .metStranger, .metOutsider,
             .awaitsEmptyVoters, .saveMembers, .membersChanged:
             environment.perform(effect)
         case .drainLog:

@@ -25,6 +25,8 @@ extension SimulatedNode: ReplicaEnvironment {
             if ending.successor == id { world.count(.leadershipHandedOver) }
         case .metStranger(let server, _):
             world.metStranger(id, server)
+        case .metOutsider(let server):
+            preconditionFailure("\(id) takes member \(server) for an outsider")
         case .awaitsEmptyVoters, .membersChanged:
             break
         case .beginSnapshot, .discardSnapshot:

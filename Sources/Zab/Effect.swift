@@ -107,6 +107,9 @@ package enum Effect: Equatable, Sendable {
     /// A configured server has the history of another ensemble. Its messages are ignored. This
     /// effect only tells the operator.
     case metStranger(PeerID, EnsembleID)
+    /// A member of another ensemble has sent a message with this id. Close its election connection,
+    /// so that the real member can connect, and tell the operator.
+    case metOutsider(PeerID)
     /// This server's disk is empty, and these voters have not yet said whether their disks are
     /// empty too. This effect only tells the operator.
     case awaitsEmptyVoters(Set<PeerID>)

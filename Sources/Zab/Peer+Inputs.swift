@@ -118,6 +118,9 @@ extension Peer {
     }
 
     private mutating func receive(_ notification: Notification, from sender: PeerID) {
+        if isFromOutsider(notification, sender: sender) {
+            return state.perform(.metOutsider(sender))
+        }
         state.absent.remove(sender)
         guard sender != state.id else { return }
         hearMembers(notification, from: sender)

@@ -50,6 +50,7 @@ package struct Peer: Sendable {
     ///   - id: This server.
     ///   - ensemble: The members, if they are static.
     ///   - memberships: The members at the last committed transaction, if they can change.
+    ///   - clusterName: The setting `cluster.id`.
     ///   - timing: The time limits of the protocol.
     ///   - history: The content of the server's log. All of it is on disk.
     ///   - acceptedEpoch: The value in the file `acceptedEpoch`.
@@ -60,8 +61,8 @@ package struct Peer: Sendable {
     ///   - startNumber: A new random number for each start.
     ///   - now: The time.
     package init(
-        id: PeerID, ensemble: Ensemble, memberships: Memberships? = nil, timing: Timing,
-        history: History,
+        id: PeerID, ensemble: Ensemble, memberships: Memberships? = nil,
+        clusterName: String? = nil, timing: Timing, history: History,
         acceptedEpoch: Epoch, currentEpoch: Epoch, integrity: Integrity = .trusted,
         mostLost: Int = .max, startNumber: UInt64 = 1, now: Milliseconds
     ) {
@@ -75,6 +76,7 @@ package struct Peer: Sendable {
             timing: timing, history: history,
             acceptedEpoch: acceptedEpoch, currentEpoch: currentEpoch, integrity: integrity,
             leaderlessSince: now, now: now, mostLost: mostLost)
+        state.clusterName = clusterName.map { Array($0.utf8) }
         state.noteOwnVote()
     }
 
@@ -442,6 +444,7 @@ package struct Peer: Sendable {
             ensemble: state.isNameCommitted ? state.ensembleID : nil,
             replaced: tellsReplaced ? state.replacedEnsembles : [],
             emptiness: emptiness(for: peer), standing: state.standing)
+        notification.clusterName = state.clusterName
         tellMembers(in: &notification)
         state.perform(.notify(notification, peer))
     }

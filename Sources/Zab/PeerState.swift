@@ -62,6 +62,8 @@ package struct PeerState: Sendable {
     package internal(set) var integrity: Integrity
     /// The name of the ensemble that the history belongs to; nil if it has none.
     package internal(set) var ensembleID: EnsembleID?
+    /// The name that the operator has given to the ensemble (`cluster.id`), as UTF-8 text.
+    var clusterName: [UInt8]?
     /// Names of the ensembles that this ensemble has replaced. A server that still has the data of
     /// a replaced ensemble is held as soon as it receives this list.
     var replacedEnsembles: [EnsembleID] = []

@@ -54,6 +54,15 @@ import Testing
         #expect(try Notification(message: other) == Self.whole, "somebody else's trailer")
     }
 
+    @Test func `the setting cluster-id follows the fields that earlier versions read`() throws {
+        var earlier = Self.whole
+        earlier.proposedConfig = earlier.config
+        var named = earlier
+        named.clusterName = Array("blue".utf8)
+        #expect(named.message.starts(with: earlier.message))
+        #expect(try Notification(message: named.message) == named)
+    }
+
     @Test(arguments: [nil, 7] as [EnsembleID?])
     func `the fields about empty disks come last, with and without a name`(
         ensemble: EnsembleID?

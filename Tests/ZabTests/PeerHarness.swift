@@ -23,13 +23,14 @@ struct PeerHarness {
         accepted: Epoch = 0, current: Epoch = 0, integrity: Integrity = .trusted,
         limits: History.Limits = History.Limits(), mostLost: Int = .max,
         ensembleID: EnsembleID? = nil, isNameCommitted: Bool = true, hold: Hold? = nil,
-        members: Membership? = nil
+        members: Membership? = nil, clusterName: String? = nil
     ) {
         peer = Peer(
             id: id,
             ensemble: Ensemble(
                 quorum: .majority(voters: voters), configText: Array("version=0".utf8)),
-            memberships: members.map { Memberships(committed: $0) }, timing: Timing(),
+            memberships: members.map { Memberships(committed: $0) }, clusterName: clusterName,
+            timing: Timing(),
             history: History(
                 floor: floor, proposals: log, lastCommitted: committed, limits: limits),
             acceptedEpoch: accepted, currentEpoch: current, integrity: integrity,

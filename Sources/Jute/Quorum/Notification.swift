@@ -32,6 +32,8 @@ package struct Notification: Equatable, Sendable {
     package var ensemble: EnsembleID?
     /// Earlier ensembles that `ensemble` has replaced.
     package var replaced: [EnsembleID] = []
+    /// The sender's setting `cluster.id` as UTF-8 text; nil if it has none.
+    package var clusterName: [UInt8]?
     /// Asks the receiver whether its log is empty, or answers this question; nil from ZooKeeper
     /// servers.
     package var emptiness: Emptiness?
@@ -102,7 +104,7 @@ package struct Notification: Equatable, Sendable {
     /// never overflows. Only a faulty server can cause such a high number.
     package static let highestRound: Int64 = 1 << 62
 
-    /// Aviary adds up to five fields after the configuration, in the order of these marks. Each
+    /// Aviary adds up to six fields after the configuration, in the order of these marks. Each
     /// field begins with its mark. ZooKeeper ignores everything after the configuration, and
     /// earlier versions of Aviary ignore everything after the ensemble's id.
     private static let ensembleMark = Array("aviary 1".utf8)
@@ -110,6 +112,7 @@ package struct Notification: Equatable, Sendable {
     private static let emptinessMark = Array("aviary 3".utf8)
     private static let standingMark = Array("aviary 4".utf8)
     private static let proposedMark = Array("aviary 5".utf8)
+    private static let clusterMark = Array("aviary 6".utf8)
 
     /// Reads one message without its length prefix.
     ///
@@ -165,6 +168,9 @@ package struct Notification: Equatable, Sendable {
         if reader.skip(prefix: Notification.proposedMark) {
             proposedConfig = try reader.readBuffer()
         }
+        if reader.skip(prefix: Notification.clusterMark) {
+            clusterName = try reader.readBuffer()
+        }
     }
 
     /// The message without its length prefix, in the form of version 2, followed by Aviary's
@@ -204,6 +210,10 @@ package struct Notification: Equatable, Sendable {
         if let proposedConfig {
             writer.write(raw: Notification.proposedMark)
             writer.write(buffer: proposedConfig)
+        }
+        if let clusterName {
+            writer.write(raw: Notification.clusterMark)
+            writer.write(buffer: clusterName)
         }
         return writer.bytes
     }

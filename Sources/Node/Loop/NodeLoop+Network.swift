@@ -44,6 +44,19 @@ extension NodeLoop {
         }
     }
 
+    private func refuseOutsider(_ server: PeerID) {
+        let address = election?.remoteName(of: server) ?? "an unknown address"
+        election?.drop(server)
+        guard refusedOutsiders.isDue(after: .seconds(60)) else { return }
+        logger.error(
+            """
+            server \(server) at \(address) is refused, because it has another cluster.id, or other \
+            addresses for most members. If it belongs to another ensemble, remove the shared \
+            address from the ensemble that no longer uses it. If it belongs to this ensemble, \
+            correct the configuration, or let this node join again (docs/members.md)
+            """)
+    }
+
     private func dial(_ leader: PeerID) {
         guard let address = quorumAddresses[leader] else {
             return logger.error("server \(leader) was elected and is not in the configuration")
@@ -243,6 +256,8 @@ extension NodeLoop: ReplicaEnvironment {
                 file aviary.members of the other server to another place (docs/members.md)
                 """
             )
+        case .metOutsider(let server):
+            refuseOutsider(server)
         case .awaitsEmptyVoters(let voters):
             let names = voters.listed
             logger.warning(

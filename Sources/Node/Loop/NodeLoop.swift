@@ -49,6 +49,8 @@ final class NodeLoop {
     var leaderConnection: LeaderConnection?
     /// Limits the log lines about failed attempts to connect to a leader.
     var failedDials = Throttle()
+    /// Limits the log lines about members of other ensembles.
+    var refusedOutsiders = Throttle()
     var quorumAddresses: [PeerID: PeerAddress]
 
     private var isBatchOpen = false

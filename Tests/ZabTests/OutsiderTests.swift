@@ -1,0 +1,92 @@
+import Jute
+import Testing
+
+@testable import Zab
+
+/// Members 1, 2, … on the given hosts.
+private func members(_ hosts: String..., version: Zxid = .zero) throws -> Membership {
+    let servers = zip(PeerID(1)..., hosts).map {
+        Server(id: $0, host: $1, quorumPort: 1, electionPort: 2)
+    }
+    return try Membership(servers: servers, version: version)
+}
+
+private func vote(
+    _ members: Membership, of ensemble: EnsembleID? = nil, cluster: String? = nil,
+    replacing replaced: [EnsembleID] = [], from sender: PeerID = 3
+) -> Input {
+    var notification = Notification(
+        state: .looking, leader: sender, zxid: .zero, electionEpoch: 1, peerEpoch: 0,
+        config: members.text, ensemble: ensemble, replaced: replaced)
+    notification.clusterName = cluster.map { Array($0.utf8) }
+    return .notification(notification, from: sender)
+}
+
+@Suite struct `An address in two ensembles` {
+    private let own: Membership
+    /// The members of an ensemble that still lists the address of member 1.
+    private let foreign: Membership
+
+    init() throws {
+        own = try members("a", "b", "c")
+        foreign = try members("a", "x", "y", version: zxid(1, 5))
+    }
+
+    @Test(arguments: [EnsembleID?.none, 8])
+    func `a server without a name keeps its members`(theirName: EnsembleID?) {
+        var server = PeerHarness(integrity: .empty, members: own)
+        #expect(server.step(vote(foreign, of: theirName)) == [.metOutsider(3)])
+        #expect(server.peer.state.memberships?.committed == own)
+    }
+
+    @Test func `a server that dials the shared address keeps its members`() {
+        var server = PeerHarness(id: 2, integrity: .empty, members: own)
+        #expect(server.step(vote(foreign, of: 8, from: 1)) == [.metOutsider(1)])
+    }
+
+    @Test func `a server without a name learns that one member has moved`() throws {
+        var server = PeerHarness(integrity: .empty, members: own)
+        let moved = try members("a", "b", "y", version: zxid(1, 5))
+        server.step(vote(moved, of: 8))
+        #expect(server.peer.state.memberships?.committed == moved)
+    }
+
+    @Test(arguments: [(EnsembleID?.some(7), "two"), (nil, "one")])
+    func `one equal name proves that most members have moved`(name: EnsembleID?, cluster: String) {
+        var server = PeerHarness(ensembleID: name, members: own, clusterName: "one")
+        server.step(vote(foreign, of: 7, cluster: cluster))
+        #expect(server.peer.state.memberships?.committed == foreign)
+    }
+
+    @Test func `another cluster name counts even if the addresses are equal`() {
+        var server = PeerHarness(integrity: .empty, members: own, clusterName: "one")
+        #expect(server.effects.notifications(to: 3).last?.clusterName == Array("one".utf8))
+        #expect(server.step(vote(own, cluster: "two")) == [.metOutsider(3)])
+    }
+
+    @Test func `a quorum of outsiders holds no server`() {
+        var server = PeerHarness(ensembleID: 7, members: own)
+        for sender: PeerID in [2, 3] {
+            #expect(server.step(vote(foreign, of: 8, from: sender)) == [.metOutsider(sender)])
+        }
+        #expect(server.status.hold == nil)
+    }
+
+    @Test func `members with other data hold a server, even if they listen everywhere`() throws {
+        var server = PeerHarness(ensembleID: 7, members: try members("0.0.0.0", "b", "c"))
+        server.step(vote(try members("a", "0.0.0.0", "c"), of: 8, from: 2))
+        server.step(vote(try members("a", "b", "0.0.0.0"), of: 8, from: 3))
+        #expect(server.status.hold == .otherEnsemble(8))
+    }
+
+    @Test func `a restored ensemble on other machines holds a member of the replaced one`() {
+        var server = PeerHarness(ensembleID: 7, members: own, clusterName: "one")
+        server.step(vote(foreign, of: 8, cluster: "two", replacing: [7]))
+        #expect(server.status.hold == .otherEnsemble(8))
+    }
+
+    @Test func `a vote with older addresses counts`() throws {
+        var server = PeerHarness(ensembleID: 7, members: foreign)
+        #expect(!server.step(vote(own)).contains(.metOutsider(3)))
+    }
+}
