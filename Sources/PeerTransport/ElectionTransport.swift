@@ -129,9 +129,9 @@ package final class ElectionTransport {
         Set(links.lazy.filter { $0.value.connection != nil }.map(\.key))
     }
 
-    /// The address at the other end of the connection to a peer; nil without a connection.
-    package func remoteName(of peer: PeerID) -> String? {
-        links[peer]?.connection?.channel.remoteName
+    /// The IP address at the other end of the connection to a peer; nil without a connection.
+    package func ipAddress(of peer: PeerID) -> String? {
+        links[peer]?.connection?.channel.remoteAddress?.ipAddress
     }
 
     /// Sends a message. If there is no connection, keeps the message and opens a connection first.

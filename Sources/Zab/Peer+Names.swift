@@ -73,7 +73,7 @@ extension Peer {
     /// Called when a server shows that it has no data of another ensemble.
     ///
     /// If the server has this ensemble's name, the hold ends as soon as the strangers are no quorum.
-    /// A member that has failed cannot show that a stranger has only used its id.
+    /// An outsider may have used the id of a failed member, which cannot correct this.
     mutating func forgetStranger(_ server: PeerID, hasName: Bool) {
         guard state.strangers.removeValue(forKey: server) != nil, case .otherEnsemble? = status.hold
         else { return }

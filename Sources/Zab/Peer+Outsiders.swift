@@ -9,42 +9,44 @@ extension Peer {
     /// - Source: docs/internals/recovery.md, "An address in two ensembles".
     func isFromOutsider(_ notification: Notification, sender: PeerID) -> Bool {
         let ownName = state.isNameCommitted ? state.ensembleID : nil
-        var hasOtherName = false
-        if let name = notification.ensemble, let ownName {
-            // After a restore, the new ensemble and the replaced one must hear each other.
-            let isRelated =
-                state.replacedEnsembles.contains(name) || notification.replaced.contains(ownName)
-            if name == ownName || isRelated { return false }
-            hasOtherName = true
-        }
+        if ownName != nil, notification.ensemble == ownName { return false }
         if let theirs = notification.clusterName, let own = state.clusterName {
             if theirs != own { return true }
-            if !hasOtherName { return false }
+            if ownName == nil || notification.ensemble == nil { return false }
         }
         guard let theirs = Membership(ifValid: notification.config),
             let own = Membership(ifValid: state.ensemble.configText), theirs.contradicts(own)
         else { return false }
-        // A sender at a member's address is that member, even if it has the wrong data.
-        if hasOtherName { return theirs.agrees(with: own, on: sender) != true }
-        // Static members may write the same addresses in different ways. So without names, the
-        // addresses matter only if this server would adopt them.
-        return state.memberships.map { theirs.version > $0.committed.version } ?? false
+        guard let name = notification.ensemble, let ownName else {
+            // Static members may write the same addresses in different ways. So without names, the
+            // addresses matter only if this server would adopt them.
+            return state.memberships.map { theirs.version > $0.committed.version } ?? false
+        }
+        // After a restore, the new ensemble and the replaced one must hear each other.
+        if state.replacedEnsembles.contains(name) || notification.replaced.contains(ownName) {
+            return false
+        }
+        // An outsider lists this server's address. Any other sender is a member with other data.
+        return theirs.agrees(with: own, on: state.id) != false
+            && theirs.agrees(with: own, on: sender) != true
     }
 }
 
 extension Membership {
-    /// Whether the two memberships disagree on the addresses of more members than they agree on.
+    /// Whether the two memberships disagree on the address of a member, and agree on at most one.
+    /// One common address proves nothing, because it may be the address that was used again.
     fileprivate func contradicts(_ other: Membership) -> Bool {
         let agreements = servers.compactMap { agrees(with: other, on: $0.id) }
-        return agreements.count { !$0 } > agreements.count { $0 }
+        return agreements.contains(false) && agreements.count { $0 } < 2
     }
 
-    /// Whether a member has the same addresses in both memberships; nil if one of them does not
-    /// tell its addresses. A server's own line may have the host `0.0.0.0`.
+    /// Whether a member has the same election address in both memberships; nil if one of them does
+    /// not tell this address. A server's own line may have the host `0.0.0.0`.
     fileprivate func agrees(with other: Membership, on id: PeerID) -> Bool? {
         guard let one = self[id], let another = other[id],
             ![one.host, another.host].contains(where: ["0.0.0.0", "::"].contains)
         else { return nil }
-        return one.hasAddresses(of: another)
+        return one.electionPort == another.electionPort
+            && HostPort.canonical(one.host) == HostPort.canonical(another.host)
     }
 }

@@ -44,11 +44,35 @@ private func vote(
         #expect(server.step(vote(foreign, of: 8, from: 1)) == [.metOutsider(1)])
     }
 
-    @Test func `a server without a name learns that one member has moved`() throws {
+    @Test func `one other address is enough if only the shared address is equal`() throws {
         var server = PeerHarness(integrity: .empty, members: own)
-        let moved = try members("a", "b", "y", version: zxid(1, 5))
+        let two = try members("a", "x", version: zxid(1, 5))
+        #expect(server.step(vote(two, of: 8, from: 2)) == [.metOutsider(2)])
+    }
+
+    @Test func `two equal addresses prove that the other members have moved`() throws {
+        var server = PeerHarness(integrity: .empty, members: try members("a", "b", "c", "d", "e"))
+        let moved = try members("a", "b", "x", "y", "z", version: zxid(1, 5))
         server.step(vote(moved, of: 8))
         #expect(server.peer.state.memberships?.committed == moved)
+    }
+
+    @Test func `new quorum ports make no outsider`() throws {
+        var server = PeerHarness(ensembleID: 7, members: own)
+        var servers = own.servers
+        for index in servers.indices.dropFirst() { servers[index].quorumPort = 9 }
+        let changed = try Membership(servers: servers, version: zxid(1, 5))
+        server.step(vote(changed))
+        #expect(server.peer.state.memberships?.committed == changed)
+    }
+
+    @Test func `members with other data hold a server that writes their addresses differently`()
+        throws
+    {
+        var server = PeerHarness(ensembleID: 7, members: own)
+        let spelled = try members("a.example", "b.example", "c.example")
+        for sender: PeerID in [2, 3] { server.step(vote(spelled, of: 8, from: sender)) }
+        #expect(server.status.hold == .otherEnsemble(8))
     }
 
     @Test(arguments: [(EnsembleID?.some(7), "two"), (nil, "one")])
@@ -81,8 +105,14 @@ private func vote(
 
     @Test func `a restored ensemble on other machines holds a member of the replaced one`() {
         var server = PeerHarness(ensembleID: 7, members: own, clusterName: "one")
-        server.step(vote(foreign, of: 8, cluster: "two", replacing: [7]))
+        server.step(vote(foreign, of: 8, cluster: "one", replacing: [7]))
         #expect(server.status.hold == .otherEnsemble(8))
+    }
+
+    @Test func `a restored copy with its own cluster name holds no server`() {
+        var server = PeerHarness(ensembleID: 7, members: own, clusterName: "one")
+        let copy = vote(foreign, of: 8, cluster: "two", replacing: [7])
+        #expect(server.step(copy) == [.metOutsider(3)])
     }
 
     @Test func `a vote with older addresses counts`() throws {

@@ -45,15 +45,14 @@ extension NodeLoop {
     }
 
     private func refuseOutsider(_ server: PeerID) {
-        let address = election?.remoteName(of: server) ?? "an unknown address"
+        let address = election?.ipAddress(of: server) ?? "an unknown address"
         election?.drop(server)
         guard refusedOutsiders.isDue(after: .seconds(60)) else { return }
         logger.error(
             """
-            server \(server) at \(address) is refused, because it has another cluster.id, or other \
-            addresses for most members. If it belongs to another ensemble, remove the shared \
-            address from the ensemble that no longer uses it. If it belongs to this ensemble, \
-            correct the configuration, or let this node join again (docs/members.md)
+            server \(server) at \(address) is refused, because its cluster.id or its list of \
+            members shows another ensemble. Perhaps two ensembles list the same address \
+            (docs/members.md, "An address in two ensembles")
             """)
     }
 
@@ -368,7 +367,7 @@ extension NodeLoop: ReplicaEnvironment {
         logger.error(
             """
             a client of a ZooKeeper server has deleted the ensemble's secret, and may have planted \
-            its own: until its next start, this node gives its history to no other member. Revoke \
+            its own: until it restarts, this node gives its history to no other member. Revoke \
             the secret (docs/security.md)
             """)
     }

@@ -43,7 +43,7 @@ extension ConfigurationKey {
             "id of this server among the server lines"),
         .init(
             "cluster.id", .name, \.gateway.clusterID,
-            "name of the ensemble; data of another one is refused"),
+            "name of the ensemble; other ensembles and their data are refused"),
         .init("peerType", .role, \.peerType, "participant or observer, as the server line says"),
         .init(
             "reconfigEnabled", .flag, \.ensemble.allowsChanges, default: "false",
