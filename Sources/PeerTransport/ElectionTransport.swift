@@ -52,6 +52,10 @@ package final class ElectionTransport {
     struct Link {
         var connection: ElectionConnection?
         var dial: Dial?
+        /// A call back at an address from a hello that is not the peer's configured address. The
+        /// peer may have moved, or another machine may use its id. So this call must not disturb
+        /// `connection` and `dial` before it has succeeded.
+        var callBack: (dial: Dial, address: PeerAddress)?
         /// The message that waits to be sent; a newer message replaces it.
         var queued: [UInt8]?
         var lastSent: [UInt8]?
@@ -61,7 +65,7 @@ package final class ElectionTransport {
         /// The address that this server has dialed, and when to look it up again. Nil if the peer has
         /// opened the connection.
         var dialed: (address: PeerAddress, nextLookup: NIODeadline)?
-        /// Whether the last dialed address came from the peer's hello.
+        /// Whether `dialed` came from the peer's hello.
         var isAddressFromHello = false
     }
 
@@ -159,6 +163,7 @@ package final class ElectionTransport {
     package func disconnect() {
         for peer in links.keys {
             links[peer]?.dial.take()?.cancel()
+            links[peer]?.callBack.take()?.dial.cancel()
             drop(peer)
             forgetIfUnlisted(peer)
         }
@@ -174,6 +179,7 @@ package final class ElectionTransport {
         }
         for link in links.values {
             link.dial?.cancel()
+            link.callBack?.dial.cancel()
             link.connection?.close()
         }
         unidentified = [:]
@@ -211,12 +217,29 @@ extension ElectionTransport {
         }
         let dial = Dial(eventLoop: eventLoop, tls: configuration.tls)
         links[peer, default: Link()].dial = dial
-        links[peer]?.isAddressFromHello = told != nil
         dial.start(to: address, timeout: configuration.connectTimeout) { [self] result in
             links[peer]?.dial = nil
             switch result {
             case .success(let channel):
-                connected(channel, to: peer, at: address)
+                connected(channel, to: peer, at: address, isFromHello: told != nil)
+            case .failure(let error):
+                failedDial(to: peer, at: address, error)
+            }
+        }
+    }
+
+    /// Dials a configured peer at another address, see `Link.callBack`.
+    private func callBack(_ peer: PeerID, at address: PeerAddress) {
+        guard links[peer]?.callBack?.address != address else { return }
+        links[peer]?.callBack?.dial.cancel()
+        let dial = Dial(eventLoop: eventLoop, tls: configuration.tls)
+        links[peer, default: Link()].callBack = (dial, address)
+        dial.start(to: address, timeout: configuration.connectTimeout) { [self] result in
+            links[peer]?.callBack = nil
+            switch result {
+            case .success(let channel):
+                drop(peer)
+                connected(channel, to: peer, at: address, isFromHello: true)
             case .failure(let error):
                 failedDial(to: peer, at: address, error)
             }
@@ -254,7 +277,9 @@ extension ElectionTransport {
             }
     }
 
-    private func connected(_ channel: any Channel, to peer: PeerID, at dialed: PeerAddress) {
+    private func connected(
+        _ channel: any Channel, to peer: PeerID, at dialed: PeerAddress, isFromHello: Bool
+    ) {
         links[peer]?.lastDialFailed = false
         let connection: ElectionConnection
         do {
@@ -279,6 +304,7 @@ extension ElectionTransport {
         } else {
             establish(connection, with: peer)
             links[peer]?.dialed = (dialed, .now() + ElectionTransport.lookupInterval)
+            links[peer]?.isAddressFromHello = isFromHello
         }
     }
 
@@ -349,8 +375,12 @@ extension ElectionTransport {
         } else {
             // The sender has the smaller id, and asks this server to call back.
             connection.close()
+            let told = configuration.trustsHello ? hello.addresses.first : nil
+            if let told, let configured = configuration.peers[sender], told != configured {
+                return callBack(sender, at: told)
+            }
             drop(sender)
-            dial(sender, at: configuration.trustsHello ? hello.addresses.first : nil)
+            dial(sender, at: told)
         }
     }
 
@@ -412,6 +442,6 @@ extension ElectionTransport {
     /// any host could fill the memory by sending hellos with many different ids.
     private func forgetIfUnlisted(_ peer: PeerID) {
         guard configuration.peers[peer] == nil, let link = links[peer] else { return }
-        if link.connection == nil, link.dial == nil { links[peer] = nil }
+        if link.connection == nil, link.dial == nil, link.callBack == nil { links[peer] = nil }
     }
 }

@@ -55,6 +55,36 @@ import Testing
         await told.close()
     }
 
+    @Test func `a call back at another address replaces the connection only if it succeeds`()
+        async throws
+    {
+        let (listener, address) = try await RawListener.listen(on: others)
+        let (gone, nowhere) = try await RawListener.listen(on: others)
+        let (moved, elsewhere) = try await RawListener.listen(on: others)
+        await gone.close()
+        let server = ElectionServer(5, on: loop, peers: [2: address]) { $0.trustsHello = true }
+        let serverAddress = try await server.start()
+        func ask(for told: PeerAddress) async throws {
+            let caller = try await RawSocket.connect(to: serverAddress, on: others)
+            try await caller.write(ElectionHello.bytes(sender: 2, address: told))
+            try await eventually("the caller is closed") { await caller.isClosed }
+        }
+        try await ask(for: address)
+        let member = try await listener.first()
+        try await ask(for: nowhere)
+        try await member.write(framed([1]))
+        try await eventually("the member is still heard") { await server.messages.count == 1 }
+        #expect(await server.lost.isEmpty)
+
+        try await ask(for: elsewhere)
+        try await moved.first().write(framed([2]))
+        try await eventually("the moved member is heard") { await server.messages.count == 2 }
+        try await eventually("the old connection is closed") { await member.isClosed }
+        await server.stop()
+        await listener.close()
+        await moved.close()
+    }
+
     @Test(arguments: [true, false])
     func `strangers cannot use up the descriptors, and do not keep members out`(saysHello: Bool)
         async throws
