@@ -97,7 +97,8 @@ extension OpenedNode {
                 SystemPath.aviary, SystemPath.secret, SystemPath.lineage, SystemPath.nodes,
                 SystemPath.outcomes, SystemPath.node(node),
             ]
-        return tree.nodeCount == own.count(where: { tree.find($0) != nil })
+        let recordsOfKeys = Int(tree.stat(of: SystemPath.outcomes)?.numChildren ?? 0)
+        return tree.nodeCount == own.count(where: { tree.find($0) != nil }) + recordsOfKeys
     }
 }
 

@@ -35,6 +35,14 @@ def test_nodes_that_ran_alone_for_no_client_become_an_ensemble(alone):
     alone.wait_equal()
 
 
+def test_records_of_idempotency_keys_are_no_znodes_of_clients(alone):
+    for member in alone:
+        member.http.put(znode("/tried"), Idempotency_Key="first").expect(201)
+        member.http.delete(znode("/tried"), Idempotency_Key="second").expect(204)
+    unite(alone)
+    alone.start().wait_ready()
+
+
 def test_nodes_that_ran_alone_for_clients_say_what_to_do(alone):
     for member in alone:
         member.http.put(znode(f"/of-{member.id}")).expect(201)
