@@ -272,4 +272,34 @@ import ZnodeTree
         #expect(codes.first == .noNode && codes.contains(.throttledOp))
         #expect(leader.create("/p/n-", mode: .persistent(sequential: true)).error == .ok)
     }
+
+    @Test func `a search below a long path is interrupted, and the next request continues it`() {
+        var leader = Leader()
+        let parent = "/" + String(repeating: "p", count: 64_000)
+        leader.create(ZnodePath(parent))
+        for number in 200..<400 { leader.create(ZnodePath(parent + "/0000000\(number)")) }
+        let create = CreateOperation(
+            path: ZnodePath(parent + "/"), mode: .persistent(sequential: true))
+        #expect(leader.code(.create(create)) == .throttledOp)
+        leader.time += 2_000
+        #expect(
+            leader.perform(.create(create)).results[0].path == ZnodePath(parent + "/0000000400"))
+    }
+
+    @Test func `checks of many large ACLs get only a part of the time`() {
+        var leader = Leader()
+        let checks: [Operation] = (0..<210).map { number in
+            let others = (0..<999).map { Identity(scheme: "digest", id: "u\(number):\($0)") }
+            let path = ZnodePath("/\(number)")
+            leader.create(path, acl: ([Leader.address] + others).map { ACL(.all, $0) })
+            return .check(path: path, version: -1)
+        }
+        #expect(leader.code(.multi(checks)) == .marshallingError)
+        let half = Operation.multi(Array(checks.prefix(105)))
+        #expect([leader.code(half), leader.code(half)] == [.ok, .throttledOp])
+        #expect(leader.code(.multi(Array(checks.prefix(10)))) == .ok)
+        #expect(leader.code(.multi(checks), as: [Identity(scheme: "super", id: "")]) == .ok)
+        leader.time += 2_000
+        #expect(leader.code(half) == .ok)
+    }
 }

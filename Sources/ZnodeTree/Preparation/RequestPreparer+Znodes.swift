@@ -25,29 +25,8 @@ extension RequestPreparer {
         var path = operation.path
         var number = parent.stat.cversion
         if operation.mode.isSequential {
-            if let taken = takenNumbers[operation.path], taken.parent == parent.stat.czxid {
-                number = max(number, taken.below)
-            }
+            number = try freeNumber(after: operation.path, in: parent, request, tree)
             path.appendSequence(number)
-            // The parent's counter may be lower than the numbers of existing children, for example
-            // if the parent and its children were restored.
-            let first = number
-            while number < .max, outstanding.znode(at: path.bytes[...], over: tree) != nil {
-                if number - first == RequestPreparer.longestSearch {
-                    try requireTimeForSlowWork(request)
-                }
-                number += 1
-                path = operation.path
-                path.appendSequence(number)
-            }
-            if number - first > RequestPreparer.longestSearch {
-                let bytes = takenNumbers.keys.reduce(0) { $0 + $1.bytes.count }
-                if takenNumbers.count >= RequestPreparer.mostTakenNumbers || bytes > 4 << 20 {
-                    takenNumbers = [:]
-                }
-                takenNumbers[operation.path] = (below: number, parent: parent.stat.czxid)
-                countSlowWork(steps: Int(number - first), perMillisecond: 1_500)
-            }
         }
         guard path.isValid, !Guard.isReserved(path) else { throw .badArguments }
         guard outstanding.znode(at: path.bytes[...], over: tree) == nil else { throw .nodeExists }
@@ -86,6 +65,43 @@ extension RequestPreparer {
             acl: acl, isSystem: ZnodeStore.isBelowZookeeper(path.bytes))
         outstanding.set(path.bytes[...], from: nil, to: znode)
         return .create(txn)
+    }
+
+    /// The number of a new sequential znode. The parent's counter may be lower than the numbers of
+    /// existing children, for example if the parent and its children were restored.
+    ///
+    /// - Throws: `.throttledOp` if the search takes too long. The next request continues it.
+    private mutating func freeNumber(
+        after prefix: ZnodePath, in parent: SpeculativeZnode, _ request: Request, _ tree: DataTree
+    ) throws(ErrorCode) -> Int32 {
+        var number = parent.stat.cversion
+        if let taken = takenNumbers[prefix], taken.parent == parent.stat.czxid {
+            number = max(number, taken.below)
+        }
+        var (steps, countedSteps) = (0, 0)
+        defer {
+            if steps > Self.longestSearch {
+                let bytes = takenNumbers.keys.reduce(0) { $0 + $1.bytes.count }
+                if takenNumbers.count >= Self.mostTakenNumbers || bytes > 4 << 20 {
+                    takenNumbers = [:]
+                }
+                takenNumbers[prefix] = (below: number, parent: parent.stat.czxid)
+            }
+        }
+        // It takes longer to look up a long path.
+        let stepsForNumber = 1 + prefix.bytes.count / 64
+        while number < .max {
+            var path = prefix
+            path.appendSequence(number)
+            guard outstanding.znode(at: path.bytes[...], over: tree) != nil else { break }
+            number += 1
+            steps += stepsForNumber
+            guard steps > Self.longestSearch else { continue }
+            try requireTimeForSlowWork(request)
+            countSlowWork(steps: steps - countedSteps, perMillisecond: 1_500)
+            countedSteps = steps
+        }
+        return number
     }
 
     private func txnMode(

@@ -61,8 +61,13 @@ package struct RequestPreparer: Sendable {
     /// parent now has another czxid, because the parent was then deleted and created again.
     package internal(set) var takenNumbers: [ZnodePath: (below: Int32, parent: Int64)] = [:]
 
-    static let longestSearch: Int32 = 16
+    /// A search for a free number with more steps than this is slow work.
+    static let longestSearch = 16
     static let mostTakenNumbers = 1_024
+    /// Checking more ACL entries than this for one request is slow work.
+    static let quickACLEntries = 10_000
+    /// A request that needs more ACL entries than this is too large.
+    static let mostACLEntries = 200_000
 
     package init() {}
 
@@ -188,7 +193,8 @@ package struct RequestPreparer: Sendable {
     }
 
     /// Refuses slow work if earlier slow work has used too much time: counting the znodes of a new
-    /// quota, and searching a free sequence number. A member may spend a tenth of its time on it.
+    /// quota, searching a free sequence number, and checking many large ACLs. A member may spend a
+    /// tenth of its time on it.
     mutating func requireTimeForSlowWork(_ request: Request) throws(ErrorCode) {
         let now = Double(request.time)
         // If the time is far in the future, the clock was set back.
@@ -213,7 +219,14 @@ package struct RequestPreparer: Sendable {
         if accessOf?.zxid != request.zxid {
             accessOf = (request.zxid, RememberedAccess(for: request.input.identities))
         }
+        let before = accessOf?.access.evaluatedEntries ?? 0
         guard accessOf?.access.allows(permission, by: znode.acl) == true else { throw .noAuth }
+        guard let entries = accessOf?.access.evaluatedEntries,
+            entries > max(before, Self.quickACLEntries)
+        else { return }
+        guard entries <= Self.mostACLEntries else { throw .marshallingError }
+        try requireTimeForSlowWork(request)
+        countSlowWork(steps: entries - before, perMillisecond: 3_000)
     }
 }
 
