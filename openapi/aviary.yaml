@@ -7,7 +7,7 @@ info:
     This document describes what this version serves. An unknown resource answers 404.
 
     With `Accept-Encoding: gzip`, JSON answers above 1 KiB are compressed. Their `ETag` stays the
-    same. The answers to waits are compressed only above 64 KiB.
+    same. The answers to waits are compressed only above 64 KiB, and not if many are due at once.
 
     Any node of the ensemble answers any request. A zxid has 16 lower-case hex digits; in requests,
     `0x100000007` works too. Times are milliseconds since 1970. Durations in requests are `30s`,

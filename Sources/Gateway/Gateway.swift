@@ -26,6 +26,8 @@ package final class Gateway: HTTPHandler {
     let metrics = RequestMetrics()
     let members: Members
     let stateAge = StateAge()
+    let readsAfterWaiting = AnswerAllowance()
+    private let compressedWaits = AnswerAllowance()
     /// The newest result of `clusterState`, for `recentClusterState`.
     let lastClusterState = Mutex<ClusterState?>(nil)
     /// The entity tag of the cluster's state at the last call of `watchCluster`.
@@ -340,8 +342,11 @@ package final class Gateway: HTTPHandler {
         if let age = call.age.withLock({ $0 }) {
             response.headers.add("Aviary-Age-Ms", String(age.milliseconds))
         }
-        // One thread makes the short answers of all waits, perhaps thousands at once.
-        if call.wait == nil || response.body.count > Self.shortWorkBytes {
+        if call.wait == nil {
+            response.compress(for: call.headers)
+        } else if response.body.count > Self.shortWorkBytes, !compressedWaits.isUsedUp {
+            // One thread makes the answers of most waits, perhaps thousands at once.
+            compressedWaits.use(response.body.count)
             response.compress(for: call.headers)
         }
         account(

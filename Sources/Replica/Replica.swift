@@ -215,6 +215,7 @@ package final class Replica {
             let ended = reads.takeEnded()
             for (completion, outcome) in ended {
                 end(completion, outcome, now)
+                environment.continueWork()
             }
             if !hadEffects, ended.isEmpty { break }
         }

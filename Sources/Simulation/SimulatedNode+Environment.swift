@@ -241,6 +241,7 @@ extension SimulatedNode: ReplicaEnvironment {
 
     /// Work takes no virtual time.
     func beginLongWork() {}
+    func continueWork() {}
 
     var wallClock: Int64 { 1_700_000_000_000 + world.now }
 }

@@ -155,4 +155,5 @@ package final class LoneService: ReplicaEnvironment {
     package func saveSnapshot(of view: DataTree, _ ends: EpochEnds) {}
     package func announce(_ session: SessionID) {}
     package func beginLongWork() {}
+    package func continueWork() {}
 }

@@ -100,4 +100,5 @@ final class LoneLeader: ReplicaEnvironment {
     func changed(_ status: Status) {}
     func announce(_ session: SessionID) {}
     func beginLongWork() {}
+    func continueWork() {}
 }

@@ -29,7 +29,7 @@ struct EventReader: Sendable {
         case batch(EventBatch)
         /// The events are no longer in memory, but on disk.
         case onDisk
-        /// The events have long paths or large ACLs, and `isQuick` is set.
+        /// There are many changes, long paths or large ACLs, and `isQuick` is set.
         case slow
         /// This node no longer has the events: its history begins after `floor`.
         case expired(floor: Zxid)
@@ -123,6 +123,9 @@ struct EventReader: Sendable {
         var isTooSlow: Bool { isQuick && examinedBytes > EventReader.mostQuickBytes }
         for transaction in transactions {
             let start = transaction.zxid == cursor.zxid ? cursor.position ?? .max : 0
+            // The changes that the client does not want must be searched too.
+            if isQuick { examinedBytes += 32 * transaction.changes.count }
+            if isTooSlow { return nil }
             var previousBytes = 0
             transaction.forEachEvent(from: start, &progress, where: filter.mayMatch) { event in
                 examinedBytes += event.path.bytes.count

@@ -302,7 +302,8 @@ extension Gateway {
         if hasAnswer {
             node.linearize(timeout: min(call.wait ?? .zero, call.timeLeft)) { _ in
                 // Without a quorum, the client gets this node's state as it is.
-                self.complete(call, aside: manner.isShort?() == false) { () throws(Problem) in
+                self.completeAfterWaiting(call, { manner.isShort?() != false }) {
+                    () throws(Problem) in
                     try self.hold(call, kind, interests, manner, isCurrent: true, attempt)
                 }
             }

@@ -55,7 +55,8 @@ extension Gateway {
     /// reads run on one queue, where they wait for the long reads of other clients.
     private func areShort(_ operations: [ReadOperation]) -> Bool {
         node.served.read { tree in
-            var (znodes, bytes) = (operations.count, 0)
+            var znodes = operations.count
+            var bytes = operations.reduce(0) { $0 + $1.path.bytes.count }
             var isShort: Bool { znodes <= Self.shortWorkZnodes && bytes <= Self.shortWorkBytes }
             for operation in operations where isShort {
                 guard let znode = tree.find(operation.path) else { continue }

@@ -84,7 +84,7 @@ extension Gateway {
             if let minimum, self.servedZxid < minimum {
                 self.wait(for: minimum, call, isShort, read)
             } else {
-                self.complete(call, aside: !isShort(), read)
+                self.completeAfterWaiting(call, isShort, read)
             }
         }
         if wanted.consistency == .linearizable {
@@ -181,11 +181,21 @@ extension Gateway {
     ) {
         call.asksEnsemble()
         node.wait(for: minimum, timeout: call.timeLeft) { outcome in
-            self.complete(call, aside: !isShort()) { () throws(Problem) in
+            self.completeAfterWaiting(call, isShort) { () throws(Problem) in
                 guard outcome == .ready else { throw Problem(.nodeBehind) }
                 try self.checkServing()
                 return try read()
             }
+        }
+    }
+
+    /// Answers a read that has waited for the replica's thread, and is now on this thread.
+    func completeAfterWaiting(_ call: Call, _ isShort: () -> Bool, _ read: @escaping AnswerMaker) {
+        if readsAfterWaiting.isUsedUp || !isShort() { return complete(call, aside: true, read) }
+        complete(call) { () throws(Problem) in
+            let response = try read()
+            readsAfterWaiting.use(response?.body.count ?? 0)
+            return response
         }
     }
 

@@ -374,6 +374,8 @@ extension NodeLoop: ReplicaEnvironment {
 
     func beginLongWork() { beat(isBeforeLongWork: true) }
 
+    func continueWork() { beatIfBusy(now) }
+
     func replacedState(through zxid: Zxid, insteadOf former: FormerState) {
         digests.removeAll()
         if former != .same { storage.history.restart(at: zxid, wasWrong: former == .wrong) }

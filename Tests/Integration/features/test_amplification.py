@@ -1,6 +1,8 @@
 """Small requests must not cost a node much memory, or much time on a thread that others need."""
 
+import contextlib
 import json
+import os
 import socket
 import struct
 from pathlib import Path
@@ -81,12 +83,51 @@ def test_reads_of_the_past_do_not_copy_the_tree_while_they_wait(node):
         connection.close()
 
 
-def http_thread_seconds(node):
+def thread_seconds(node, prefix):
+    """The CPU time of the threads whose names begin with `prefix`."""
+    seconds = []
     for task in Path(f"/proc/{node.process.pid}/task").iterdir():
-        name, _, rest = (task / "stat").read_text().partition(") ")
-        if name.endswith("(aviary-http"):
-            return sum(map(int, rest.split()[11:13])) / 100
-    raise AssertionError("there is no HTTP thread")
+        # Other threads may end at any time.
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            name, _, rest = (task / "stat").read_text().partition(") ")
+            if f"({prefix}" in name:
+                seconds.append(sum(map(int, rest.split()[11:13])) / 100)
+    assert seconds, f"there is no thread {prefix}"
+    return sum(seconds)
+
+
+def http_thread_seconds(node):
+    return thread_seconds(node, "aviary-http")
+
+
+def test_reads_that_one_write_releases_leave_the_replicas_thread_free(node):
+    node.http.put(znode("/value"), os.urandom(60_000)).expect(201)
+    eventually(lambda: node.http.get(children("/aviary/nodes")).json["children"], "it is at rest")
+    next_zxid = int(node.http.put(znode("/a")).expect(201).zxid, 16) + 1
+    headers = f"Aviary-Min-Zxid: {next_zxid:016x}\r\nAccept-Encoding: gzip\r\n"
+    before = thread_seconds(node, "NIO-ELT")
+    waiting = [send(node, message("GET", znode("/value"), headers)) for _ in range(700)]
+    eventually(lambda: node.view()["queues"]["requestsWaiting"] >= 700, "all have arrived")
+    node.http.put(znode("/a")).expect(200)
+    assert 200 in [status(connection) for connection in waiting]
+    assert thread_seconds(node, "NIO-ELT") - before < 0.3
+
+
+def test_streams_that_search_a_large_transaction_do_not_delay_other_waits(node):
+    create(node, "/a", "/0")
+    target = "/v1/events?" + "&".join(f"path=/{number}" for number in range(8))
+    request = message("GET", target, "Accept: text/event-stream\r\n")
+    streams = [send(node, request) for _ in range(700)]
+    other = send(node, message("GET", "/v1/events?path=/other&wait=50s"))
+    eventually(lambda: len(node.http.get("/v1/watchers").json["watchers"]) == 701, "all wait")
+    operations = [{"op": "set", "path": "/a"}] * 50_000 + [{"op": "set", "path": "/0"}]
+    before = node.process.cpu_seconds()
+    node.http.post("/v1/transactions", {"operations": operations}).expect(200)
+    create(node, "/other")
+    assert status(other) == 200
+    assert node.process.cpu_seconds() - before < 3
+    for connection in streams:
+        connection.close()
 
 
 def test_large_acls_are_not_checked_on_the_thread_that_serves_all_clients(node):
