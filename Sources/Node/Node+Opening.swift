@@ -211,7 +211,8 @@ extension OpenedNode {
         if !isAlone || directory.isFresh || isPromoted {
             try directory.setVoters(ensemble.voters)
         }
-        let hold = try hold(settings, directory)
+        let hold = try hold(
+            settings, directory, hasData: max(state.lastLogged, tree.lastApplied) > .zero)
         try directory.removeInitializeMarker()
         logger.info(
             "state at \(tree.lastApplied), log to \(state.lastLogged), \(tree.nodeCount) znodes")
@@ -287,15 +288,15 @@ extension OpenedNode {
     }
 
     /// Returns `.otherName` if the configured name of the ensemble differs from the name that is
-    /// stored with the data. At the first start with a configured name, stores this name.
+    /// stored with the data. If no name is stored, or there are no data yet, stores the configured name.
     private static func hold(
-        _ settings: NodeSettings, _ directory: DataDirectory
+        _ settings: NodeSettings, _ directory: DataDirectory, hasData: Bool
     ) throws(StorageError) -> Hold? {
         guard let name = settings.clusterName else { return nil }
-        guard let known = try directory.clusterName() else {
-            try directory.setClusterName(name)
-            return nil
-        }
-        return known == name ? nil : .otherName
+        let known = try directory.clusterName()
+        if known == name { return nil }
+        if known != nil, hasData { return .otherName }
+        try directory.setClusterName(name)
+        return nil
     }
 }

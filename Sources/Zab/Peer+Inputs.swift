@@ -139,6 +139,7 @@ extension Peer {
             }
             return
         }
+        state.namesInVotes[sender] = notification.ensemble
         let belongs = belongs(notification, from: sender)
         if belongs {
             state.reachability.receive(notification, from: sender, now: state.now)

@@ -8,7 +8,7 @@ extension Peer {
     ///
     /// - Source: docs/internals/recovery.md, "An address in two ensembles".
     func isFromOutsider(_ notification: Notification, sender: PeerID) -> Bool {
-        let ownName = state.isNameCommitted ? state.ensembleID : nil
+        let ownName = state.committedName
         if ownName != nil, notification.ensemble == ownName { return false }
         if let theirs = notification.clusterName, let own = state.clusterName {
             if theirs != own { return true }
@@ -29,6 +29,15 @@ extension Peer {
         // An outsider lists this server's address. Any other sender is a member with other data.
         return theirs.agrees(with: own, on: state.id) != false
             && theirs.agrees(with: own, on: sender) != true
+    }
+}
+
+extension PeerState {
+    /// Whether a learner may belong to this leader's ensemble. The names decide if both have one.
+    func isOwnEnsemble(_ learner: LearnerInfo) -> Bool {
+        if let theirs = learner.ensemble, let committedName { return theirs == committedName }
+        guard let theirs = learner.clusterName, let clusterName else { return true }
+        return theirs == clusterName
     }
 }
 

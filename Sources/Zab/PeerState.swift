@@ -72,11 +72,14 @@ package struct PeerState: Sendable {
     var restoredAt: Zxid?
     /// Whether `ensembleID` is committed. Only a committed name is sent to other servers.
     var isNameCommitted = true
+    var committedName: EnsembleID? { isNameCommitted ? ensembleID : nil }
     /// Whether this server has been synchronized with a leader since its start. If so, this server
     /// certainly belongs to the ensemble.
     var hasBeenInLine = false
     /// Voters that have the history of another ensemble, and the name of that ensemble.
     package internal(set) var strangers: [PeerID: EnsembleID] = [:]
+    /// The name of the ensemble in the last vote of each voter, if this vote had one.
+    var namesInVotes: [PeerID: EnsembleID] = [:]
     /// For each voter with an empty disk, the number of its last question, see `EmptinessPoll`.
     var emptinessQuestions: [PeerID: UInt64] = [:]
     /// Voters that are disconnected, or were lost as the leader, and have sent no vote since then.

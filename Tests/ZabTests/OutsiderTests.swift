@@ -115,6 +115,36 @@ private func vote(
         #expect(server.step(copy) == [.metOutsider(3)])
     }
 
+    @Test(arguments: [
+        (EnsembleID?.some(8), "one", true), (nil, "two", true), (7, "two", false),
+        (nil, nil, false),
+    ])
+    func `a leader refuses a learner that has dialed an outdated address`(
+        name: EnsembleID?, cluster: String?, isRefused: Bool
+    ) throws {
+        var leader = PeerHarness(id: 3, ensembleID: 7, clusterName: "one")
+        for sender: PeerID in [1, 2] { leader.hear(.looking, for: 3, from: sender) }
+        leader.pass(200)
+        try #require(leader.status.role == .leading)
+        var info = LearnerInfo(id: 1)
+        (info.ensemble, info.clusterName) = (name, cluster.map { Array($0.utf8) })
+        leader.step(.learnerConnected(1))
+        let effects = leader.step(
+            .fromLearner(QuorumPacket(.followerInfo, zxid: .zero, data: info.data), 1))
+        #expect(effects.contains { if case .close = $0 { true } else { false } } == isRefused)
+    }
+
+    @Test func `an empty learner asks for the ensemble that its leader has named`() throws {
+        var server = PeerHarness(integrity: .empty, clusterName: "one")
+        server.hear(.following, for: 3, epoch: 1, from: 2, 7)
+        server.hear(.leading, for: 3, epoch: 1, from: 3, 7)
+        let infos = try server.step(.connectedToLeader).compactMap { effect -> LearnerInfo? in
+            guard case .sendToLeader(let packet) = effect else { return nil }
+            return try LearnerInfo(data: packet.data)
+        }
+        #expect(infos.map(\.ensemble) == [7] && infos.first?.clusterName == Array("one".utf8))
+    }
+
     @Test func `a vote with older addresses counts`() throws {
         var server = PeerHarness(ensembleID: 7, members: foreign)
         #expect(!server.step(vote(own)).contains(.metOutsider(3)))

@@ -107,12 +107,12 @@ package struct Notification: Equatable, Sendable {
     /// Aviary adds up to six fields after the configuration, in the order of these marks. Each
     /// field begins with its mark. ZooKeeper ignores everything after the configuration, and
     /// earlier versions of Aviary ignore everything after the ensemble's id.
-    private static let ensembleMark = Array("aviary 1".utf8)
+    static let ensembleMark = Array("aviary 1".utf8)
     private static let replacedMark = Array("aviary 2".utf8)
     private static let emptinessMark = Array("aviary 3".utf8)
     private static let standingMark = Array("aviary 4".utf8)
     private static let proposedMark = Array("aviary 5".utf8)
-    private static let clusterMark = Array("aviary 6".utf8)
+    static let clusterMark = Array("aviary 6".utf8)
 
     /// Reads one message without its length prefix.
     ///

@@ -8,6 +8,10 @@ package struct LearnerInfo: Equatable, Sendable {
     /// The learner's own line `server.N`. Only an Aviary server that follows changes of the members
     /// sends it. ZooKeeper does not read it.
     package var line: String?
+    /// The name of the ensemble whose leader the learner expects; nil if it does not know the name.
+    package var ensemble: EnsembleID?
+    /// The learner's setting `cluster.id` as UTF-8 text; nil if it has none.
+    package var clusterName: [UInt8]?
 
     /// ZooKeeper has used this version since 3.4.
     package static let currentProtocolVersion: Int32 = 0x10000
@@ -32,7 +36,13 @@ package struct LearnerInfo: Equatable, Sendable {
             id: try reader.readLong(),
             protocolVersion: reader.remaining >= 4 ? try reader.readInt() : 1,
             configVersion: reader.remaining >= 8 ? try reader.readLong() : 0)
-        if reader.remaining > 0 { line = try reader.readString() }
+        guard reader.remaining > 0 else { return }
+        let text = try reader.readString()
+        line = text.isEmpty ? nil : text
+        if reader.skip(prefix: Notification.ensembleMark) {
+            ensemble = EnsembleID(bitPattern: try reader.readLong())
+        }
+        if reader.skip(prefix: Notification.clusterMark) { clusterName = try reader.readBuffer() }
     }
 
     package var data: [UInt8] {
@@ -40,7 +50,17 @@ package struct LearnerInfo: Equatable, Sendable {
         writer.write(long: id ?? -1)
         writer.write(int: protocolVersion)
         writer.write(long: configVersion)
-        if let line { writer.write(string: line) }
+        guard line != nil || ensemble != nil || clusterName != nil else { return writer.bytes }
+        // Earlier versions of Aviary take an empty line for none, and ignore what follows it.
+        writer.write(string: line ?? "")
+        if let ensemble {
+            writer.write(raw: Notification.ensembleMark)
+            writer.write(long: Int64(bitPattern: ensemble))
+        }
+        if let clusterName {
+            writer.write(raw: Notification.clusterMark)
+            writer.write(buffer: clusterName)
+        }
         return writer.bytes
     }
 }

@@ -20,6 +20,9 @@ extension Leader {
         if let id = info.id, state.strangers[id] != nil {
             return close(connection, "it has the data of another ensemble", &state)
         }
+        guard state.isOwnEnsemble(info) else {
+            return close(connection, "it looks for the leader of another ensemble", &state)
+        }
         let version = state.memberships?.newest.version ?? state.ensemble.fileVersion
         // ZooKeeper sets a version with the counter 0 as soon as it has `reconfigEnabled`.
         let isUnchanged = state.memberships == nil && Zxid(rawValue: info.configVersion).beginsEpoch

@@ -136,6 +136,9 @@ struct Learner: Sendable {
         var info = LearnerInfo(
             id: state.id, configVersion: version.beginsEpoch ? 0 : version.rawValue)
         info.line = state.memberships?.own?.description
+        // With an outdated address, this server may have reached the leader of another ensemble.
+        info.ensemble = state.committedName ?? state.namesInVotes[leader]
+        info.clusterName = state.clusterName
         state.perform(
             .sendToLeader(
                 QuorumPacket(
@@ -145,8 +148,9 @@ struct Learner: Sendable {
     }
 
     mutating func disconnected(_ state: inout PeerState) throws(RoleEnded) {
-        // If the two servers disagree about the members, each attempt is refused at once.
-        if state.memberships != nil, phase == .discovery || phase == epoch.map(Phase.choosing),
+        // If the two servers disagree about the members or the ensemble, each attempt is refused at
+        // once.
+        if phase == .discovery || phase == epoch.map(Phase.choosing),
             let earlier = exchange(&state.refusedAt, with: state.now), state.now - earlier < 1_000
         {
             refusal = RoleEnded("leader \(leader) refuses this server; its log says why")

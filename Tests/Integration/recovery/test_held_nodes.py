@@ -221,6 +221,18 @@ def test_two_nodes_whose_folders_were_swapped_are_what_the_folders_say(make_ense
         assert f"this is node {number}" in process.output()
 
 
+def test_a_mistyped_name_can_be_corrected_before_the_node_has_data(make_ensemble):
+    ensemble = make_ensemble(settings={"cluster.id": "blue"}, start=False)
+    node = ensemble[3]
+    node.configure({"cluster.id": "bleu"})
+    ensemble.start()
+    eventually(lambda: "is refused, because" in node.process.output(), "it refuses the others")
+    node.stop()
+    node.configure({"cluster.id": "blue"})
+    node.start()
+    ensemble.wait_ready()
+
+
 def test_a_name_in_the_configuration_that_is_not_the_datas_holds_the_node(make_ensemble):
     ensemble = make_ensemble(settings={"cluster.id": "blue"})
     fill(ensemble[1], "/ours", 2)
