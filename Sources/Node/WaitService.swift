@@ -182,10 +182,10 @@ package final class WaitService: Sendable {
 
     // MARK: Reporting changes
 
-    func applied(_ result: TxnResult) {
+    func applied(_ result: TxnResult, afterStep: () -> Void) {
         tell { state in
             state.applied = result.zxid
-            for id in state.table.take(result.changes) {
+            for id in state.table.take(result.changes, afterStep: afterStep) {
                 signal(id, .changed(result.zxid), &state)
             }
         }

@@ -90,7 +90,7 @@ extension Replica {
             return
         }
         if record.header.type == .closeSession { expectWork(closing: record.header.session) }
-        let result = served.write { $0.apply(record) }
+        let result = served.write { $0.apply(record) { environment.continueWork() } }
         counters.committed += 1
         if let matches = result.digestMatches { compared(matches, at: proposal.zxid, now) }
         environment.applied(result)

@@ -59,7 +59,9 @@ extension Replica {
             }
         }
         var record = served.read { tree in
-            preparer.prepare(input, zxid: zxid, time: environment.wallClock, tree: tree)
+            preparer.prepare(input, zxid: zxid, time: environment.wallClock, tree: tree) {
+                environment.continueWork()
+            }
         }
         // A multi that fails frees no room, and its record can have megabytes.
         if refusesGrowth, record.payload.count > 512, record.isFailedMulti {

@@ -63,6 +63,7 @@ extension Replica {
     func dispatch(
         _ write: PendingWrite, _ now: Milliseconds, after refusal: WriteOutcome.Refusal? = nil
     ) {
+        environment.continueWork()
         var write = write
         write.sentIn = nil
         if write.isOutdated { return end(write, .refused(.init(.sessionMoved))) }

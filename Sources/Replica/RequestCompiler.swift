@@ -289,7 +289,8 @@ package struct RequestCompiler: Sendable {
     private func deletions(below top: ZnodeID) throws(Refusal) -> [Operation] {
         var access = RememberedAccess(for: caller.identities)
         func requireDelete(below parent: ZnodeID) throws(Refusal) {
-            guard access.allows(.delete, by: tree.acl(of: parent)) else {
+            // Slow checks are left to the leader, which limits the time for them.
+            guard access.isSlow || access.allows(.delete, by: tree.acl(of: parent)) else {
                 throw Refusal(.forbidden(.delete, on: tree.path(of: parent)))
             }
         }

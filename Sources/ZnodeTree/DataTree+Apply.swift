@@ -6,15 +6,18 @@ extension DataTree {
     /// If the tree comes from a fuzzy snapshot, it may already have some effects of the
     /// transaction. After the call, the tree has each effect exactly once.
     ///
-    /// - Parameter record: The next transaction in the order of zxids.
+    /// - Parameters:
+    ///   - record: The next transaction in the order of zxids.
+    ///   - afterStep: Called after each operation of a multi, and after each ephemeral of a session
+    ///     that ends. Such transactions can take long as a whole.
     /// - Returns: The result of each operation, and the changes.
     /// - Source: docs/internals/files.md, "Fuzzy snapshots".
-    package mutating func apply(_ record: TxnRecord) -> TxnResult {
+    package mutating func apply(_ record: TxnRecord, afterStep: () -> Void = {}) -> TxnResult {
         var result = TxnResult(header: record.header)
         if case .multi(let txns) = record.txn {
-            apply(multi: txns, &result)
+            apply(multi: txns, &result, afterStep)
         } else {
-            apply(record.txn, position: 0, &result)
+            apply(record.txn, position: 0, &result, afterStep)
         }
         lastApplied = max(lastApplied, record.header.zxid)
         if let foretold = record.digest, foretold.version == TxnDigest.currentVersion {
@@ -23,12 +26,15 @@ extension DataTree {
         return result
     }
 
-    private mutating func apply(multi txns: [Txn], _ result: inout TxnResult) {
+    private mutating func apply(
+        multi txns: [Txn], _ result: inout TxnResult, _ afterStep: () -> Void
+    ) {
         result.results.reserveCapacity(txns.count)
         let hasFailed = txns.contains { if case .error = $0 { true } else { false } }
         for (position, txn) in txns.enumerated() {
             if !hasFailed {
-                apply(txn, position: position, &result)
+                apply(txn, position: position, &result, afterStep)
+                afterStep()
             } else {
                 let code = if case .error(let code) = txn { code } else { ErrorCode.ok }
                 result.results.append(OperationResult(type: .error, code: code))
@@ -36,7 +42,9 @@ extension DataTree {
         }
     }
 
-    private mutating func apply(_ txn: Txn, position: Int, _ result: inout TxnResult) {
+    private mutating func apply(
+        _ txn: Txn, position: Int, _ result: inout TxnResult, _ afterStep: () -> Void
+    ) {
         var outcome = OperationResult(type: txn.type, code: .ok)
         switch txn {
         case .create(let create):
@@ -52,7 +60,7 @@ extension DataTree {
         case .createSession(let timeoutMs):
             sessionTable.open(result.header.session, timeoutMs: timeoutMs)
         case .closeSession(let paths):
-            closeSession(result.header.session, paths: paths ?? [], &result)
+            closeSession(result.header.session, paths: paths ?? [], &result, afterStep)
         case .error(let code):
             outcome.code = code
         case .check:
@@ -213,16 +221,18 @@ extension DataTree {
     /// session. The second step is needed because ZooKeeper before 3.6 lists no paths in this
     /// transaction.
     private mutating func closeSession(
-        _ session: SessionID, paths: [ZnodePath], _ result: inout TxnResult
+        _ session: SessionID, paths: [ZnodePath], _ result: inout TxnResult, _ afterStep: () -> Void
     ) {
         sessionTable.close(session)
         for (position, path) in paths.enumerated() {
             _ = delete(path, position: position, &result)
+            afterStep()
         }
         // Sorted, because the order in the tree differs between members that have loaded a snapshot
         // and others. The positions of events must be the same on all members.
         for (index, path) in ephemerals(of: session).sorted().enumerated() {
             _ = delete(path, position: paths.count + index, &result)
+            afterStep()
         }
     }
 }

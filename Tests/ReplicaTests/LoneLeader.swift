@@ -18,6 +18,7 @@ final class LoneLeader: ReplicaEnvironment {
 
     /// Whether the log can no longer be written.
     var isDiskBroken = false
+    private(set) var chancesForHeartbeats = 0
     /// All transactions that were logged, in order.
     private(set) var log: [Proposal]
 
@@ -100,5 +101,5 @@ final class LoneLeader: ReplicaEnvironment {
     func changed(_ status: Status) {}
     func announce(_ session: SessionID) {}
     func beginLongWork() {}
-    func continueWork() {}
+    func continueWork() { chancesForHeartbeats += 1 }
 }

@@ -34,6 +34,15 @@ import ZnodeTree
         .put(path, data: [2], condition, parents ? Creation(parents: true) : nil)
     }
 
+    @Test func `heartbeats can be sent while a long transaction is prepared and applied`() {
+        let leader = LoneLeader()
+        let set = TransactionStep(.setData(path: "/", data: [], version: -1))
+        _ = leader.send(.transaction(Array(repeating: set, count: 100)))
+        let afterPreparing = leader.chancesForHeartbeats
+        leader.sync()
+        #expect(afterPreparing >= 100 && leader.chancesForHeartbeats >= afterPreparing + 100)
+    }
+
     @Test func `sessions that are invented or closed leave nothing behind`() {
         let leader = LoneLeader()
         let before = Set(leader.replica.moves.keys)

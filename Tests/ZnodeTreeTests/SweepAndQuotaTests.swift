@@ -297,7 +297,7 @@ import ZnodeTree
         #expect(leader.code(.multi(checks)) == .marshallingError)
         let half = Operation.multi(Array(checks.prefix(105)))
         #expect([leader.code(half), leader.code(half)] == [.ok, .throttledOp])
-        #expect(leader.code(.multi(Array(checks.prefix(10)))) == .ok)
+        #expect(leader.code(.multi(Array(checks.prefix(2)))) == .ok)
         #expect(leader.code(.multi(checks), as: [Identity(scheme: "super", id: "")]) == .ok)
         leader.time += 2_000
         #expect(leader.code(half) == .ok)

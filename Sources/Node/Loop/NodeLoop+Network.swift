@@ -351,7 +351,7 @@ extension NodeLoop: ReplicaEnvironment {
         watchSecret(result)
         storage.history.applied(result)
         shared.endedSessions.applied(result)
-        shared.waits.applied(result)
+        shared.waits.applied(result, afterStep: continueWork)
         companion?.applied(result)
         beatIfBusy(now)
         // An ordinary heartbeat ends the learners' patience, but freeing many changes takes long too.

@@ -100,11 +100,13 @@ package struct WaitTable: Sendable {
     }
 
     /// The waits that match one of the changes. Each wait is listed once, the oldest first.
-    package func take(_ changes: [Change]) -> [ID] {
+    /// `afterStep` is called after each change.
+    package func take(_ changes: [Change], afterStep: () -> Void = {}) -> [ID] {
         guard !waits.isEmpty else { return [] }
         var found = Found()
         for change in changes {
             match(change, into: &found)
+            afterStep()
         }
         return found.waits.sorted { $0.number < $1.number }
     }

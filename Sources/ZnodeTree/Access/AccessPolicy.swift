@@ -14,23 +14,41 @@ package enum AccessPolicy {
     package static func allows(
         _ permission: Permissions, to identities: [Identity], by acl: [ACL]
     ) -> Bool {
-        if acl.isEmpty { return true }
-        if acl.contains(where: { $0.permissions.contains(permission) && $0.identity == .anyone }) {
-            return true
+        allowsAnyone(permission, by: acl) || Client(identities).isAllowed(permission, by: acl)
+    }
+
+    static func allowsAnyone(_ permission: Permissions, by acl: [ACL]) -> Bool {
+        acl.isEmpty
+            || acl.contains { $0.permissions.contains(permission) && $0.identity == .anyone }
+    }
+
+    /// The identities of a client, in the form in which they are compared with ACLs.
+    struct Client: Sendable {
+        let isSuper: Bool
+        private let addresses: [IPAddress]
+        /// A set, because both the client and the ACL can have a thousand identities.
+        private let users: Set<Identity>
+        private let isSASLSuper: Bool
+
+        init(_ identities: [Identity]) {
+            isSuper = identities.contains { $0.scheme == "super" }
+            addresses = identities.filter { $0.scheme == "ip" }.compactMap { IPAddress($0.id) }
+            users = Set(identities.lazy.filter { isAuthentication(scheme: $0.scheme) })
+            isSASLSuper = users.contains(Identity(scheme: "sasl", id: "super"))
         }
-        if identities.contains(where: { $0.scheme == "super" }) { return true }
-        let addresses = identities.filter { $0.scheme == "ip" }.compactMap { IPAddress($0.id) }
-        // A set, because both the client and the ACL can have a thousand identities.
-        let users = Set(identities.lazy.filter { isAuthentication(scheme: $0.scheme) })
-        let isSASLSuper = users.contains(Identity(scheme: "sasl", id: "super"))
-        return acl.contains { entry in
-            guard entry.permissions.contains(permission) else { return false }
-            guard entry.identity.scheme == "ip" else {
-                return users.contains(entry.identity)
-                    || isSASLSuper && entry.identity.scheme == "sasl"
+
+        /// Whether the client is the super user, or has an identity with the permission.
+        func isAllowed(_ permission: Permissions, by acl: [ACL]) -> Bool {
+            if isSuper { return true }
+            return acl.contains { entry in
+                guard entry.permissions.contains(permission) else { return false }
+                guard entry.identity.scheme == "ip" else {
+                    return users.contains(entry.identity)
+                        || isSASLSuper && entry.identity.scheme == "sasl"
+                }
+                guard let range = IPRange(entry.identity.id) else { return false }
+                return addresses.contains { range.contains($0) }
             }
-            guard let range = IPRange(entry.identity.id) else { return false }
-            return addresses.contains { range.contains($0) }
         }
     }
 

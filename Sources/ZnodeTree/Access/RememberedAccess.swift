@@ -14,22 +14,29 @@ package struct RememberedAccess: Sendable {
     /// Keeps the arrays alive, so that their addresses are not reused.
     private var lists: [[ACL]] = []
 
-    private let isSuper: Bool
+    /// Made for the first ACL that is not open.
+    private var client: AccessPolicy.Client?
     /// How many entries were evaluated, without the first entry of each ACL.
     private(set) var evaluatedEntries = 0
 
+    /// Whether so many entries were evaluated that further checks are slow work.
+    package var isSlow: Bool { evaluatedEntries > 2_000 }
+
     package init(for identities: [Identity]) {
         self.identities = identities
-        isSuper = identities.contains { $0.scheme == "super" }
     }
 
     package mutating func allows(_ permission: Permissions, by acl: [ACL]) -> Bool {
         // Most znodes have this ACL.
-        if isSuper || acl == ACL.open { return true }
+        if acl == ACL.open { return true }
+        let client = client ?? AccessPolicy.Client(identities)
+        self.client = client
+        if client.isSuper { return true }
         let list = acl.withUnsafeBufferPointer { Int(bitPattern: $0.baseAddress) }
         let question = Question(list: list, permission: permission)
         if let known = verdicts[question] { return known }
-        let verdict = AccessPolicy.allows(permission, to: identities, by: acl)
+        let verdict =
+            AccessPolicy.allowsAnyone(permission, by: acl) || client.isAllowed(permission, by: acl)
         verdicts[question] = verdict
         lists.append(acl)
         evaluatedEntries += max(0, acl.count - 1)

@@ -64,8 +64,6 @@ package struct RequestPreparer: Sendable {
     /// A search for a free number with more steps than this is slow work.
     static let longestSearch = 16
     static let mostTakenNumbers = 1_024
-    /// Checking more ACL entries than this for one request is slow work.
-    static let quickACLEntries = 10_000
     /// A request that needs more ACL entries than this is too large.
     static let mostACLEntries = 200_000
 
@@ -94,9 +92,10 @@ package struct RequestPreparer: Sendable {
     ///   - zxid: The zxid of the transaction. It must be above every earlier zxid.
     ///   - time: The wall clock, in milliseconds since 1970.
     ///   - tree: The applied tree. Prepared transactions that it does not have yet are outstanding.
+    ///   - afterStep: Called after each operation of a multi, which can take long as a whole.
     /// - Returns: The record to propose, never longer than 2,097,150 bytes.
     package mutating func prepare(
-        _ input: Input, zxid: Zxid, time: Int64, tree: DataTree
+        _ input: Input, zxid: Zxid, time: Int64, tree: DataTree, afterStep: () -> Void = {}
     ) -> TxnRecord {
         outstanding.begin(zxid, over: tree)
         let request = Request(input: input, zxid: zxid, time: time)
@@ -104,7 +103,7 @@ package struct RequestPreparer: Sendable {
             let operation = try input.operation.get()
             // ZooKeeper cannot load a log with a check outside of a multi.
             if case .check = operation { throw .unimplemented }
-            let txn = try txn(for: operation, request, tree)
+            let txn = try txn(for: operation, request, tree, afterStep)
             let record = record(txn, request, TxnDigest(treeDigest: outstanding.digest))
             guard record.payload.count <= juteMaximumLength else { throw .marshallingError }
             switch txn {
@@ -127,7 +126,7 @@ package struct RequestPreparer: Sendable {
     }
 
     private mutating func txn(
-        for operation: Operation, _ request: Request, _ tree: DataTree
+        for operation: Operation, _ request: Request, _ tree: DataTree, _ afterStep: () -> Void
     ) throws(ErrorCode) -> Txn {
         switch operation {
         case .create(let create): try self.create(create, request, tree)
@@ -135,7 +134,7 @@ package struct RequestPreparer: Sendable {
         case .setData(let path, let data, let version):
             try setData(path, data, version: version, request, tree)
         case .check(let path, let version): try check(path, version: version, request, tree)
-        case .multi(let operations): try multi(operations, request, tree)
+        case .multi(let operations): try multi(operations, request, tree, afterStep)
         case .setACL(let path, let acl, let version):
             try setACL(path, acl, version: version, request, tree)
         case .createSession(let timeoutMs):
@@ -165,7 +164,7 @@ package struct RequestPreparer: Sendable {
     ///
     /// - Source: docs/internals/files.md, "Transaction bodies".
     private mutating func multi(
-        _ operations: [Operation], _ request: Request, _ tree: DataTree
+        _ operations: [Operation], _ request: Request, _ tree: DataTree, _ afterStep: () -> Void
     ) throws(ErrorCode) -> Txn {
         guard operations.allSatisfy(\.mayStandInMulti) else { throw .marshallingError }
         guard operations.count(where: Guard.needsHistory) <= 1 else { throw .badArguments }
@@ -175,7 +174,8 @@ package struct RequestPreparer: Sendable {
         var aclBytes = 0
         for operation in operations {
             do throws(ErrorCode) {
-                txns.append(try txn(for: operation.inMulti, request, tree))
+                txns.append(try txn(for: operation.inMulti, request, tree, afterStep))
+                afterStep()
             } catch {
                 outstanding.rollBack()
                 txns.append(.error(error))
@@ -221,8 +221,8 @@ package struct RequestPreparer: Sendable {
         }
         let before = accessOf?.access.evaluatedEntries ?? 0
         guard accessOf?.access.allows(permission, by: znode.acl) == true else { throw .noAuth }
-        guard let entries = accessOf?.access.evaluatedEntries,
-            entries > max(before, Self.quickACLEntries)
+        guard accessOf?.access.isSlow == true, let entries = accessOf?.access.evaluatedEntries,
+            entries > before
         else { return }
         guard entries <= Self.mostACLEntries else { throw .marshallingError }
         try requireTimeForSlowWork(request)
