@@ -425,7 +425,11 @@ extension NodeLoop: ReplicaEnvironment {
     /// Called when the disk is nearly full. Removes old files, and requests a snapshot so that more
     /// old files can be removed.
     func makeRoom(_ replica: Replica) {
-        if hasLeft { return }
+        // If a disk is missing or wrong, the two folders do not belong together. A snapshot in one
+        // of them must not replace files in the other.
+        let isMismatched =
+            storage.directory.openingLoss != nil && replica.peer.state.integrity != .trusted
+        if hasLeft || isMismatched { return }
         let (snapshots, awaited) = (storage.snapshots, replica.peer.oldestAwaited)
         snapshots.queue.async { snapshots.purge(awaited: awaited) }
         if snapshots.lastSaved != served.read({ $0.lastApplied }) {

@@ -504,6 +504,30 @@ def _as_unavailable(answer):
     return answer
 
 
+def test_a_full_disk_keeps_its_logs_while_the_other_disk_is_missing(make_ensemble, tmp_path):
+    disk = disks.SmallDisk(tmp_path / "logs", "48m")
+    ensemble = make_ensemble(["aviary"], SETTINGS | {"dataLogDir": disk.folder}, start=False)
+    node = ensemble[1]
+    try:
+        for number in range(3):
+            node.start().wait_ready().http.put(znode(f"/{number}")).expect(201)
+            node.kill()
+        (node.data / "version-2").rename(tmp_path / "unmounted")
+        disk.fill(leaving=1 << 20)
+        node.start()
+        eventually(lambda: "no-space" in alarms(node), "it notices the full disk")
+        node.stop()
+        shutil.rmtree(node.data / "version-2")
+        (tmp_path / "unmounted").rename(node.data / "version-2")
+        disk.clear()
+        node.start().wait_ready()
+        for number in range(3):
+            node.http.get(znode(f"/{number}")).expect(200)
+    finally:
+        ensemble.kill()
+        disk.unmount()
+
+
 def test_old_snapshots_make_room_for_a_leaders_state(make_ensemble):
     ensemble = make_ensemble(settings=SETTINGS, start=False)
     node = ensemble[1]
