@@ -288,7 +288,8 @@ extension OpenedNode {
     }
 
     /// Returns `.otherName` if the configured name of the ensemble differs from the name that is
-    /// stored with the data. If no name is stored, or there are no data yet, stores the configured name.
+    /// stored with the data. If no name is stored, or there are no data yet, stores the configured
+    /// name.
     private static func hold(
         _ settings: NodeSettings, _ directory: DataDirectory, hasData: Bool
     ) throws(StorageError) -> Hold? {

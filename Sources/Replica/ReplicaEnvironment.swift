@@ -63,7 +63,8 @@ package protocol ReplicaEnvironment: AnyObject {
     /// Called before one step that keeps the thread busy for long. Sends
     /// `Peer.heartbeatsWhileBusy(isBeforeLongWork: true)` at once.
     func beginLongWork()
-    /// Called between many short steps. Sends heartbeats if they are overdue. It must not use the served tree, which may be locked.
+    /// Called between many short steps. Sends heartbeats if they are overdue. It must not use the
+    /// served tree, which may be locked.
     func continueWork()
     /// Milliseconds since 1970, for the time of transactions.
     var wallClock: Int64 { get }

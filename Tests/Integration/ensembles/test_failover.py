@@ -184,18 +184,10 @@ def test_a_leader_stays_when_it_gets_only_half_of_the_time(make_ensemble):
 def test_a_leader_stays_through_a_burst_of_costly_requests(make_ensemble):
     ensemble = make_ensemble(settings=DEFAULTS)
     before, leader = epochs(ensemble), ensemble.leader()
-    # Each check compares the client's address with a thousand others.
-    addresses = [*(f"1:2:3:4:5:6::{n:x}" for n in range(998)), "127.0.0.1"]
-    acl = [{"scheme": "ip", "id": address, "perms": ["read"]} for address in addresses]
-    paths = [f"/{number}" for number in range(60)]
-    for path in paths:
-        own = {"scheme": "digest", "id": f"{path}:x", "perms": []}
-        create = {"op": "create", "path": path, "acl": [own, *acl]}
-        leader.http.post("/v1/transactions", {"operations": [create]}).expect(200)
-    body = json.dumps({"operations": [{"op": "check", "path": path} for path in paths]})
+    leader.http.put(znode("/a")).expect(201)
+    body = json.dumps({"operations": [{"op": "set", "path": "/a"}] * 2_000})
     head = f"POST /v1/transactions HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}"
-    # With this header, the client is no administrator, so the ACLs apply.
-    request = f"{head}\r\nVia: 1.1 proxy\r\n\r\n{body}".encode()
+    request = f"{head}\r\n\r\n{body}".encode()
     with contextlib.ExitStack() as stack:
         address = ("127.0.0.1", leader.seat.http)
         connections = [stack.enter_context(socket.create_connection(address)) for _ in range(150)]
