@@ -441,7 +441,7 @@ package struct Peer: Sendable {
         var notification = Notification(
             state: stand, leader: vote.leader, zxid: vote.zxid, electionEpoch: logicalClock,
             peerEpoch: vote.peerEpoch, config: state.ensemble.configText,
-            ensemble: state.isNameCommitted ? state.ensembleID : nil,
+            ensemble: state.committedName,
             replaced: tellsReplaced ? state.replacedEnsembles : [],
             emptiness: emptiness(for: peer), standing: state.standing)
         notification.clusterName = state.clusterName
