@@ -1,5 +1,6 @@
 import Jute
 import Zab
+import ZnodeTree
 
 /// The sessions that clients use on this learner, and when each of them would expire. The leader
 /// gets them with the answer to its next PING.
@@ -9,27 +10,35 @@ struct UsedSessions: Sendable {
     /// If `reported` has more sessions than this, the expired ones are removed.
     private var mostReported = 1_024
     private var lookedAt: Milliseconds?
+    /// Only for sessions that were not used since the last pause.
+    private var pauses: [SessionID: PauseAllowance] = [:]
     /// The largest number of sessions in a report. With 175,000 sessions, the report would be
     /// larger than ZooKeeper's limit for a packet.
     private static let longestReport = 100_000
 
     mutating func use(_ session: SessionID, until expiry: Milliseconds) {
         unreported[session] = max(unreported[session] ?? 0, expiry)
+        if !pauses.isEmpty { pauses[session] = nil }
     }
 
     mutating func remove(_ session: SessionID) {
         unreported[session] = nil
         reported[session] = nil
+        pauses[session] = nil
     }
 
     /// If the last call was more than `longest` ago, this process was paused, and clients could not
-    /// renew their sessions. So the sessions are extended by the length of the pause.
+    /// renew their sessions. So the sessions are extended by the length of the pause, see
+    /// `PauseAllowance`.
     mutating func look(now: Milliseconds, longest: Milliseconds) {
         defer { lookedAt = now }
         guard let lookedAt, now - lookedAt > longest else { return }
         for (session, expiry) in reported.merging(unreported, uniquingKeysWith: max)
         where expiry > lookedAt {
-            use(session, until: expiry + now - lookedAt)
+            var allowance = pauses[session] ?? PauseAllowance(renewedUntil: expiry)
+            guard allowance.admitsPause(since: lookedAt) else { continue }
+            pauses[session] = allowance
+            unreported[session] = expiry + now - lookedAt
         }
     }
 
@@ -56,6 +65,7 @@ struct UsedSessions: Sendable {
         reported.merge(unreported, uniquingKeysWith: max)
         if reported.count > mostReported {
             reported = reported.filter { $0.value > now }
+            pauses = pauses.filter { reported[$0.key] != nil }
             mostReported = max(1_024, 2 * reported.count)
         }
         return unreported.filter { $0.value > now }.sorted { $0.key < $1.key }

@@ -212,12 +212,32 @@ import ZnodeTree
     @Test func `repeated pauses add no more than their own time to a session`() {
         var tracker = SessionTracker(tickMs: 2_000)
         tracker.track(Self.session, timeoutMs: 4_000, now: 0)
-        // Twenty pauses of 1.1 s. The timeout then ends at 26 s.
-        let looks = Array(stride(from: Int64(0), through: 22_000, by: 1_100))
-        for now in looks + stride(from: 22_500, to: 28_000, by: 500) {
+        // Eight pauses of 1.1 s. The timeout then ends at 12.8 s.
+        let looks = Array(stride(from: Int64(0), through: 8_800, by: 1_100))
+        for now in looks + stride(from: 9_000, to: 14_000, by: 500) {
             #expect(tracker.expired(now: now) == [])
         }
-        #expect(tracker.expired(now: 28_000) == [Self.session])
+        #expect(tracker.expired(now: 14_000) == [Self.session])
+    }
+
+    @Test func `short pauses within the timeout do not prevent that a long one is added`() {
+        var tracker = SessionTracker(tickMs: 2_000)
+        tracker.track(Self.session, timeoutMs: 15_000, now: 0)
+        for now in Array(stride(from: Int64(0), through: 11_000, by: 1_100)) + [60_000] {
+            #expect(tracker.expired(now: now) == [])
+        }
+    }
+
+    @Test func `a leader that pauses all the time ends dead sessions, and keeps live ones`() {
+        var tracker = SessionTracker(tickMs: 1_000)
+        let (dead, live) = (SessionID(rawValue: 1), SessionID(rawValue: 2))
+        for session in [dead, live] { tracker.track(session, timeoutMs: 4_000, now: 0) }
+        var ends: [SessionID: Int64] = [:]
+        for now in stride(from: Int64(0), through: 100_000, by: 5_000) {
+            for session in tracker.expired(now: now) { ends[session] = now }
+            if now.isMultiple(of: 10_000) { tracker.touch(live, timeoutMs: 4_000, now: now) }
+        }
+        #expect(ends == [dead: 30_000])
     }
 
     @Test func `a pause shorter than the timeout ends nobody either`() {

@@ -15,6 +15,8 @@ package struct SessionTracker: Sendable {
         var isClosing = false
         /// The learners for which `giveGrace` has renewed the session since its client last did.
         var graces: [Int64] = []
+        /// Nil if there was no pause since the last renewal.
+        var pauses: PauseAllowance?
         var owner: Int64?
     }
 
@@ -62,6 +64,7 @@ package struct SessionTracker: Sendable {
         let deadline = now + Int64(timeoutMs)
         if deadline > entry.deadline { move(session, from: entry.deadline, to: deadline) }
         if !entry.graces.isEmpty { tracked[session]?.graces = [] }
+        if entry.pauses != nil { tracked[session]?.pauses = nil }
         return true
     }
 
@@ -89,7 +92,7 @@ package struct SessionTracker: Sendable {
     package mutating func expired(now: Int64, reportedAt: Int64 = .max) -> [SessionID] {
         // If this process was paused, it has not yet read the renewals that arrived during the
         // pause. So the length of the pause is added to every session's deadline.
-        if let lookedAt, now - lookedAt > max(tickMs / 2, 500) { postpone(by: now - lookedAt) }
+        if let lookedAt, now - lookedAt > max(tickMs / 2, 500) { postpone(from: lookedAt, to: now) }
         lookedAt = now
         let latest = min(now, reportedAt)
         guard earliest <= latest else { return [] }
@@ -100,11 +103,13 @@ package struct SessionTracker: Sendable {
         return sessions
     }
 
-    /// Adds exactly the length of a pause to the deadline of every session. If more time were
-    /// added, repeated pauses would keep the session of a client that is gone alive.
-    private mutating func postpone(by pause: Int64) {
+    /// Adds the length of a pause to the deadlines of the sessions, see `PauseAllowance`.
+    private mutating func postpone(from start: Int64, to end: Int64) {
         for (session, entry) in tracked where !entry.isClosing {
-            move(session, from: entry.deadline, to: entry.deadline + pause)
+            var pauses = entry.pauses ?? PauseAllowance(renewedUntil: entry.deadline)
+            guard pauses.admitsPause(since: start) else { continue }
+            tracked[session]?.pauses = pauses
+            move(session, from: entry.deadline, to: entry.deadline + end - start)
         }
     }
 
