@@ -1,4 +1,5 @@
 import Jute
+import Replica
 import ZnodeTree
 
 extension ClientService {
@@ -25,6 +26,7 @@ extension ClientService {
             if let parent = change.parent, let path = change.path.parent {
                 fire(.childrenChanged, on: path, parent.acl)
             }
+            replica.continueWork()
         }
     }
 

@@ -182,6 +182,7 @@ package final class WaitService: Sendable {
 
     // MARK: Reporting changes
 
+    /// `afterStep` runs under the lock, so it must not use this service.
     func applied(_ result: TxnResult, afterStep: () -> Void) {
         tell { state in
             state.applied = result.zxid

@@ -45,6 +45,9 @@ extension Replica {
         if microseconds >= 100_000 { environment.beginLongWork() }
     }
 
+    /// Call this between the many short steps of long work, so that heartbeats can be sent.
+    package func continueWork() { environment.continueWork() }
+
     /// Call this before the end of a session is prepared or applied.
     func expectWork(closing session: SessionID) {
         expectWork(microseconds: 5 * served.read { $0.ephemeralCount(of: session) })

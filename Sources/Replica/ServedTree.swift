@@ -48,6 +48,7 @@ package final class ServedTree: Sendable {
     package static let secretBytes = 32
 
     /// Runs `body` under the lock. `body` must be short, and must not call other components.
+    /// The exception is `ReplicaEnvironment.continueWork`, which does not use the tree.
     @inlinable
     package func read<Answer, Failure: Error>(
         _ body: (borrowing DataTree) throws(Failure) -> sending Answer

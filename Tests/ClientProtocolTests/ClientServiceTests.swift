@@ -340,6 +340,19 @@ private func addWatch(_ path: ZnodePath) -> [UInt8] {
         #expect(try lone.takeReplies(of: client).count == 902)
     }
 
+    @Test func `heartbeats can be sent between the notifications of one multi`() {
+        func chances(isWatched: Bool) -> Int {
+            let lone = LoneService()
+            if isWatched { lone.send(addWatch("/"), on: lone.connect()) }
+            let sets = Array(
+                repeating: Operation.setData(path: "/", data: [], version: -1), count: 100)
+            lone.send(LoneService.request(.multi(sets)), on: lone.connect())
+            lone.commit()
+            return lone.chancesForHeartbeats
+        }
+        #expect(chances(isWatched: true) >= chances(isWatched: false) + 100)
+    }
+
     @Test func `removed watches leave no large table behind`() {
         let client = LoneService().connect()
         var table = WatchTable()

@@ -15,6 +15,7 @@ package final class LoneService: ReplicaEnvironment {
     package private(set) var now: Milliseconds = 0
     /// Whether the sockets accept no more bytes.
     package var areSocketsFull = false
+    package private(set) var chancesForHeartbeats = 0
     private let options: ClientOptions
     private var unsynced: (zxid: Zxid, generation: Int)?
     private var sent: [ClientConnection: [UInt8]] = [:]
@@ -155,5 +156,5 @@ package final class LoneService: ReplicaEnvironment {
     package func saveSnapshot(of view: DataTree, _ ends: EpochEnds) {}
     package func announce(_ session: SessionID) {}
     package func beginLongWork() {}
-    package func continueWork() {}
+    package func continueWork() { chancesForHeartbeats += 1 }
 }

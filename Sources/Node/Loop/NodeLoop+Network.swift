@@ -344,6 +344,7 @@ extension NodeLoop: ReplicaEnvironment {
     }
 
     func applied(_ result: TxnResult) {
+        replica?.expectWork(microseconds: 5 * result.changes.count)
         storage.log.setCommitted(result.zxid)
         if DigestLog.keepsDigest(at: result.zxid) {
             digests.add(result.zxid, served.read { $0.digest })
@@ -354,8 +355,6 @@ extension NodeLoop: ReplicaEnvironment {
         shared.waits.applied(result, afterStep: continueWork)
         companion?.applied(result)
         beatIfBusy(now)
-        // An ordinary heartbeat ends the learners' patience, but freeing many changes takes long too.
-        replica?.expectWork(microseconds: 5 * result.changes.count)
     }
 
     /// ZooKeeper 3.9.3 lets any client delete any znode without children, see docs/security.md.
@@ -371,10 +370,6 @@ extension NodeLoop: ReplicaEnvironment {
             the secret (docs/security.md)
             """)
     }
-
-    func beginLongWork() { beat(isBeforeLongWork: true) }
-
-    func continueWork() { beatIfBusy(now) }
 
     func replacedState(through zxid: Zxid, insteadOf former: FormerState) {
         digests.removeAll()

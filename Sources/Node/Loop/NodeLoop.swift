@@ -57,6 +57,9 @@ final class NodeLoop {
     var timer: Scheduled<Void>?
     private var timerAt = Milliseconds.max
     private var nextBusyBeat: Milliseconds = 0
+    /// Whether a long step was announced since the timer last fired. Further long steps may follow,
+    /// so all heartbeats until the next tick ask the learners for patience.
+    private var isInLongWork = false
     private var nextPublication: Milliseconds = 0
     private(set) var hasServed = false
     private var leaderlessSince: Milliseconds?
@@ -331,18 +334,26 @@ final class NodeLoop {
             now - timerAt >= interval / 2, now - timerAt < settings.timing.syncPeriod
         else { return }
         nextBusyBeat = now + interval
-        beat(isBeforeLongWork: false)
+        beat()
     }
 
-    func beat(isBeforeLongWork: Bool) {
+    func beginLongWork() {
+        isInLongWork = true
+        beat()
+    }
+
+    func continueWork() { beatIfBusy(now) }
+
+    private func beat() {
         guard let replica, !hasLeft else { return }
-        replica.peer.heartbeatsWhileBusy(isBeforeLongWork: isBeforeLongWork).forEach(perform)
+        replica.peer.heartbeatsWhileBusy(isBeforeLongWork: isInLongWork).forEach(perform)
         listener.flush()
         leaderConnection?.flush()
     }
 
     private func timerFired() {
         timer = nil
+        isInLongWork = false
         batch { replica, now in replica.tick(now: now) }
     }
 
