@@ -211,8 +211,12 @@ extension OpenedNode {
         if !isAlone || directory.isFresh || isPromoted {
             try directory.setVoters(ensemble.voters)
         }
-        let hold = try hold(
-            settings, directory, hasData: max(state.lastLogged, tree.lastApplied) > .zero)
+        let servers = (memberships?.committed ?? settings.membership).servers
+        if isAlone, servers.count > 1 { try directory.noteObservers() }
+        // If a disk is missing or wrong, the data may be on the right one.
+        let hasData =
+            max(state.lastLogged, tree.lastApplied) > .zero || directory.openingLoss != nil
+        let hold = try hold(settings, directory, hasData: hasData)
         try directory.removeInitializeMarker()
         logger.info(
             "state at \(tree.lastApplied), log to \(state.lastLogged), \(tree.nodeCount) znodes")

@@ -32,7 +32,7 @@ extension OpenedNode {
         guard voters != [settings.id], let before = try directory.voters() else {
             return directory
         }
-        if let node = directory.identity?.node, before == [node] {
+        if let node = directory.identity?.node, before == [node], try !directory.wasObserved() {
             guard try isUnused(settings.directory, by: node, on: disk) else { return directory }
             logger.notice(
                 """

@@ -14,13 +14,15 @@ import ZnodeTree
     private static let lost = Integrity.mayHaveLost(bound: nil)
 
     private static func open(
-        _ disk: MemoryDisk, data: String = "data", logs: String? = "logs", isAlone: Bool = false
+        _ disk: MemoryDisk, data: String = "data", logs: String? = "logs", isAlone: Bool = false,
+        name: String? = nil
     ) throws(StorageError) -> OpenedNode {
         var directory = DataDirectory.Configuration(dataDirectory: data, logDirectory: logs)
         directory.preallocationBytes = 0
-        let settings = NodeSettings(
+        var settings = NodeSettings(
             id: 1, ensemble: Ensemble(quorum: .majority(voters: isAlone ? [1] : [1, 2, 3])),
             directory: directory)
+        settings.clusterName = name
         return try OpenedNode.open(
             settings, on: disk, now: 0, logger: Logger(label: "") { _ in SwiftLogNoOpLogHandler() })
     }
@@ -149,6 +151,41 @@ import ZnodeTree
         let state = try Self.open(disk).peer.state
         #expect(state.integrity == .trusted)
         #expect(state.history.lastLogged >= truth.acknowledged)
+    }
+
+    @Test func `a start with the logs of another ensemble leaves no trace`() throws {
+        let truth = try Self.separated()
+        let disk = truth.disk
+        let promised = try Self.open(disk).epochs.accepted
+        disk.restart()
+        let foreign = Zxid(epoch: promised + 5, counter: 1)
+        do {
+            var other = try Self.open(disk, data: "other", logs: "otherLogs", isAlone: true)
+            guard var log = other.log.take() else { preconditionFailure("the log is taken once") }
+            let header = TxnHeader(session: .none, cxid: 1, zxid: foreign, time: 0, type: .error)
+            let record = TxnRecord(header: header, txn: .error(.noNode), digest: nil)
+            try log.append([Proposal(zxid: foreign, payload: record.payload)])
+            try log.sync()
+        }
+        disk.restart()
+        let mistaken = try Self.open(disk, logs: "otherLogs").peer.state
+        #expect(mistaken.integrity == Self.lost)
+        #expect(mistaken.history.lastLogged < foreign)
+        disk.restart()
+        let state = try Self.open(disk).peer.state
+        #expect(state.integrity == .trusted)
+        #expect(state.acceptedEpoch == promised)
+        #expect(state.history.lastLogged >= truth.acknowledged)
+    }
+
+    @Test func `a start without the right logs keeps the name of the ensemble`() throws {
+        let disk = MemoryDisk()
+        _ = try Self.open(disk, isAlone: true, name: "blue")
+        disk.restart()
+        _ = try Self.open(disk, logs: "otherLogs", isAlone: true, name: "green")
+        disk.restart()
+        let hold = try Self.open(disk, isAlone: true, name: "blue").hold
+        #expect(hold == nil)
     }
 
     private static func mount(_ folder: String, on disk: MemoryDisk) throws {

@@ -12,13 +12,14 @@ import ZnodeTree
     private let disk = MemoryDisk()
 
     private func open(
-        _ id: PeerID = 1, voters: Set<PeerID>
+        _ id: PeerID = 1, voters: Set<PeerID>, membership: Membership = Membership()
     ) throws(StorageError) -> OpenedNode {
         disk.restart()
         var directory = DataDirectory.Configuration(dataDirectory: "data")
         directory.preallocationBytes = 0
-        let settings = NodeSettings(
+        var settings = NodeSettings(
             id: id, ensemble: Ensemble(quorum: .majority(voters: voters)), directory: directory)
+        settings.membership = membership
         return try OpenedNode.open(
             settings, on: disk, now: 0, logger: Logger(label: "") { _ in SwiftLogNoOpLogHandler() })
     }
@@ -63,6 +64,19 @@ import ZnodeTree
             // With an epoch of its own, it could win against members that have data.
             #expect(state.acceptedEpoch == 0 && state.currentEpoch == 0)
         }
+    }
+
+    /// The observer has the same data. Beside an empty node, it would never find a leader.
+    @Test func `the only voter keeps its data if it had an observer`() throws {
+        try start(voters: [1], creating: Self.own)
+        let servers = [
+            try Server(id: 1, parsing: "a:2888:3888"),
+            try Server(id: 2, parsing: "b:2888:3888:observer"),
+        ]
+        _ = try open(voters: [1], membership: Membership(servers: servers))
+        let state = try open(voters: [1, 2]).peer.state
+        #expect(state.integrity == .trusted)
+        #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 3))
     }
 
     @Test func `a member of three does not start alone, because it may lack writes`() throws {

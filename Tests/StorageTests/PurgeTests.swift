@@ -103,8 +103,9 @@ import Testing
     }
 
     /// Snapshots at 2, 4, 6 and 8 and a log file behind each.
-    static func member() throws -> (Member, DataDirectory) {
-        let member = Member()
+    static func member(logDirectory: String? = nil) throws -> (Member, DataDirectory) {
+        var member = Member()
+        member.configuration.logDirectory = logDirectory
         let first = try member.recover()
         try first.directory.snapshots.write(exact: .zero)
         var log = first.log()
@@ -114,6 +115,19 @@ import Testing
             try log.roll()
         }
         return (member, first.directory)
+    }
+
+    @Test func `no log goes while the two folders do not belong together`() throws {
+        let (member, first) = try PurgeTests.member(logDirectory: "logs")
+        try first.establish(StorageIdentity(history: 1, node: 2, disk: 3))
+        member.disk.restart()
+        let other = StorageIdentity(history: 4, node: 2, disk: 5)
+        try member.disk.replaceContent(
+            of: "logs/version-2/" + FileNames.identity, with: other.bytes)
+        let directory = try member.recover().directory
+        try directory.establish(StorageIdentity(history: 1, node: 2, disk: 6))
+        let removed = try directory.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day))
+        #expect(removed == ["snapshot.0", "snapshot.100000002"])
     }
 
     @Test func `old files go, and the member starts from what is left`() throws {

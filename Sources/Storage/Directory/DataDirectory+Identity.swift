@@ -23,6 +23,15 @@ extension DataDirectory {
         nextIdentity.withLock { $0 = identity }
     }
 
+    /// Whether the two folders have intact identities that differ. Perhaps the disk of another
+    /// member or ensemble is mounted.
+    func hasUnrelatedFolders() throws(StorageError) -> Bool {
+        let identities = try folders.map { folder throws(StorageError) in
+            try disk.content(of: folder + "/" + FileNames.identity).flatMap { StorageIdentity($0) }
+        }
+        return !identities.contains(nil) && identities.first != identities.last
+    }
+
     /// Saves the new identity if the old one is damaged or missing. Called before a leader's state
     /// replaces the data. Durable on return.
     func replaceIdentity() throws(StorageError) {

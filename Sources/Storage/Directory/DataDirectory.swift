@@ -223,6 +223,24 @@ package final class DataDirectory: Sendable {
         try disk.write(values: ["ids": ids], as: FileNames.voters, in: snapshotPath)
     }
 
+    /// Whether the only voter had observers, which may have copies of its data.
+    ///
+    /// - Throws: `.disk`.
+    package func wasObserved() throws(StorageError) -> Bool {
+        try disk.value("observed", in: snapshotPath + "/" + FileNames.voters) != nil
+    }
+
+    /// Records that the only voter has observers, until the voters change. Durable on return.
+    ///
+    /// - Throws: `.disk`.
+    package func noteObservers() throws(StorageError) {
+        guard try !wasObserved(),
+            let ids = try disk.value("ids", in: snapshotPath + "/" + FileNames.voters)
+        else { return }
+        try disk.write(
+            values: ["ids": ids, "observed": "yes"], as: FileNames.voters, in: snapshotPath)
+    }
+
     /// The last transaction of each epoch, up to a snapshot. These transactions show where the
     /// histories of two members diverge, even if the old logs were deleted.
     ///

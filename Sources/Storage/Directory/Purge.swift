@@ -1,4 +1,5 @@
 package import Jute
+import Synchronization
 
 /// How many snapshots and how much history to keep.
 package struct RetentionPolicy: Equatable, Sendable {
@@ -124,7 +125,10 @@ extension DataDirectory {
         _ policy: RetentionPolicy, awaited: Zxid? = nil, now: Duration
     ) throws(StorageError) -> [String] {
         var found = try snapshots.list().map { (Purge.Kind.snapshot, $0.zxid, $0.fileName) }
-        found += try disk.logs(in: logPath).map { (.log, $0, FileNames.log($0)) }
+        // If a disk is missing or wrong, the snapshots do not show which logs are needed.
+        if nextIdentity.withLock({ $0 == nil }) {
+            found += try disk.logs(in: logPath).map { (.log, $0, FileNames.log($0)) }
+        }
         let files = try found.map { kind, zxid, name throws(StorageError) in
             let path = folder(of: kind) + "/" + name
             return Purge.File(
