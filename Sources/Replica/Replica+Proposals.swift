@@ -7,12 +7,22 @@ import ZnodeTree
 extension Replica {
     /// Proposes a request of this node or of a learner.
     ///
+    /// - Parameters:
+    ///   - input: The request.
+    ///   - keepsOrder: Whether no later request may overtake it, even if it closes a session.
+    ///   - now: The time.
     /// - Returns: False if this node is not an established leader.
-    func propose(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {
+    func propose(
+        _ input: RequestPreparer.Input, keepsOrder: Bool = false, _ now: Milliseconds
+    ) -> Bool {
         guard canPropose else { return false }
         var input = input
         if case .success(.closeSession) = input.operation {
             tracker.markClosing(input.session)
+            if keepsOrder {
+                expectWork(closing: input.session)
+                return prepare(input, now)
+            }
             closings.append(input, ephemerals: weightOfEphemerals(of: input.session))
             proposeClosings(now)
             return true
@@ -106,11 +116,13 @@ extension Replica {
         {
             operation = .failure(.noSpace)
         }
+        // A ZooKeeper server expects the commits in the order of its requests. After a commit in
+        // another order, it would never answer a write again.
         _ = propose(
             RequestPreparer.Input(
                 session: request.session, cxid: request.cxid, identities: identities,
                 operation: operation),
-            now)
+            keepsOrder: request.code == .closeSession && peer.isZooKeeper(learner), now)
     }
 
     /// Whether a member publishes its address with this request, or deletes old records of keys.

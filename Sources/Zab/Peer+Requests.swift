@@ -88,6 +88,11 @@ extension Peer {
         exchange(&state.lateLearners, with: [])
     }
 
+    /// Whether a learner is a ZooKeeper server.
+    package func isZooKeeper(_ connection: LearnerConnection) -> Bool {
+        withReadOnlyLeader { $0.followers[connection]?.isOriginal == true } ?? false
+    }
+
     package func peer(of connection: LearnerConnection) -> PeerID? {
         withReadOnlyLeader { $0.followers[connection]?.id } ?? nil
     }

@@ -4,7 +4,7 @@ import os
 import shutil
 
 import pytest
-from harness import peers
+from harness import peers, wire
 from harness.aviary import AviaryMember
 from harness.client import children, znode
 from harness.waiting import eventually
@@ -156,3 +156,30 @@ def test_a_vote_that_arrives_before_the_election_is_not_lost(make_ensemble):
     eventually(lambda: "time out: 6400" in ensemble[2].process.output(), "Java has voted", 30)
     ensemble[1].process.resume()
     ensemble.wait_ready(30)
+
+
+def test_a_follower_gets_its_commits_in_order_while_large_sessions_end(make_ensemble):
+    """Otherwise it would never answer a write again."""
+    ensemble = make_ensemble(("java", "aviary", "aviary"), start=False, client_ports=True)
+    for member in ensemble.aviaries:
+        (member.data / "initialize").touch()
+    _run(ensemble, (2, 3), (1,))
+
+    def owner(member, parent, count):
+        connection = member.connect()
+        connection.create(parent)
+        for first in range(0, count, 10_000):
+            numbers = range(first, min(count, first + 10_000))
+            creates = [(wire.CREATE, f"{parent}/{number}", b"", wire.OPEN, 1) for number in numbers]
+            connection.ok(wire.MULTI, *wire.multi(*creates))
+        return connection
+
+    writer, small = owner(ensemble[1], "/writer", 0), owner(ensemble[1], "/small", 11)
+    large = owner(ensemble.leader(), "/large", 30_000)
+    # While the leader ends the large session, the end of the small one and a write arrive.
+    large.send(wire.CLOSE_SESSION)
+    small.send(wire.CLOSE_SESSION)
+    for _ in range(20):
+        writer.ok(wire.SET_DATA, "/writer", b"", -1)
+    eventually(lambda: not ensemble[2].http.get(children("/small")).json["children"], "it has ended")
+    writer.ok(wire.SET_DATA, "/writer", b"", -1)
