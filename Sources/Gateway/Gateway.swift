@@ -439,7 +439,11 @@ package final class Gateway: HTTPHandler {
         _ call: Call, status: Int = 200, zxid: Zxid, tag: EntityTag? = nil,
         reserving capacity: Int = 256, _ members: (inout JSONWriter) -> Void
     ) -> HTTPResponse {
-        let body = JSONWriter.line(reserving: capacity, members)
+        var body = JSONWriter.line(reserving: capacity, members)
+        // A slow client keeps the whole buffer, but only its content counts for `http.memory.max`.
+        if body.capacity > 2 * body.count + 4_096 {
+            body = body.withUnsafeBufferPointer { Array($0) }
+        }
         return response(call, status: status, zxid: zxid, tag: tag, body)
     }
 

@@ -439,3 +439,22 @@ def test_a_page_of_earlier_children_does_not_need_all_their_names(node):
     page = node.http.get(children("/p", at=then, limit=1)).expect(200).json
     assert page["children"] == [paths[-1].removeprefix("/p/")] and page["next"]
     assert node.process.peak_memory_bytes() - before < 90 * MIB
+
+
+def test_a_short_answer_that_is_not_read_keeps_no_large_buffer(node):
+    def reads(path, headers=""):
+        operations = [{"op": "get", "path": path}] * 2_900
+        return message("POST", "/v1/reads", headers, json.dumps({"operations": operations}))
+
+    before = node.process.reset_peak_memory()
+    with contextlib.ExitStack() as stack:
+        for _ in range(150):
+            # This answer fills a buffer, which the next one gets.
+            assert status(send(node, reads("/" + "b" * 440, "Accept-Encoding: gzip\r\n"))) == 200
+            slow = stack.enter_context(socket.socket())
+            slow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1_024)
+            slow.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 256)
+            slow.connect(("127.0.0.1", node.seat.http))
+            slow.sendall(reads("/a").encode())
+            assert slow.recv(12) == b"HTTP/1.1 200"
+        assert node.process.peak_memory_bytes() - before < 100 * MIB
