@@ -9,11 +9,12 @@ extension Peer {
     /// - Source: docs/internals/recovery.md, "An address in two ensembles".
     func isFromOutsider(_ notification: Notification, sender: PeerID) -> Bool {
         let ownName = state.committedName
-        if ownName != nil, notification.ensemble == ownName { return false }
+        // A copy of the disks has the same name as its original, so `cluster.id` comes first.
         if let theirs = notification.clusterName, let own = state.clusterName {
             if theirs != own { return true }
             if ownName == nil || notification.ensemble == nil { return false }
         }
+        if ownName != nil, notification.ensemble == ownName { return false }
         guard let theirs = Membership(ifValid: notification.config),
             let own = Membership(ifValid: state.ensemble.configText), theirs.contradicts(own)
         else { return false }
@@ -33,11 +34,11 @@ extension Peer {
 }
 
 extension PeerState {
-    /// Whether a learner may belong to this leader's ensemble. The names decide if both have one.
+    /// Whether a learner may belong to this leader's ensemble.
     func isOwnEnsemble(_ learner: LearnerInfo) -> Bool {
-        if let theirs = learner.ensemble, let committedName { return theirs == committedName }
-        guard let theirs = learner.clusterName, let clusterName else { return true }
-        return theirs == clusterName
+        if let theirs = learner.clusterName, let clusterName, theirs != clusterName { return false }
+        guard let theirs = learner.ensemble, let committedName else { return true }
+        return theirs == committedName
     }
 }
 

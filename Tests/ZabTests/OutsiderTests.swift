@@ -75,8 +75,8 @@ private func vote(
         #expect(server.status.hold == .otherEnsemble(8))
     }
 
-    @Test(arguments: [(EnsembleID?.some(7), "two"), (nil, "one")])
-    func `one equal name proves that most members have moved`(name: EnsembleID?, cluster: String) {
+    @Test(arguments: [(EnsembleID?.some(7), String?.none), (nil, "one")])
+    func `one equal name proves that most members have moved`(name: EnsembleID?, cluster: String?) {
         var server = PeerHarness(ensembleID: name, members: own, clusterName: "one")
         server.step(vote(foreign, of: 7, cluster: cluster))
         #expect(server.peer.state.memberships?.committed == foreign)
@@ -86,6 +86,17 @@ private func vote(
         var server = PeerHarness(integrity: .empty, members: own, clusterName: "one")
         #expect(server.effects.notifications(to: 3).last?.clusterName == Array("one".utf8))
         #expect(server.step(vote(own, cluster: "two")) == [.metOutsider(3)])
+    }
+
+    @Test func `a copy of the disks with its own cluster name is an outsider`() {
+        var server = PeerHarness(ensembleID: 7, members: own, clusterName: "one")
+        #expect(server.step(vote(foreign, of: 7, cluster: "two")) == [.metOutsider(3)])
+    }
+
+    @Test func `a node with data of another cluster name adopts no members`() {
+        var server = PeerHarness(hold: .otherName, members: own, clusterName: "one")
+        server.step(vote(foreign, cluster: "one"))
+        #expect(server.peer.state.memberships?.committed == own)
     }
 
     @Test func `a quorum of outsiders holds no server`() {
@@ -116,7 +127,7 @@ private func vote(
     }
 
     @Test(arguments: [
-        (EnsembleID?.some(8), "one", true), (nil, "two", true), (7, "two", false),
+        (EnsembleID?.some(8), "one", true), (nil, "two", true), (7, "two", true), (7, nil, false),
         (nil, nil, false),
     ])
     func `a leader refuses a learner that has dialed an outdated address`(

@@ -64,6 +64,8 @@ extension Peer {
 
     /// Learns what another server knows about the members.
     mutating func hearMembers(_ notification: Notification, from sender: PeerID) {
+        // The members would be saved on a disk that belongs to another ensemble.
+        if status.hold == .otherName { return }
         guard state.memberships != nil, let theirs = Membership(ifValid: notification.config),
             isOfThisEnsemble(notification, theirs, from: sender)
         else { return }
