@@ -32,10 +32,11 @@ package struct MemberList: Sendable {
     /// The lines `server.N` and `version`.
     package var text: [UInt8] { Array((json["text"]?.string ?? "").utf8) }
 
-    /// The numbers of the members, and of removed members that still run.
-    package func numbersInUse() async throws(ClientFailure) -> [PeerID] {
+    /// The id of the ensemble, and the numbers of its members and of removed members that still run.
+    package func cluster() async throws(ClientFailure) -> (id: String?, numbersInUse: [PeerID]) {
         let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
-        return (json[all: "members"] + cluster[all: "members"]).compactMap { $0["id"]?.integer }
+        let members = json[all: "members"] + cluster[all: "members"]
+        return (cluster["id"]?.string, members.compactMap { $0["id"]?.integer })
     }
 
     subscript(id: PeerID) -> JSONValue? { json[all: "members"].first { $0["id"]?.integer == id } }

@@ -1,5 +1,6 @@
 import Jute
 import Logging
+import Replica
 package import Storage
 import Zab
 import ZnodeTree
@@ -60,10 +61,14 @@ extension OpenedNode {
     /// Makes sure that a node can join an ensemble with this data directory. If the node has run
     /// alone and has no znodes of clients, its data are set aside.
     ///
+    /// - Parameters:
+    ///   - settings: The node's settings.
+    ///   - ensemble: The `cluster.id` of the ensemble to join, or else its name; nil if unknown.
+    ///   - disk: The disk with the data directory.
     /// - Throws: `.locked` if a node uses the directory, `.layout` if the data must be kept.
-    package static func prepareToJoin(_ settings: NodeSettings, on disk: any Disk)
-        throws(StorageError)
-    {
+    package static func prepareToJoin(
+        _ settings: NodeSettings, ensemble: String?, on disk: any Disk
+    ) throws(StorageError) {
         let directory = try DataDirectory(settings.directory, on: disk)
         defer { directory.close() }
         guard let node = directory.identity?.node else { return }
@@ -77,6 +82,17 @@ extension OpenedNode {
             try directory.orderNewStart()
         } else if node != settings.id {
             throw .layout("\(path) has the data of node \(node): use an empty folder")
+        } else if let ensemble, ensemble != settings.clusterName {
+            // This node would tell its own ensemble that the other's members have replaced it.
+            // Damaged data have no name, and a leader's state replaces them.
+            let tree = try? DataDirectory(settings.directory, on: disk, readOnly: true).newestTree()
+            let name = tree.flatMap { Lineage(in: $0) }?.name
+            guard name != ensemble, let own = settings.clusterName ?? name else { return }
+            throw .layout(
+                """
+                \(path) has data of the ensemble \(own), not of \(ensemble): check the URL and \
+                cluster.id, or use an empty folder
+                """)
         }
     }
 

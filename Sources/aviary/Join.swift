@@ -67,14 +67,15 @@ struct Join: AsyncParsableCommand {
             file: config, environment: ProcessInfo.processInfo.environment, arguments: settings)
         let given = try draft.givenIdentity()
         try checkNumber(given, among: present)
-        let used = try await known.numbersInUse()
-        let id = given ?? (used.max() ?? 0) + 1
+        let cluster = try await known.cluster()
+        let id = given ?? (cluster.numbersInUse.max() ?? 0) + 1
         let joined = present[id] == nil ? try present.changed(joining: [server(id)]) : present
         let configuration = try draft.finished(joining: joined, as: id)
         if let problem = try Security(configuration).problemOfOwnCertificate {
             throw Refusal(problem)
         }
-        try OpenedNode.prepareToJoin(NodeSettings(configuration), on: PosixDisk())
+        try OpenedNode.prepareToJoin(
+            NodeSettings(configuration), ensemble: cluster.id, on: PosixDisk())
         let members: MemberList
         do {
             members = try await known.add(id, at: address)

@@ -412,6 +412,14 @@ class TestRestarts:
         assert roles(three[1]).keys() == {1, 2, 3}
         member.start().wait_ready().http.get(znode("/own")).expect(200)
 
+    def test_a_member_does_not_join_another_ensemble_with_its_data(self, three, make_ensemble):
+        other = make_ensemble(settings=CHANGEABLE)
+        member = join(newcomer(three, 4), three[1])
+        member.stop()
+        assert "has data of the ensemble" in aviary.run(*join_arguments(member, other[1])).stderr
+        assert roles(other[1]).keys() == {1, 2, 3}
+        assert voters(join(member, three[1])) == {1, 2, 3, 4}
+
     def test_a_joined_node_follows_a_new_ensemble_after_the_flag(self, three):
         observer = join(newcomer(three, 4), three[1], "--observer")
         three.kill()
