@@ -85,7 +85,7 @@ extension OpenedNode {
             logger.error(
                 """
                 \(FileNames.identity) is damaged, or missing in one of the node's folders, or \
-                dataLogDir is an outdated copy: if a disk is not mounted, mount it and restart the node
+                one of them is an outdated copy: if a disk is not mounted, mount it and restart the node
                 """)
         }
         let floor = state.snapshot?.name.zxid ?? .zero
@@ -157,6 +157,16 @@ extension OpenedNode {
                 has no other server: add all lines server.N, or use aviary data restore
                 """)
         }
+        if isAlone, settings.membership.servers.isEmpty, !directory.isOurs, !isRestored,
+            state.lastLogged > floor, state.lastLogged.epoch > 0
+        {
+            // ZooKeeper does not save its voters. But a standalone server writes only in epoch 0.
+            throw .layout(
+                """
+                the data belong to a ZooKeeper ensemble, but the configuration has no lines \
+                server.N: add them, or use aviary data restore
+                """)
+        }
         let isPromoted = try wasObserver(settings, directory) && hasConfiguredVoters
         let mustAskLeader = isPromoted && !directory.hasInitializeMarker
         if !isAlone, state.lastLogged > .zero, mustAskLeader || directory.isFresh {
@@ -208,15 +218,18 @@ extension OpenedNode {
             }
         if case .mayHaveLost = integrity { report(isAlone, logger) }
         if directory.identity == nil { try directory.establish(identity) }
-        if !isAlone || directory.isFresh || isPromoted {
-            try directory.setVoters(ensemble.voters)
-        }
-        let servers = (memberships?.committed ?? settings.membership).servers
-        if isAlone, servers.count > 1 { try directory.noteObservers() }
         // If a disk is missing or wrong, the data may be on the right one.
         let hasData =
             max(state.lastLogged, tree.lastApplied) > .zero || directory.openingLoss != nil
         let hold = try hold(settings, directory, hasData: hasData)
+        // The data of another ensemble keep their voters, because their owner may get them back.
+        if hold == nil {
+            if !isAlone || directory.isFresh || isPromoted {
+                try directory.setVoters(ensemble.voters)
+            }
+            let servers = (memberships?.committed ?? settings.membership).servers
+            if isAlone, servers.count > 1 { try directory.noteObservers() }
+        }
         try directory.removeInitializeMarker()
         logger.info(
             "state at \(tree.lastApplied), log to \(state.lastLogged), \(tree.nodeCount) znodes")

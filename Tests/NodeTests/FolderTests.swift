@@ -153,29 +153,49 @@ import ZnodeTree
         #expect(state.history.lastLogged >= truth.acknowledged)
     }
 
-    @Test func `a start with the logs of another ensemble leaves no trace`() throws {
+    @Test func `a node does not start with the logs of another node`() throws {
         let truth = try Self.separated()
         let disk = truth.disk
-        let promised = try Self.open(disk).epochs.accepted
+        _ = try Self.open(disk)
+        _ = try Self.open(disk, data: "other", logs: "otherLogs", isAlone: true)
         disk.restart()
-        let foreign = Zxid(epoch: promised + 5, counter: 1)
-        do {
-            var other = try Self.open(disk, data: "other", logs: "otherLogs", isAlone: true)
-            guard var log = other.log.take() else { preconditionFailure("the log is taken once") }
-            let header = TxnHeader(session: .none, cxid: 1, zxid: foreign, time: 0, type: .error)
-            let record = TxnRecord(header: header, txn: .error(.noNode), digest: nil)
-            try log.append([Proposal(zxid: foreign, payload: record.payload)])
-            try log.sync()
+        #expect(throws: StorageError.self) { _ = try Self.open(disk, logs: "otherLogs") }
+        disk.restart()
+        let own = try Self.open(disk).peer.state
+        #expect(own.integrity == .trusted && own.history.lastLogged >= truth.acknowledged)
+        let other = try Self.open(disk, data: "other", logs: "otherLogs", isAlone: true).peer.state
+        #expect(other.integrity == .trusted)
+    }
+
+    @Test func `a start with an outdated copy of dataDir is noticed, and changes nothing`() throws {
+        let truth = try Self.separated()
+        let disk = truth.disk
+        _ = try Self.open(disk)
+        try disk.makeDirectory("copy/version-2")
+        for name in try disk.names(in: Self.data) {
+            // Folders have no content.
+            guard let bytes = try? disk.content(of: Self.data + "/" + name) else { continue }
+            try disk.replaceContent(of: "copy/version-2/" + name, with: bytes)
         }
         disk.restart()
-        let mistaken = try Self.open(disk, logs: "otherLogs").peer.state
-        #expect(mistaken.integrity == Self.lost)
-        #expect(mistaken.history.lastLogged < foreign)
+        _ = try Self.open(disk)
         disk.restart()
-        let state = try Self.open(disk).peer.state
-        #expect(state.integrity == .trusted)
-        #expect(state.acceptedEpoch == promised)
-        #expect(state.history.lastLogged >= truth.acknowledged)
+        let outdated = try Self.open(disk, data: "copy").peer.state
+        #expect(outdated.integrity == Self.lost)
+        disk.restart()
+        let own = try Self.open(disk).peer.state
+        #expect(own.integrity == .trusted && own.history.lastLogged >= truth.acknowledged)
+    }
+
+    @Test func `a held node does not change the voters of another ensemble's data`() throws {
+        let disk = try BitRotTests.Truth().disk
+        _ = try Self.open(disk, logs: nil, name: "blue")
+        disk.restart()
+        try Self.open(disk, logs: nil, name: "blue").directory.setVoters([1])
+        disk.restart()
+        let held = try Self.open(disk, logs: nil, name: "green")
+        let (hold, voters) = (held.hold, try held.directory.voters())
+        #expect(hold == .otherName && voters == [1])
     }
 
     @Test func `a start without the right logs keeps the name of the ensemble`() throws {

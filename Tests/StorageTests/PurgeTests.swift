@@ -121,7 +121,7 @@ import Testing
         let (member, first) = try PurgeTests.member(logDirectory: "logs")
         try first.establish(StorageIdentity(history: 1, node: 2, disk: 3))
         member.disk.restart()
-        let other = StorageIdentity(history: 4, node: 2, disk: 5)
+        let other = StorageIdentity(history: 1, node: 2, disk: 5)
         try member.disk.replaceContent(
             of: "logs/version-2/" + FileNames.identity, with: other.bytes)
         let directory = try member.recover().directory

@@ -414,6 +414,11 @@ extension NodeLoop: ReplicaEnvironment {
 
     func saveSnapshot(of view: DataTree, _ ends: EpochEnds) {
         if hasLeft { return }
+        // A snapshot also begins a new log file, which must not be created in another folder.
+        store("no snapshot can be written") { () throws(StorageError) in
+            try storage.directory.checkInPlace()
+        }
+        if hasLeft { return }
         storage.saveSnapshot(of: view, ends, awaited: replica?.peer.oldestAwaited)
     }
 

@@ -7,8 +7,8 @@ import Synchronization
 // The missing disk still has the old identity. So if it is mounted later, the next start notices
 // the difference.
 //
-// An outdated copy of the folder of the logs has the right identity. So both folders also have a
-// counter, which is raised at each start and in each new epoch. An earlier copy has a lower one.
+// An outdated copy of a folder has the right identity. So both folders also have a counter, which
+// is raised at each start and in each new epoch. An earlier copy has a lower one.
 
 extension DataDirectory {
     /// Saves the identity of the data. Called after the epochs were saved. Durable on return.
@@ -21,15 +21,6 @@ extension DataDirectory {
     package func establish(_ identity: StorageIdentity) throws(StorageError) {
         if openingLoss == nil { return try save(identity) }
         nextIdentity.withLock { $0 = identity }
-    }
-
-    /// Whether the two folders have intact identities that differ. Perhaps the disk of another
-    /// member or ensemble is mounted.
-    func hasUnrelatedFolders() throws(StorageError) -> Bool {
-        let identities = try folders.map { folder throws(StorageError) in
-            try disk.content(of: folder + "/" + FileNames.identity).flatMap { StorageIdentity($0) }
-        }
-        return !identities.contains(nil) && identities.first != identities.last
     }
 
     /// Saves the new identity if the old one is damaged or missing. Called before a leader's state
@@ -55,7 +46,7 @@ extension DataDirectory {
         }
     }
 
-    /// Makes all existing copies of the folder of the logs outdated. Called before a new current
+    /// Makes all existing copies of the two folders outdated. Called before a new current
     /// epoch is saved: with this epoch and an old log, a member would win elections against members
     /// that have more transactions. Durable on return.
     ///
@@ -66,14 +57,20 @@ extension DataDirectory {
         try raiseCounter()
     }
 
-    /// The folder of the logs is written first. So after a crash, its counter is not the lower one.
+    /// `aviary.logdir` first allows the next counter, and requires it only when the folder of the
+    /// logs has it. So the counters fit together after a crash at any step.
     private func raiseCounter() throws(StorageError) {
         let known = try disk.counters(snapshotPath, logPath)
-        let next = String(max(known.expected, known.found) &+ 1)
+        let present = max(known.lowest, known.found)
+        let next = String(present &+ 1)
+        func allow(from lowest: String) throws(StorageError) {
+            try disk.write(
+                values: ["folder": logDirectory, "counter": lowest, "highest": next],
+                as: FileNames.logFolder, in: snapshotPath)
+        }
+        try allow(from: String(known.lowest))
         try disk.write(values: ["counter": next], as: FileNames.counter, in: logPath)
-        try disk.write(
-            values: ["folder": logDirectory, "counter": next], as: FileNames.logFolder,
-            in: snapshotPath)
+        try allow(from: next)
     }
 
     /// Writes the identity into each folder, and then `aviary.logdir` if the logs have a separate
@@ -92,18 +89,40 @@ extension DataDirectory {
 }
 
 extension Disk {
-    /// The counter that the folder of the logs must have at least, and the one that it has. A
-    /// missing counter is 0. A damaged counter is no sign of an outdated copy, so it is accepted.
+    /// The counters that the folder of the logs may have, and the one that it has. A missing counter
+    /// is 0. A damaged counter is no sign of an outdated copy, so it is accepted.
     func counters(
         _ snapshotPath: String, _ logPath: String
-    ) throws(StorageError) -> (expected: UInt64, found: UInt64) {
-        // In this order, because a running node may raise both meanwhile.
-        let expected =
-            try value("counter", in: snapshotPath + "/" + FileNames.logFolder)
-            .flatMap { UInt64($0) } ?? 0
-        guard let bytes = try content(of: logPath + "/" + FileNames.counter) else {
-            return (expected, 0)
+    ) throws(StorageError) -> (lowest: UInt64, found: UInt64, highest: UInt64) {
+        func limit(_ key: String) throws(StorageError) -> UInt64? {
+            try value(key, in: snapshotPath + "/" + FileNames.logFolder).flatMap { UInt64($0) }
         }
-        return (expected, ChecksummedText(bytes)?["counter"].flatMap { UInt64($0) } ?? expected)
+        // In this order, because a running node may raise the counters meanwhile.
+        let lowest = try limit("counter") ?? 0
+        let found = try content(of: logPath + "/" + FileNames.counter).map { bytes in
+            ChecksummedText(bytes)?["counter"].flatMap { UInt64($0) } ?? lowest
+        }
+        return (lowest, found ?? 0, try limit("highest") ?? .max)
+    }
+
+    /// The identity in a folder; nil if it is damaged or missing.
+    func identity(in folder: String) throws(StorageError) -> StorageIdentity? {
+        try content(of: folder + "/" + FileNames.identity).flatMap { StorageIdentity($0) }
+    }
+
+    /// Checks that the two folders do not belong to different nodes. A start would otherwise
+    /// replace the other node's data. A new identity keeps the history's id, so the folders of one
+    /// node always have the same.
+    ///
+    /// - Throws: `.layout`, `.disk`.
+    func checkSameOwner(_ snapshotPath: String, _ logPath: String) throws(StorageError) {
+        guard let one = try identity(in: snapshotPath), let other = try identity(in: logPath),
+            one.history != other.history
+        else { return }
+        throw .layout(
+            """
+            \(snapshotPath) and \(logPath) belong to different nodes: mount the right disks, or \
+            remove the folder that is no longer needed
+            """)
     }
 }

@@ -52,13 +52,6 @@ extension DataDirectory {
         var failed: [SnapshotName] = []
         var damage: [StorageError] = []
         let snapshot = try loadSnapshot(beginSnapshot, body, failed: &failed, damage: &damage)
-        if openingLoss != nil, !isReadOnly, try hasUnrelatedFolders() {
-            // These logs do not continue the snapshot, and their epochs are not this member's.
-            let last = snapshot?.name.zxid ?? .zero
-            return RecoveredState(
-                snapshot: snapshot, lastLogged: last, committed: last, contiguousFrom: last,
-                damage: damage, loss: .unknown)
-        }
         if isOurs, !isReadOnly { try disk.replaceLostSidecars(in: logPath) }
         let recovery = try LogRecovery(on: disk, in: logPath)
         if snapshot == nil, recovery.beginsWithForeignLog {

@@ -30,10 +30,10 @@ package final class DataDirectory: Sendable {
     /// The member's number from the file `myid`; nil if the file does not exist.
     package let myID: PeerID?
     /// Identifies the data. Nil if the directory is new or only ZooKeeper has used it. Also nil if
-    /// the identity is damaged or missing in one of the folders, or if the logs are outdated.
+    /// the identity is damaged or missing in one of the folders, or if a folder is outdated.
     package let identity: StorageIdentity?
-    /// The id of the history, from the identity in the folder of the snapshots; nil if this
-    /// identity is damaged or missing.
+    /// The id of the history, from the identity in either folder; nil if both are damaged or
+    /// missing.
     package let historyID: UInt64?
     /// Whether no server has used the directory yet. An administrator may have copied a snapshot
     /// into it.
@@ -63,7 +63,7 @@ package final class DataDirectory: Sendable {
     let logDirectory: String
     /// The loss that was found when the directory was opened: `.unknown` or nil. It is `.unknown`
     /// if the identity is damaged or missing in one of the folders, and other files may be missing
-    /// too. It is also `.unknown` if the folder of the logs is an outdated copy.
+    /// too. It is also `.unknown` if one of the folders is an outdated copy.
     package let openingLoss: Loss?
     /// The identity that replaces a damaged or missing one. It is saved when a leader's state
     /// replaces the data.
@@ -123,6 +123,7 @@ package final class DataDirectory: Sendable {
                     this folder and delete \(FileNames.logFolder) in it
                     """)
             }
+            try disk.checkSameOwner(snapshotPath, logPath)
             try disk.finishInstall(snapshotPath, logPath)
             try disk.finishRebuild(snapshotPath, folders)
             try disk.syncCopiedData(in: snapshotPath, of: dataDirectory)
@@ -147,11 +148,11 @@ package final class DataDirectory: Sendable {
         }
         if isComplete, folders.count > 1 {
             let counters = try disk.counters(snapshotPath, logPath)
-            isComplete = counters.found >= counters.expected
+            isComplete = counters.lowest <= counters.found && counters.found <= counters.highest
         }
         isOurs = saved != nil || savedWithLogs != nil
         identity = isComplete ? known : nil
-        historyID = known?.history
+        historyID = (known ?? savedWithLogs.flatMap { StorageIdentity($0) })?.history
         var names: [String] = []
         for folder in folders { names += try disk.names(in: folder) }
         let isUsed = DataDirectory.isUsed(names)

@@ -3,7 +3,7 @@
 import shutil
 
 import pytest
-from harness import zookeeper
+from harness import aviary, zookeeper
 from harness.client import znode
 from harness.ensemble import Seat
 from harness.load import Load
@@ -154,6 +154,11 @@ def test_aviary_opens_the_data_of_java_servers(make_ensemble, tmp_path):
         client.stop()
         client.close()
     java.stop()
+    # Alone, it would begin a higher epoch, and later replace the data of the others.
+    alone = make_ensemble(["aviary"], start=False)[1]
+    alone.write_config([])
+    shutil.copytree(java[1].data / "version-2", alone.data / "version-2")
+    assert "a ZooKeeper ensemble" in aviary.run("serve", "--config", str(alone.config)).stderr
     ours = make_ensemble(start=False)
     for old, new in zip(java, ours, strict=True):
         shutil.copytree(old.data / "version-2", new.data / "version-2")

@@ -1,5 +1,7 @@
 """Folders that are lost, swapped, or put back as they were some time ago."""
 
+import contextlib
+import http.client
 import shutil
 import time
 
@@ -294,3 +296,20 @@ def test_a_member_that_gets_restored_data_again_makes_no_quorum_with_one_that_wa
         time.sleep(0.1)
     ensemble.start(1)
     check(ensemble, "/before", "/acknowledged")
+
+
+def test_a_node_ends_before_it_writes_into_a_folder_that_has_replaced_its_own(make_ensemble):
+    """As if its disk were unmounted lazily, and an older copy appeared below it."""
+    node = make_ensemble(["aviary"], settings={"snapCount": 40}).wait_sessions()[1]
+    node.http.put(znode("/first")).expect(201)
+    folder = node.data / "version-2"
+    shutil.copytree(folder, node.data / "copy")
+    folder.rename(node.data / "own")
+    (node.data / "copy").rename(folder)
+    files = sorted(folder.glob("log.*"))
+    with contextlib.suppress(OSError, http.client.HTTPException):
+        for number in range(200):
+            node.http.put(znode(f"/{number}"))
+    assert node.process.wait(30) != 0
+    assert "emptied or replaced" in node.process.output()
+    assert sorted(folder.glob("log.*")) == files
