@@ -127,6 +127,8 @@ final class Counters: Sendable {
     let bodies = Atomic(0)
     /// The size of all large answers together, while they are being sent.
     let answers = Atomic(0)
+    /// The same for smaller answers, except the smallest.
+    let smallAnswers = Atomic(0)
     /// The size of the large answers that other threads have made, and the loop has not taken yet.
     let queuedAnswers = Atomic(0)
     /// The expected size of the large answers to writes that are in progress.

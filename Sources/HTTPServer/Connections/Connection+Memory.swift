@@ -24,14 +24,27 @@ extension Connection {
     /// counts as a read.
     func hasRoom(for response: HTTPResponse) -> Bool {
         let bytes = response.body.count
-        guard bytes > Connection.reservedBodyBytes else { return true }
-        let total = loop.counters.answers.add(bytes, ordering: .relaxed).newValue
-        if exceedsLimit(total, with: bytes), mayRefuse(response) {
-            loop.counters.answers.subtract(bytes, ordering: .relaxed)
+        guard bytes > Connection.uncountedAnswerBytes else { return true }
+        let total = countAnswer(adding: bytes)
+        if total > max(bytes, memory(forAnswersOf: bytes)), mayRefuse(response) {
+            countAnswer(adding: -bytes)
             return false
         }
-        largeAnswer = (bytes, loop.now)
+        countedAnswer = (bytes, loop.now)
         return true
+    }
+
+    /// Changes the sum of all answers of this size class, and returns it. Small answers have their
+    /// own sum, so that they still work when large ones have used up the memory.
+    @discardableResult
+    private func countAnswer(adding bytes: Int) -> Int {
+        abs(bytes) > Connection.reservedBodyBytes
+            ? loop.counters.answers.add(bytes, ordering: .relaxed).newValue
+            : loop.counters.smallAnswers.add(bytes, ordering: .relaxed).newValue
+    }
+
+    private func memory(forAnswersOf bytes: Int) -> Int {
+        loop.configuration.answerMemoryBytes * (bytes > Connection.reservedBodyBytes ? 1 : 2)
     }
 
     /// See `HTTPExchange.reserveAnswer`. Called on any thread.
@@ -75,19 +88,20 @@ extension Connection {
     /// can keep the connection object for a long time.
     func answerEnded() {
         outbox = Outbox()
-        guard let largeAnswer else { return }
-        loop.counters.answers.subtract(largeAnswer.bytes, ordering: .relaxed)
-        self.largeAnswer = nil
+        if let answer = countedAnswer.take() { countAnswer(adding: -answer.bytes) }
     }
 
-    /// Whether the client has been reading a large answer for more than 5 seconds, and all answers
-    /// together now use more than half of the memory for answers.
+    /// Whether the client has been reading an answer for more than 5 seconds, and all answers of
+    /// this size class now use more than half of their memory.
     var blocksAnswerMemory: Bool {
-        guard let largeAnswer, loop.now > largeAnswer.since + Connection.patience else {
+        guard let (bytes, since) = countedAnswer, loop.now > since + Connection.patience else {
             return false
         }
-        return loop.counters.answers.load(ordering: .relaxed)
-            > loop.configuration.answerMemoryBytes / 2
+        let total =
+            bytes > Connection.reservedBodyBytes
+            ? loop.counters.answers.load(ordering: .relaxed)
+            : loop.counters.smallAnswers.load(ordering: .relaxed)
+        return total > memory(forAnswersOf: bytes) / 2
     }
 
     /// Whether the client has been sending a body for more than 5 seconds, and all bodies together
@@ -102,6 +116,8 @@ extension Connection {
     /// `reservedBodyBytes`, the limit is twice as high, so that small bodies are still accepted
     /// when large ones have reached the limit.
     private static let uncountedBytes = 1 << 10
+    /// Answers of up to this size are bounded only by the limit of connections.
+    private static let uncountedAnswerBytes = 16 << 10
     private static let patience: UInt64 = 5_000_000_000
 }
 

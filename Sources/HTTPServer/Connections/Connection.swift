@@ -88,8 +88,8 @@ final class Connection: @unchecked Sendable {
     /// Counts the size of the body for the limit `bodyMemoryBytes`. Nil for a small body.
     var bodyMemory: BodyMemory?
     /// The size of the answer that is being sent, and the time when the sending began. Nil if the
-    /// answer is not large.
-    var largeAnswer: (bytes: Int, since: UInt64)?
+    /// answer is too small to be counted.
+    var countedAnswer: (bytes: Int, since: UInt64)?
     /// What the answer that libmicrohttpd is sending grants.
     var grant: Grant?
     /// The bytes that our code is sending without libmicrohttpd.

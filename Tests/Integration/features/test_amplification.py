@@ -441,6 +441,27 @@ def test_a_page_of_earlier_children_does_not_need_all_their_names(node):
     assert node.process.peak_memory_bytes() - before < 90 * MIB
 
 
+def unread(node, request):
+    """A connection whose system takes only the beginning of the answer."""
+    slow = socket.socket()
+    slow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1_024)
+    slow.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 256)
+    slow.connect(("127.0.0.1", node.seat.http))
+    slow.sendall(request.encode())
+    return slow
+
+
+def test_unread_answers_below_128_kib_have_a_limit_too(make_ensemble):
+    node = make_ensemble(("aviary",), settings={"http.memory.max": "32MiB"})[1]
+    node.http.put(znode("/a"), b"x" * 128_000).expect(201)
+    with contextlib.ExitStack() as stack:
+        request = message("GET", znode("/a"))
+        statuses = {stack.enter_context(unread(node, request)).recv(12) for _ in range(400)}
+        assert statuses == {b"HTTP/1.1 200", b"HTTP/1.1 503"}
+        node.http.get(znode("/")).expect(200)
+        eventually(lambda: node.http.get(znode("/a")).status == 200, "slow readers are disconnected")
+
+
 def test_a_short_answer_that_is_not_read_keeps_no_large_buffer(node):
     def reads(path, headers=""):
         operations = [{"op": "get", "path": path}] * 2_900
@@ -451,10 +472,5 @@ def test_a_short_answer_that_is_not_read_keeps_no_large_buffer(node):
         for _ in range(150):
             # This answer fills a buffer, which the next one gets.
             assert status(send(node, reads("/" + "b" * 440, "Accept-Encoding: gzip\r\n"))) == 200
-            slow = stack.enter_context(socket.socket())
-            slow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1_024)
-            slow.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 256)
-            slow.connect(("127.0.0.1", node.seat.http))
-            slow.sendall(reads("/a").encode())
-            assert slow.recv(12) == b"HTTP/1.1 200"
+            assert stack.enter_context(unread(node, reads("/a"))).recv(12) == b"HTTP/1.1 200"
         assert node.process.peak_memory_bytes() - before < 100 * MIB
