@@ -108,6 +108,16 @@ struct EventReader: Sendable {
         }
     }
 
+    /// Nil if the event's znode was deleted. A later znode with the same path must not hide it.
+    private func presentACL(of event: Event) -> [ACL]? {
+        gateway.node.served.read { tree in
+            guard let znode = tree.find(event.path),
+                tree.stat(of: znode).czxid == event.znode.stat.czxid
+            else { return nil }
+            return tree.acl(of: znode)
+        }
+    }
+
     /// - Returns: Nil if the read is too slow for `isQuick`.
     private func batch(
         _ transactions: [HistoricTransaction], _ through: Zxid, _ cursor: EventCursor,
@@ -130,7 +140,7 @@ struct EventReader: Sendable {
             transaction.forEachEvent(from: start, &progress, where: filter.mayMatch) { event in
                 examinedBytes += event.path.bytes.count
                 guard !isTooSlow, filter.matches(event) else { return !isTooSlow }
-                let acls = [event.znode.acl, gateway.node.served.read { $0.acl(of: event.path) }]
+                let acls = [event.znode.acl, presentACL(of: event)]
                 examinedBytes += acls.reduce(0) { $0 + Gateway.work(toCheck: $1 ?? []) }
                 if isTooSlow { return false }
                 // The ACL that the znode had at the time of the event must allow reading. If the
