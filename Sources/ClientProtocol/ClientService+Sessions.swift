@@ -51,8 +51,10 @@ extension ClientService {
         (connection.session, connection.timeoutMs) = (session, handshake.timeoutMs)
         if mode == .readOnly {
             // Only this node knows a read-only session. A session of the ensemble is not served,
-            // because its client would not learn that it expires.
-            let isOwn = session.rawValue >> 56 & 0xFF == replica.peer.state.id && !exists(session)
+            // because its client would not learn that it expires, or has expired.
+            let id = session.rawValue
+            if isNew { readOnlySessions = min(readOnlySessions?.lowerBound ?? id, id)...id }
+            let isOwn = readOnlySessions?.contains(id) == true && !exists(session)
             return isOwn ? confirm(handshake, on: connection, now) : close(connection)
         }
         let cxid =

@@ -41,6 +41,8 @@ package final class ClientService {
     var random: any RandomNumberGenerator
 
     package private(set) var mode = Mode.unavailable
+    /// The ids that were given out since read-only mode began; nil if there are none.
+    var readOnlySessions: ClosedRange<Int64>?
     /// When the node lost its leader; nil if it has one, or has never had one.
     private var leaderLostAt: Milliseconds?
 
@@ -232,7 +234,9 @@ package final class ClientService {
         {
             new = .readOnly
         }
-        if exchange(&mode, with: new) != new { closeSessions() }
+        if exchange(&mode, with: new) == new { return }
+        readOnlySessions = nil
+        closeSessions()
     }
 
     /// Must be called when the served state was replaced. No watch fires for the differences.

@@ -246,15 +246,18 @@ def test_empty_containers_and_expired_znodes_are_deleted(make_served):
 def test_without_a_quorum_only_clients_that_accept_old_data_read(make_served):
     nodes = make_served(settings={"readonlymode.enabled": "true"})
     earlier = nodes[1].connect()
+    ended = nodes[1].connect()
+    ended.call(CLOSE_SESSION)
     earlier.create("/kept", b"old")
     for number in 2, 3:
         nodes[number].kill()
     earlier.wait_closed()
     eventually(lambda: nodes[1].four_letter_word("isro") == "ro", "it is read-only")
-    for refused in {}, {"read_only": True, "resume": earlier.credentials}:
+    resumed = [{"read_only": True, "resume": old.credentials} for old in (earlier, ended)]
+    for refused in {}, *resumed:
         with pytest.raises(Closed):
             nodes[1].connect(**refused)
-    client = nodes[1].connect(read_only=True)
+    client = nodes[1].connect(read_only=True, resume=nodes[1].connect(read_only=True).credentials)
     assert client.is_read_only and client.ok(GET_DATA, "/kept", False)[0] == b"old"
     assert client.call(DELETE, "/kept", -1).error == client.call(SYNC, "/").error == -119
     nodes[2].start()
