@@ -217,16 +217,16 @@ struct Contention: Sendable {
         return (holders, contenders[holders.endIndex...])
     }
 
-    /// A hash (FNV-1a) of the contenders' values. The entity tag contains this hash, so the tag
-    /// changes when a value changes.
+    /// A hash of the contenders' values. The entity tag contains this hash, so the tag changes when
+    /// a value changes. With a weaker hash, a contender could choose a value that hides a change.
     var valuesHash: UInt64 {
-        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
+        var hash = SHA256()
         for contender in contenders {
             let data = contender.data ?? []
-            for byte in data { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3 }
-            hash = (hash ^ UInt64(data.count)) &* 0x100_0000_01B3
+            hash.update(withUnsafeBytes(of: UInt32(data.count).bigEndian) { Array($0) })
+            hash.update(data)
         }
-        return hash
+        return hash.finish().bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
 }
 
