@@ -27,7 +27,8 @@ package final class TLSSession {
     /// How many bytes the other side may send in the handshake, and afterwards without any content.
     /// GnuTLS itself would collect 16 MiB for one message.
     private static let mostHandshakeBytes = 32 << 10
-    private static let mostBytesWithoutContent = 128 << 10
+    /// Enough for the head of an HTTP request and two records. No budget counts this memory.
+    private static let mostBytesWithoutContent = 52 << 10
 
     let session: gnutls_session_t
     /// Reads received bytes. Returns their number, or -1 with `errno`.

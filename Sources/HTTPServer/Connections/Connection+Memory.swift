@@ -9,7 +9,7 @@ extension Connection {
         guard total > Connection.uncountedBytes else { return true }
         let memory = bodyMemory ?? BodyMemory(counters: loop.counters)
         bodyMemory = memory
-        let isSmall = total <= Connection.reservedBodyBytes
+        let isSmall = total <= Connection.largestSmallBytes
         return memory.grow(to: total) <= loop.configuration.bodyMemoryBytes * (isSmall ? 2 : 1)
     }
 
@@ -38,18 +38,18 @@ extension Connection {
     /// own sum, so that they still work when large ones have used up the memory.
     @discardableResult
     private func countAnswer(adding bytes: Int) -> Int {
-        abs(bytes) > Connection.reservedBodyBytes
+        abs(bytes) > Connection.largestSmallBytes
             ? loop.counters.answers.add(bytes, ordering: .relaxed).newValue
             : loop.counters.smallAnswers.add(bytes, ordering: .relaxed).newValue
     }
 
     private func memory(forAnswersOf bytes: Int) -> Int {
-        loop.configuration.answerMemoryBytes * (bytes > Connection.reservedBodyBytes ? 1 : 2)
+        loop.configuration.answerMemoryBytes * (bytes > Connection.largestSmallBytes ? 1 : 2)
     }
 
     /// See `HTTPExchange.reserveAnswer`. Called on any thread.
     func reserveAnswer(bytes: Int) -> AnswerReservation? {
-        guard bytes > Connection.reservedBodyBytes else { return .nothing }
+        guard bytes > Connection.largestSmallBytes else { return .nothing }
         let counters = loop.counters
         let others = counters.reservedAnswers.add(bytes, ordering: .relaxed).oldValue
         let reserved = ReservedAnswer(bytes: bytes, counters: counters)
@@ -72,7 +72,7 @@ extension Connection {
     /// Returns the answer to request `number`, or a refusal if there is no memory for it. Called on
     /// any thread. While the loop is busy, other threads could otherwise make answers without limit.
     func queueable(_ response: HTTPResponse, to number: UInt64) -> HTTPResponse {
-        guard response.body.count > Connection.reservedBodyBytes else { return response }
+        guard response.body.count > Connection.largestSmallBytes else { return response }
         let counters = loop.counters
         var response = response
         response.queued = QueuedAnswer(bytes: response.body.count, counters: counters)
@@ -98,7 +98,7 @@ extension Connection {
             return false
         }
         let total =
-            bytes > Connection.reservedBodyBytes
+            bytes > Connection.largestSmallBytes
             ? loop.counters.answers.load(ordering: .relaxed)
             : loop.counters.smallAnswers.load(ordering: .relaxed)
         return total > memory(forAnswersOf: bytes) / 2
@@ -113,7 +113,7 @@ extension Connection {
     }
 
     /// Bodies of up to this size do not count for the limit `bodyMemoryBytes`. For bodies of up to
-    /// `reservedBodyBytes`, the limit is twice as high, so that small bodies are still accepted
+    /// `largestSmallBytes`, the limit is twice as high, so that small bodies are still accepted
     /// when large ones have reached the limit.
     private static let uncountedBytes = 1 << 10
     /// Answers of up to this size are bounded only by the limit of connections.

@@ -310,7 +310,8 @@ extension Connection {
             if let length, length > limit {
                 return reject(head, with: refuse(.bodyTooLarge, head: head))
             }
-            body.reserveCapacity(min(length ?? 0, Connection.reservedBodyBytes))
+            // No budget counts this memory, so more is allocated only when the bytes arrive.
+            body.reserveCapacity(min(length ?? 0, 4 << 10))
             stage = .receiving(head, limit: limit)
         case .receive(let receiver, let limit):
             if let length, length > limit {
@@ -325,9 +326,8 @@ extension Connection {
         return true
     }
 
-    /// How much memory is reserved for a body in advance. More is allocated only when the bytes
-    /// arrive, because `Content-Length` can be wrong.
-    static let reservedBodyBytes = 128 * 1024
+    /// Larger bodies and answers are *large*. They must leave memory for the others.
+    static let largestSmallBytes = 128 * 1024
     /// The largest `ConnectionHandle.trailerBytes`.
     private static let trailerLimit = 1024
 

@@ -474,3 +474,15 @@ def test_a_short_answer_that_is_not_read_keeps_no_large_buffer(node):
             assert status(send(node, reads("/" + "b" * 440, "Accept-Encoding: gzip\r\n"))) == 200
             assert stack.enter_context(unread(node, reads("/a"))).recv(12) == b"HTTP/1.1 200"
         assert node.process.peak_memory_bytes() - before < 100 * MIB
+
+
+def test_a_body_that_is_only_announced_needs_little_memory(node):
+    body = json.dumps({"operations": [{"op": "get", "path": "/"}]}).ljust(128 << 10)
+    request = message("POST", "/v1/reads", body=body)
+    before = node.process.reset_peak_memory()
+    with contextlib.ExitStack() as stack:
+        for _ in range(800):
+            # This body fills a buffer, which the next one gets.
+            assert status(send(node, request)) == 200
+            stack.enter_context(send(node, request[: 1 - len(body)]))
+        assert node.process.peak_memory_bytes() - before < 70 * MIB
