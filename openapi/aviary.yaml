@@ -3193,7 +3193,8 @@ components:
       type: object
       required: [id, epoch, leader, zxid, healthy, failureTolerance, members, history, alarms, recovery]
       properties:
-        id: {type: [string, 'null'], description: The name of the ensemble.}
+        id: {type: [string, 'null'], description: 'The setting cluster.id, or else the name.'}
+        name: {type: [string, 'null'], description: The random name that the ensemble has in its data.}
         epoch: {type: integer, format: int64}
         leader: {type: [integer, 'null'], format: int64}
         zxid: {$ref: '#/components/schemas/Zxid'}

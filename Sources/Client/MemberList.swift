@@ -32,11 +32,15 @@ package struct MemberList: Sendable {
     /// The lines `server.N` and `version`.
     package var text: [UInt8] { Array((json["text"]?.string ?? "").utf8) }
 
-    /// The id of the ensemble, and the numbers of its members and of removed members that still run.
-    package func cluster() async throws(ClientFailure) -> (id: String?, numbersInUse: [PeerID]) {
+    /// The id and name of the ensemble, and the numbers of its members and of removed members that still run.
+    package func cluster() async throws(ClientFailure) -> (
+        id: String?, name: String?, numbersInUse: [PeerID]
+    ) {
         let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
         let members = json[all: "members"] + cluster[all: "members"]
-        return (cluster["id"]?.string, members.compactMap { $0["id"]?.integer })
+        return (
+            cluster["id"]?.string, cluster["name"]?.string, members.compactMap { $0["id"]?.integer }
+        )
     }
 
     subscript(id: PeerID) -> JSONValue? { json[all: "members"].first { $0["id"]?.integer == id } }

@@ -63,15 +63,24 @@ extension OpenedNode {
     ///
     /// - Parameters:
     ///   - settings: The node's settings.
-    ///   - ensemble: The `cluster.id` of the ensemble to join, or else its name; nil if unknown.
+    ///   - ensemble: The ensemble to join, as `GET /v1/cluster` names it.
     ///   - disk: The disk with the data directory.
     /// - Throws: `.locked` if a node uses the directory, `.layout` if the data must be kept.
     package static func prepareToJoin(
-        _ settings: NodeSettings, ensemble: String?, on disk: any Disk
+        _ settings: NodeSettings, ensemble: (id: String?, name: String?), on disk: any Disk
     ) throws(StorageError) {
+        if let own = settings.clusterName, let other = ensemble.id, other != ensemble.name,
+            own != other
+        {
+            throw .layout("the ensemble at this URL has the cluster.id \(other), not \(own)")
+        }
         let directory = try DataDirectory(settings.directory, on: disk)
         defer { directory.close() }
-        guard let node = directory.identity?.node else { return }
+        guard let node = directory.identity?.node else {
+            // One of the two disks may be missing.
+            if directory.isOurs { try checkMember(of: ensemble, settings, directory, on: disk) }
+            return
+        }
         let path = settings.directory.dataDirectory
         let hasRunAlone = try directory.voters() == [node]
         if hasRunAlone, try !disk.exists(path + "/" + FileNames.members) {
@@ -82,16 +91,29 @@ extension OpenedNode {
             try directory.orderNewStart()
         } else if node != settings.id {
             throw .layout("\(path) has the data of node \(node): use an empty folder")
-        } else if let ensemble, ensemble != settings.clusterName {
-            // This node would tell its own ensemble that the other's members have replaced it.
-            // Damaged data have no name, and a leader's state replaces them.
-            let tree = try? DataDirectory(settings.directory, on: disk, readOnly: true).newestTree()
-            let name = tree.flatMap { Lineage(in: $0) }?.name
-            guard name != ensemble, let own = settings.clusterName ?? name else { return }
+        } else {
+            try checkMember(of: ensemble, settings, directory, on: disk)
+        }
+    }
+
+    /// Checks that the data belong to an ensemble. Otherwise this node would tell its own ensemble
+    /// that the other's members have replaced it.
+    private static func checkMember(
+        of ensemble: (id: String?, name: String?), _ settings: NodeSettings,
+        _ directory: DataDirectory, on disk: any Disk
+    ) throws(StorageError) {
+        // Damaged data have no name, and a leader's state replaces them.
+        let tree = try? DataDirectory(settings.directory, on: disk, readOnly: true).newestTree()
+        let clusterName = ensemble.id == ensemble.name ? nil : ensemble.id
+        let pairs = [
+            (try directory.clusterName(), clusterName),
+            (tree.flatMap { Lineage(in: $0) }?.name, ensemble.name),
+        ]
+        for case (let own?, let other?) in pairs where own != other {
             throw .layout(
                 """
-                \(path) has data of the ensemble \(own), not of \(ensemble): check the URL and \
-                cluster.id, or use an empty folder
+                \(settings.directory.dataDirectory) has data of the ensemble \(own), not of \
+                \(other): correct the URL, or use an empty folder
                 """)
         }
     }

@@ -75,7 +75,7 @@ struct Join: AsyncParsableCommand {
             throw Refusal(problem)
         }
         try OpenedNode.prepareToJoin(
-            NodeSettings(configuration), ensemble: cluster.id, on: PosixDisk())
+            NodeSettings(configuration), ensemble: (cluster.id, cluster.name), on: PosixDisk())
         let members: MemberList
         do {
             members = try await known.add(id, at: address)

@@ -5,8 +5,10 @@ import Zab
 
 /// What this node knows about the ensemble at one moment.
 struct ClusterView: Equatable, Sendable {
-    /// The name of the ensemble; nil while it has none.
+    /// `cluster.id`, or else `name`.
     var id: String?
+    /// The name of the ensemble in its data; nil while it has none.
+    var name: String?
     var epoch: Epoch
     var leader: PeerID?
     var zxid: Zxid
@@ -47,6 +49,7 @@ struct ClusterView: Equatable, Sendable {
         let leaderZxid = members.first { $0.id == leader }?.zxid ?? (isHealthy ? zxid : nil)
         return JSONWriter.object(reserving: 512 + 384 * members.count) { json in
             json.member("id", id)
+            json.member("name", name)
             json.member("epoch", epoch)
             json.member("leader", leader)
             json.member("zxid", zxid)

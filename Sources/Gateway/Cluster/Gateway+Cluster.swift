@@ -114,8 +114,9 @@ extension Gateway {
             ? status.protocolStatus.leader ?? (status.role == .leading ? status.id : nil)
             : members.first { $0.role == "leader" && $0.phase == "broadcast" }?.id
         let alarms = Set(members.flatMap(\.alarms)).sorted()
+        let name = node.served.lineage?.name
         return ClusterView(
-            id: options.clusterID ?? node.served.lineage?.name, epoch: status.protocolStatus.epoch,
+            id: options.clusterID ?? name, name: name, epoch: status.protocolStatus.epoch,
             leader: leader, zxid: zxid, members: members, quorum: status.quorum,
             alarms: alarms, historyFloor: node.history.floor, recovery: recoveryView(),
             znodes: znodes, sessions: status.sessions)

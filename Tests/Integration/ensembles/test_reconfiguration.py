@@ -413,11 +413,22 @@ class TestRestarts:
         member.start().wait_ready().http.get(znode("/own")).expect(200)
 
     def test_a_member_does_not_join_another_ensemble_with_its_data(self, three, make_ensemble):
-        other = make_ensemble(settings=CHANGEABLE)
+        other = make_ensemble(settings=CHANGEABLE | {"cluster.id": "other"}).wait_sessions()
         member = join(newcomer(three, 4), three[1])
         member.stop()
-        assert "has data of the ensemble" in aviary.run(*join_arguments(member, other[1])).stderr
+        for key in [], ["--cluster-id", "other"]:
+            refusal = aviary.run(*join_arguments(member, other[1]), *key).stderr
+            assert "has data of the ensemble" in refusal
         assert roles(other[1]).keys() == {1, 2, 3}
+        assert voters(join(member, three[1])) == {1, 2, 3, 4}
+
+    def test_a_member_may_join_without_the_cluster_id_but_not_with_another(self, make_ensemble):
+        three = make_ensemble(settings=CHANGEABLE | {"cluster.id": "one"}).wait_sessions()
+        member = newcomer(three, 4)
+        refusal = aviary.run(*join_arguments(member, three[1]), "--cluster-id", "two").stderr
+        assert "has the cluster.id one" in refusal
+        join(member, three[1])
+        member.stop()
         assert voters(join(member, three[1])) == {1, 2, 3, 4}
 
     def test_a_joined_node_follows_a_new_ensemble_after_the_flag(self, three):
