@@ -139,14 +139,16 @@ extension OpenedNode {
             logger.info("the members have changed: of the lines server.N, only the own one is used")
         }
         let isAlone = ensemble.voters == [settings.id]
-        // An observer, or one of two voters, may continue alone. But not because its `aviary.members` is lost.
+        // One of two voters may continue alone, and so may an observer that has a line as the only
+        // voter. But not because its `aviary.members` is lost.
         let changed = Membership(in: tree).flatMap { $0.version.beginsEpoch ? nil : $0 }
         let hasLostMembers = settings.membership.servers.isEmpty && changed != nil
         if isAlone, hasConfiguredVoters, state.lastLogged > .zero,
             let voters = try directory.voters(),
             hasLostMembers
                 ? voters.union(changed?.voters ?? []) != [settings.id]
-                : voters.contains(settings.id) && voters.count > 2
+                : voters.contains(settings.id)
+                    ? voters.count > 2 : voters.count > 1 && settings.membership.servers.isEmpty
         {
             // As the only voter, this node would elect itself, although it may lack acknowledged
             // writes. Its epoch would then be higher than the epochs of the other members. So it
@@ -158,13 +160,13 @@ extension OpenedNode {
                 """)
         }
         if isAlone, settings.membership.servers.isEmpty, !directory.isOurs, !isRestored,
-            state.lastLogged > floor, state.lastLogged.epoch > 0
+            state.lastLogged.epoch > 0, try directory.hasLogs()
         {
-            // ZooKeeper does not save its voters. But a standalone server writes only in epoch 0.
+            // ZooKeeper does not save its voters. But only an ensemble begins an epoch above 0.
             throw .layout(
                 """
-                the data belong to a ZooKeeper ensemble, but the configuration has no lines \
-                server.N: add them, or use aviary data restore
+                the data come from a ZooKeeper ensemble, but the configuration has no lines \
+                server.N: add them, even if only one server is left, or use aviary data restore
                 """)
         }
         let isPromoted = try wasObserver(settings, directory) && hasConfiguredVoters
@@ -229,8 +231,8 @@ extension OpenedNode {
             }
             let servers = (memberships?.committed ?? settings.membership).servers
             if isAlone, servers.count > 1 { try directory.noteObservers() }
+            try directory.removeInitializeMarker()
         }
-        try directory.removeInitializeMarker()
         logger.info(
             "state at \(tree.lastApplied), log to \(state.lastLogged), \(tree.nodeCount) znodes")
         return OpenedNode(

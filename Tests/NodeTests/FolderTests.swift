@@ -171,12 +171,7 @@ import ZnodeTree
         let truth = try Self.separated()
         let disk = truth.disk
         _ = try Self.open(disk)
-        try disk.makeDirectory("copy/version-2")
-        for name in try disk.names(in: Self.data) {
-            // Folders have no content.
-            guard let bytes = try? disk.content(of: Self.data + "/" + name) else { continue }
-            try disk.replaceContent(of: "copy/version-2/" + name, with: bytes)
-        }
+        try Self.copyDataFolder(on: disk)
         disk.restart()
         _ = try Self.open(disk)
         disk.restart()
@@ -185,6 +180,26 @@ import ZnodeTree
         disk.restart()
         let own = try Self.open(disk).peer.state
         #expect(own.integrity == .trusted && own.history.lastLogged >= truth.acknowledged)
+    }
+
+    @Test func `a copy of dataDir from before the logs were moved is outdated`() throws {
+        let disk = try Self.separated().disk
+        try Self.copyDataFolder(on: disk)
+        _ = try Self.open(disk)
+        disk.restart()
+        let outdated = try Self.open(disk, data: "copy").peer.state
+        disk.restart()
+        let own = try Self.open(disk).peer.state
+        #expect(outdated.integrity == Self.lost && own.integrity == .trusted)
+    }
+
+    private static func copyDataFolder(on disk: MemoryDisk) throws {
+        try disk.makeDirectory("copy/version-2")
+        for name in try disk.names(in: data) {
+            // Folders have no content.
+            guard let bytes = try? disk.content(of: data + "/" + name) else { continue }
+            try disk.replaceContent(of: "copy/version-2/" + name, with: bytes)
+        }
     }
 
     @Test func `a held node does not change the voters of another ensemble's data`() throws {

@@ -124,8 +124,11 @@ import ZnodeTree
     @Test func `an observer that continues alone keeps its data, also with new members`() throws {
         try allowInitialVote()
         try start(voters: [2, 3], creating: Self.own + ["/client"])
+        // Without any line, it is probably a mistake.
+        #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
+        let own = try Membership(servers: [Server(id: 1, parsing: "a:2888:3888")])
         for voters: Set<PeerID> in [[1], [1, 4], [1, 4, 5]] {
-            let state = try open(voters: voters).peer.state
+            let state = try open(voters: voters, membership: own).peer.state
             #expect(state.integrity == .trusted)
             #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 4))
         }

@@ -102,7 +102,12 @@ extension Disk {
         let found = try content(of: logPath + "/" + FileNames.counter).map { bytes in
             ChecksummedText(bytes)?["counter"].flatMap { UInt64($0) } ?? lowest
         }
-        return (lowest, found ?? 0, try limit("highest") ?? .max)
+        // The file is written before the first counter. Earlier versions wrote no `highest`.
+        guard try exists(snapshotPath + "/" + FileNames.logFolder) else {
+            return (0, found ?? 0, 0)
+        }
+        let (highest, required) = (try limit("highest"), try limit("counter"))
+        return (lowest, found ?? 0, highest ?? required.map { $0 &+ 1 } ?? .max)
     }
 
     /// The identity in a folder; nil if it is damaged or missing.
@@ -111,8 +116,8 @@ extension Disk {
     }
 
     /// Checks that the two folders do not belong to different nodes. A start would otherwise
-    /// replace the other node's data. A new identity keeps the history's id, so the folders of one
-    /// node always have the same.
+    /// replace the other node's data. A new identity keeps the history's id if it finds one in
+    /// either folder.
     ///
     /// - Throws: `.layout`, `.disk`.
     func checkSameOwner(_ snapshotPath: String, _ logPath: String) throws(StorageError) {
@@ -121,8 +126,8 @@ extension Disk {
         else { return }
         throw .layout(
             """
-            \(snapshotPath) and \(logPath) belong to different nodes: mount the right disks, or \
-            remove the folder that is no longer needed
+            \(snapshotPath) and \(logPath) were not used together: mount the right disks. If \
+            they are right, move the second folder away
             """)
     }
 }

@@ -83,7 +83,7 @@ extension Disk {
         }
         // The sidecars are moved after their logs, because a log without one counts as ZooKeeper's.
         try aside.finish()
-        for name in sidecars + [FileNames.identity] { try aside.move(name) }
+        for name in sidecars + [FileNames.counter, FileNames.identity] { try aside.move(name) }
         try aside.finish()
     }
 }

@@ -120,7 +120,8 @@ package final class DataDirectory: Sendable {
                     """
                     the logs of \(snapshotPath) are in \(missing), but dataLogDir is not set: set \
                     it again, or move the files log.*, aviary.log.* and \(FileNames.begun) to \
-                    this folder and delete \(FileNames.logFolder) in it
+                    this folder, remove the old one, and delete \(FileNames.logFolder) in this one. \
+                    If the logs are lost, do not delete it: set dataLogDir to an empty folder
                     """)
             }
             try disk.checkSameOwner(snapshotPath, logPath)
@@ -203,6 +204,11 @@ package final class DataDirectory: Sendable {
     package func setClusterName(_ name: String) throws(StorageError) {
         try disk.write(values: ["name": name], as: FileNames.cluster, in: snapshotPath)
     }
+
+    /// Whether there is a log file.
+    ///
+    /// - Throws: `.disk`.
+    package func hasLogs() throws(StorageError) -> Bool { try !disk.logs(in: logPath).isEmpty }
 
     /// The voters at the last start; nil if they are not known. If this member was the only voter,
     /// none of its data came from other members.
