@@ -60,11 +60,11 @@ extension OpenedNode {
             throw .layout(
                 "myid says \(stored), but the node is configured as \(settings.id)")
         }
-        if let identity = directory.identity, identity.node != settings.id {
+        if let owner = directory.owner, owner != settings.id {
             throw .layout(
                 """
-                the data belong to node \(identity.node), and this is node \(settings.id): correct \
-                myid, or empty the data directory to join as a new member
+                the data belong to node \(owner), and this is node \(settings.id): correct \
+                myid, or empty dataDir and dataLogDir to join as a new member
                 """)
         }
         var options = DataTree.Options()

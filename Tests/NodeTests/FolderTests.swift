@@ -14,13 +14,14 @@ import ZnodeTree
     private static let lost = Integrity.mayHaveLost(bound: nil)
 
     private static func open(
-        _ disk: MemoryDisk, data: String = "data", logs: String? = "logs", isAlone: Bool = false,
+        _ disk: MemoryDisk, id: PeerID = 1, data: String = "data", logs: String? = "logs",
+        isAlone: Bool = false,
         name: String? = nil
     ) throws(StorageError) -> OpenedNode {
         var directory = DataDirectory.Configuration(dataDirectory: data, logDirectory: logs)
         directory.preallocationBytes = 0
         var settings = NodeSettings(
-            id: 1, ensemble: Ensemble(quorum: .majority(voters: isAlone ? [1] : [1, 2, 3])),
+            id: id, ensemble: Ensemble(quorum: .majority(voters: isAlone ? [1] : [1, 2, 3])),
             directory: directory)
         settings.clusterName = name
         return try OpenedNode.open(
@@ -191,6 +192,20 @@ import ZnodeTree
         disk.restart()
         let own = try Self.open(disk).peer.state
         #expect(outdated.integrity == Self.lost && own.integrity == .trusted)
+    }
+
+    @Test func `a node does not start with its log folder as dataDir`() throws {
+        let disk = try Self.separated().disk
+        _ = try Self.open(disk)
+        disk.restart()
+        #expect(throws: StorageError.self) { _ = try Self.open(disk, data: "logs", logs: nil) }
+    }
+
+    @Test func `an empty node does not take over the logs of a node with another number`() throws {
+        let disk = try Self.separated().disk
+        _ = try Self.open(disk)
+        disk.restart()
+        #expect(throws: StorageError.self) { _ = try Self.open(disk, id: 2, data: "new") }
     }
 
     private static func copyDataFolder(on disk: MemoryDisk) throws {

@@ -35,6 +35,8 @@ package final class DataDirectory: Sendable {
     /// The id of the history, from the identity in either folder; nil if both are damaged or
     /// missing.
     package let historyID: UInt64?
+    /// The node that the data belong to, from the identity in either folder.
+    package let owner: PeerID?
     /// Whether no server has used the directory yet. An administrator may have copied a snapshot
     /// into it.
     package let isFresh: Bool
@@ -124,6 +126,7 @@ package final class DataDirectory: Sendable {
                     If the logs are lost, do not delete it: set dataLogDir to an empty folder
                     """)
             }
+            try disk.checkIsNoLogFolder(snapshotPath)
             try disk.checkSameOwner(snapshotPath, logPath)
             try disk.finishInstall(snapshotPath, logPath)
             try disk.finishRebuild(snapshotPath, folders)
@@ -153,7 +156,8 @@ package final class DataDirectory: Sendable {
         }
         isOurs = saved != nil || savedWithLogs != nil
         identity = isComplete ? known : nil
-        historyID = (known ?? savedWithLogs.flatMap { StorageIdentity($0) })?.history
+        let either = known ?? savedWithLogs.flatMap { StorageIdentity($0) }
+        (historyID, owner) = (either?.history, either?.node)
         var names: [String] = []
         for folder in folders { names += try disk.names(in: folder) }
         let isUsed = DataDirectory.isUsed(names)
@@ -351,6 +355,16 @@ extension Disk {
                 \(FileNames.begun) belong in dataLogDir; move all other files to \(snapshots)
                 """)
         }
+    }
+
+    /// Checks that the folder of the snapshots is not a separate folder of logs. A start would find
+    /// no snapshot there, and set the logs aside.
+    fileprivate func checkIsNoLogFolder(_ folder: String) throws(StorageError) {
+        let names = try names(in: folder)
+        guard names.contains(FileNames.counter), !names.contains(FileNames.currentEpoch),
+            !names.contains(where: FileNames.isSnapshot)
+        else { return }
+        throw .layout("\(folder) is the folder of a dataLogDir: correct dataDir")
     }
 
     /// The separate folder that the logs had at the last start. Nil if the logs had no separate
