@@ -386,6 +386,12 @@ def test_the_older_snapshot_makes_room_for_writes(make_ensemble):
                 f"{left} snapshots are left",
                 20,
             )
+            # Until then, the purge may go on, and make room after the next filling.
+            eventually(
+                lambda left=left: member.process.output().count("has room again") >= 3 - left,
+                "the purge has ended",
+                20,
+            )
             eventually(lambda: "no-space" not in alarms(member), "the alarm ends", 20)
 
 
