@@ -1,3 +1,4 @@
+import Glibc
 import HTTPServer
 import Testing
 
@@ -38,10 +39,32 @@ import Testing
             #expect(try client.response()?.status == 200)
             try eventually {
                 do { try client.send("G") } catch { return true }
+                // With TLS, faster bytes would reach the limit of the next test first.
+                usleep(20_000)
                 return server.statistics.refused == 1
             }
             try eventually { server.statistics.connections == 0 }
             #expect(server.statistics.refused == 1)
+        }
+    }
+
+    @Test(.enabled(if: usesTLS), arguments: [(1_000, true), (3_000, false)])
+    func `with TLS only, a request line may use 52 KiB of records`(
+        records: Int, isServed: Bool
+    ) throws {
+        try withServer { server, _ in
+            let client = try Client(port: server.port)
+            try client.send(SlowClientTests.get)
+            #expect(try client.response()?.status == 200)
+            do {
+                try client.send("GET /?")
+                // A record with one byte has 23 bytes.
+                for _ in 0..<records { try client.send("a") }
+                try client.send(" HTTP/1.1\r\nHost: x\r\n\r\n")
+            } catch ClientError.system {
+                #expect(!isServed)
+            }
+            #expect(try (client.response() != nil) == isServed)
         }
     }
 
