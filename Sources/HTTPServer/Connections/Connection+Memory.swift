@@ -25,26 +25,23 @@ extension Connection {
     func hasRoom(for response: HTTPResponse) -> Bool {
         let bytes = response.body.count
         guard bytes > Connection.uncountedAnswerBytes else { return true }
-        let total = countAnswer(adding: bytes)
-        if total > max(bytes, memory(forAnswersOf: bytes)), mayRefuse(response) {
-            countAnswer(adding: -bytes)
+        let (total, limit) = answers(like: bytes, adding: bytes)
+        if total > max(bytes, limit), mayRefuse(response) {
+            answers(like: bytes, adding: -bytes)
             return false
         }
         countedAnswer = (bytes, loop.now)
         return true
     }
 
-    /// Changes the sum of all answers of this size class, and returns it. Small answers have their
-    /// own sum, so that they still work when large ones have used up the memory.
+    /// Changes the sum of all answers of the same size class as an answer of `bytes`. Small answers
+    /// have their own sum and limit, so that they still work when large ones have used up the memory.
     @discardableResult
-    private func countAnswer(adding bytes: Int) -> Int {
-        abs(bytes) > Connection.largestSmallBytes
-            ? loop.counters.answers.add(bytes, ordering: .relaxed).newValue
-            : loop.counters.smallAnswers.add(bytes, ordering: .relaxed).newValue
-    }
-
-    private func memory(forAnswersOf bytes: Int) -> Int {
-        loop.configuration.answerMemoryBytes * (bytes > Connection.largestSmallBytes ? 1 : 2)
+    private func answers(like bytes: Int, adding change: Int = 0) -> (total: Int, limit: Int) {
+        let limit = loop.configuration.answerMemoryBytes
+        return bytes > Connection.largestSmallBytes
+            ? (loop.counters.answers.add(change, ordering: .relaxed).newValue, limit)
+            : (loop.counters.smallAnswers.add(change, ordering: .relaxed).newValue, 2 * limit)
     }
 
     /// See `HTTPExchange.reserveAnswer`. Called on any thread.
@@ -88,7 +85,7 @@ extension Connection {
     /// can keep the connection object for a long time.
     func answerEnded() {
         outbox = Outbox()
-        if let answer = countedAnswer.take() { countAnswer(adding: -answer.bytes) }
+        if let (bytes, _) = countedAnswer.take() { answers(like: bytes, adding: -bytes) }
     }
 
     /// Whether the client has been reading an answer for more than 5 seconds, and all answers of
@@ -97,11 +94,8 @@ extension Connection {
         guard let (bytes, since) = countedAnswer, loop.now > since + Connection.patience else {
             return false
         }
-        let total =
-            bytes > Connection.largestSmallBytes
-            ? loop.counters.answers.load(ordering: .relaxed)
-            : loop.counters.smallAnswers.load(ordering: .relaxed)
-        return total > memory(forAnswersOf: bytes) / 2
+        let (total, limit) = answers(like: bytes)
+        return total > limit / 2
     }
 
     /// Whether the client has been sending a body for more than 5 seconds, and all bodies together
