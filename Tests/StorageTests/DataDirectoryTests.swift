@@ -15,6 +15,17 @@ import Testing
         #expect(found.state.loss == nil)
     }
 
+    @Test func `no log file is begun in a folder that was replaced`() throws {
+        let member = Member()
+        let first = try member.recover()
+        var log = first.log()
+        try log.write(records(1, 1...3))
+        try log.roll()
+        try member.disk.remove(Member.folder + "/aviary.lock")
+        #expect(throws: StorageError.self) { try log.write(records(1, 4...4)) }
+        #expect(try !member.names().contains("log.100000004"))
+    }
+
     @Test func `a folder that is emptied while it is open is noticed, and is fresh afterwards`()
         throws
     {
@@ -154,11 +165,15 @@ import Testing
         // The old configuration still works, and so do logs that are moved to the snapshots.
         #expect(try member.recover().zxids == zxids(1, 1...3))
         member.disk.restart()
-        for name in try member.disk.names(in: "logs/version-2") where name.contains("log.") {
+        let logs = try member.disk.names(in: "logs/version-2").filter { $0.contains("log.") }
+        for name in logs + ["aviary.begun", "aviary.counter"] {
+            #expect(throws: StorageError.self) { try forgetful.open() }
             try member.disk.rename("logs/version-2/" + name, to: Member.folder + "/" + name)
         }
-        try member.disk.remove(Member.folder + "/aviary.logdir")
-        #expect(try forgetful.recover().zxids == zxids(1, 1...3))
+        _ = try DataSource("data", on: member.disk)
+        let moved = try forgetful.recover()
+        #expect(moved.zxids == zxids(1, 1...3) && moved.state.loss == nil)
+        #expect(try Set(member.names()).isDisjoint(with: ["aviary.logdir", "aviary.counter"]))
     }
 
     @Test func `a log that is gone with its sidecar is an unknown loss, whatever a snapshot has`()

@@ -105,8 +105,7 @@ extension DataDirectory {
     /// - Returns: The log. Nothing else may write to its files.
     package func openLog(after state: RecoveredState) -> TransactionLog {
         precondition(!isReadOnly, "a directory opened for reading is not written")
-        return TransactionLog(
-            on: disk, in: logPath, after: state, preallocationBytes: preallocationBytes)
+        return TransactionLog(in: self, after: state)
     }
 
     /// Removes the files `aviary.loss` and `aviary.empty`, which record a loss and a start without

@@ -117,15 +117,7 @@ package final class DataDirectory: Sendable {
         let disk = self.disk
         try disk.checkLayout(logs: logPath, snapshots: snapshotPath)
         if !readOnly {
-            if let missing = try disk.missingLogFolder(folders) {
-                throw .layout(
-                    """
-                    the logs of \(snapshotPath) are in \(missing), but dataLogDir is not set: set \
-                    it again, or move the files log.*, aviary.log.* and \(FileNames.begun) to \
-                    this folder, remove the old one, and delete \(FileNames.logFolder) in this one. \
-                    If the logs are lost, do not delete it: set dataLogDir to an empty folder
-                    """)
-            }
+            if folders.count == 1 { try disk.forgetLogFolder(of: snapshotPath) }
             try disk.checkIsNoLogFolder(snapshotPath)
             try disk.checkSameOwner(snapshotPath, logPath)
             try disk.finishInstall(snapshotPath, logPath)
@@ -151,8 +143,7 @@ package final class DataDirectory: Sendable {
             isComplete = try !disk.lacksMovedLogs(in: logPath, of: snapshotPath)
         }
         if isComplete, folders.count > 1 {
-            let counters = try disk.counters(snapshotPath, logPath)
-            isComplete = counters.lowest <= counters.found && counters.found <= counters.highest
+            isComplete = try disk.countersFit(snapshotPath, logPath)
         }
         isOurs = saved != nil || savedWithLogs != nil
         identity = isComplete ? known : nil
@@ -365,14 +356,6 @@ extension Disk {
             !names.contains(where: FileNames.isSnapshot)
         else { return }
         throw .layout("\(folder) is the folder of a dataLogDir: correct dataDir")
-    }
-
-    /// The separate folder that the logs had at the last start. Nil if the logs had no separate
-    /// folder, or if they still have one.
-    func missingLogFolder(_ folders: [String]) throws(StorageError) -> String? {
-        guard folders.count == 1 else { return nil }
-        return try content(of: folders[0] + "/" + FileNames.logFolder)
-            .map { ChecksummedText($0)?["folder"] ?? "another folder" }
     }
 
     fileprivate func myID(in directory: String) throws(StorageError) -> PeerID? {

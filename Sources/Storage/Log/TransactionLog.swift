@@ -21,15 +21,16 @@ package struct TransactionLog: ~Copyable, Sendable {
     /// The size of the current file, without preallocated space.
     package var bytesSinceRoll: Int { file?.position ?? 0 }
 
-    let disk: any Disk
+    /// The data directory, which stays locked as long as the log exists.
+    private let owner: DataDirectory
+    var disk: any Disk { owner.disk }
     /// The `version-2` folder of the logs.
-    let directory: String
+    var directory: String { owner.logPath }
     /// The zxid of the snapshot that the log files continue.
     var base: Zxid
     /// The log files have all transactions after this zxid, and these transactions belong to one
     /// history. So a leader can send them to learners.
     package private(set) var contiguousFrom: Zxid
-    private let preallocationBytes: Int
     private var committed: Zxid
     private var file: OpenLogFile?
     /// The buffer for a batch. It is used again for each batch.
@@ -47,19 +48,9 @@ package struct TransactionLog: ~Copyable, Sendable {
         var newName: Zxid?
     }
 
-    /// - Parameters:
-    ///   - disk: The disk of the log.
-    ///   - directory: The `version-2` folder. It must exist.
-    ///   - state: The result of `DataDirectory.recover`.
-    ///   - preallocationBytes: By how much a file is extended when it is full; 0 for no
-    ///     preallocation.
-    init(
-        on disk: any Disk, in directory: String, after state: RecoveredState,
-        preallocationBytes: Int
-    ) {
-        self.disk = disk
-        self.directory = directory
-        self.preallocationBytes = preallocationBytes
+    /// See `DataDirectory.openLog`.
+    init(in owner: DataDirectory, after state: RecoveredState) {
+        self.owner = owner
         base = state.snapshot?.name.zxid ?? .zero
         contiguousFrom = state.contiguousFrom
         committed = state.committed
@@ -178,6 +169,8 @@ package struct TransactionLog: ~Copyable, Sendable {
     /// Creates a log file and its sidecar. The sidecar's name is made durable before the log file
     /// is created, because a log without a sidecar counts as written by ZooKeeper.
     private mutating func create(_ name: Zxid) throws(StorageError) {
+        // An open file stays on its disk. A new one would go to whatever is mounted here now.
+        try owner.checkInPlace()
         let path = directory + "/" + FileNames.log(name)
         if try disk.exists(path) {
             // The existing file has no valid record: otherwise the log would already have the
@@ -215,7 +208,7 @@ package struct TransactionLog: ~Copyable, Sendable {
         }
         let end = file.position + batch.count
         let size = LogFormat.preallocatedSize(
-            from: file.position, to: end, size: file.size, block: preallocationBytes)
+            from: file.position, to: end, size: file.size, block: owner.preallocationBytes)
         if size > file.size {
             try file.handle.resize(to: size)
             file.size = size

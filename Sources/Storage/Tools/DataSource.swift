@@ -45,7 +45,8 @@ package struct DataSource: Sendable {
         let configuration = DataDirectory.Configuration(
             dataDirectory: path, logDirectory: logDirectory)
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
-        if let logs = try disk.missingLogFolder(directory.folders) {
+        if directory.folders.count == 1, let logs = try disk.missingLogFolder(of: directory.logPath)
+        {
             throw .refused(
                 "the logs of \(path) are in \(logs): add --data-log-dir, or name a snapshot file")
         }
