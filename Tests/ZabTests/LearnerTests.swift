@@ -44,6 +44,14 @@ import Testing
         #expect(follower.receive(.leaderInfo, zxid(5, 0), data: LeaderInfo.data).endsRole)
     }
 
+    @Test func `an observer does not ask a leader of an older epoch again at once`() {
+        var observer = PeerHarness(id: 4, accepted: 6, current: 6)
+        observer.joinQuorum(of: 3, epoch: 5)
+        observer.connect()
+        let effects = observer.receive(.leaderInfo, zxid(5, 0), data: LeaderInfo.data)
+        #expect(effects.contains(.disconnectFromLeader) && !effects.endsRole)
+    }
+
     @Test func `a ZooKeeper leader of an older epoch is not asked again at once`() {
         var follower = PeerHarness(accepted: 6, current: 3)
         #expect(follower.discover(epoch: 5).contains(.disconnectFromLeader))

@@ -14,6 +14,8 @@ extension Learner {
         // still follow this leader.
         guard epoch >= (observes ? state.currentEpoch : state.acceptedEpoch) else {
             let reason = "leader's epoch \(epoch) is older than \(state.acceptedEpoch)"
+            // No leader gives up its role for an observer.
+            if observes { return refuseLeader(reason, &state) }
             if isLedByAviary { throw RoleEnded(reason) }
             // If a voter has promised a higher epoch, an Aviary leader gives up its role, but a
             // ZooKeeper leader does not. The next election will find the same leader, so wait
