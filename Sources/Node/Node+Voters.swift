@@ -63,15 +63,13 @@ extension OpenedNode {
     ///
     /// - Parameters:
     ///   - settings: The node's settings.
-    ///   - ensemble: The ensemble to join, as `GET /v1/cluster` names it.
+    ///   - ensemble: The `cluster.id` of the ensemble to join, and the name in its data.
     ///   - disk: The disk with the data directory.
     /// - Throws: `.locked` if a node uses the directory, `.layout` if the data must be kept.
     package static func prepareToJoin(
         _ settings: NodeSettings, ensemble: (id: String?, name: String?), on disk: any Disk
     ) throws(StorageError) {
-        if let own = settings.clusterName, let other = ensemble.id, other != ensemble.name,
-            own != other
-        {
+        if let own = settings.clusterName, let other = ensemble.id, own != other {
             throw .layout("the ensemble at this URL has the cluster.id \(other), not \(own)")
         }
         let directory = try DataDirectory(settings.directory, on: disk)
@@ -103,10 +101,9 @@ extension OpenedNode {
         _ directory: DataDirectory, on disk: any Disk
     ) throws(StorageError) {
         // Damaged data have no name, and a leader's state replaces them.
-        let tree = try? DataDirectory(settings.directory, on: disk, readOnly: true).newestTree()
-        let clusterName = ensemble.id == ensemble.name ? nil : ensemble.id
+        let tree = try DataDirectory(settings.directory, on: disk, readOnly: true).undamagedTree()
         let pairs = [
-            (try directory.clusterName(), clusterName),
+            (try directory.clusterName(), ensemble.id),
             (tree.flatMap { Lineage(in: $0) }?.name, ensemble.name),
         ]
         for case (let own?, let other?) in pairs where own != other {
@@ -125,9 +122,8 @@ extension OpenedNode {
     ) throws(StorageError) -> Bool {
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
         guard try directory.knownLoss() == nil else { return false }
-        // If the data cannot be read, they count as used, so they are kept. `open` then reads them
-        // again, and reports the error.
-        guard let tree = try? directory.newestTree(), let root = tree.stat(of: ZnodePath.root),
+        // Damaged data count as used, so they are kept. `open` then reports the damage.
+        guard let tree = try directory.undamagedTree(), let root = tree.stat(of: ZnodePath.root),
             root.version == 0, root.aversion == 0
         else { return false }
         let own =
@@ -137,6 +133,20 @@ extension OpenedNode {
             ]
         let recordsOfKeys = Int(tree.stat(of: SystemPath.outcomes)?.numChildren ?? 0)
         return tree.nodeCount == own.count(where: { tree.find($0) != nil }) + recordsOfKeys
+    }
+}
+
+extension DataDirectory {
+    /// The newest state; nil if the data are damaged.
+    ///
+    /// - Throws: `.disk`.
+    fileprivate func undamagedTree() throws(StorageError) -> DataTree? {
+        do throws(StorageError) {
+            return try newestTree()
+        } catch {
+            if case .disk = error { throw error }
+            return nil
+        }
     }
 }
 

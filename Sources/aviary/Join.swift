@@ -74,8 +74,10 @@ struct Join: AsyncParsableCommand {
         if let problem = try Security(configuration).problemOfOwnCertificate {
             throw Refusal(problem)
         }
+        // Without a `cluster.id`, the answer has the name in its place.
+        let clusterID = cluster.id == cluster.name ? nil : cluster.id
         try OpenedNode.prepareToJoin(
-            NodeSettings(configuration), ensemble: (cluster.id, cluster.name), on: PosixDisk())
+            NodeSettings(configuration), ensemble: (clusterID, cluster.name), on: PosixDisk())
         let members: MemberList
         do {
             members = try await known.add(id, at: address)
