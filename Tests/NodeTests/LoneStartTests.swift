@@ -12,7 +12,8 @@ import ZnodeTree
     private let disk = MemoryDisk()
 
     private func open(
-        _ id: PeerID = 1, voters: Set<PeerID>, membership: Membership = Membership()
+        _ id: PeerID = 1, voters: Set<PeerID>, membership: Membership = Membership(),
+        clusterID: String? = nil
     ) throws(StorageError) -> OpenedNode {
         disk.restart()
         var directory = DataDirectory.Configuration(dataDirectory: "data")
@@ -20,6 +21,7 @@ import ZnodeTree
         var settings = NodeSettings(
             id: id, ensemble: Ensemble(quorum: .majority(voters: voters)), directory: directory)
         settings.membership = membership
+        settings.clusterName = clusterID
         return try OpenedNode.open(
             settings, on: disk, now: 0, logger: Logger(label: "") { _ in SwiftLogNoOpLogHandler() })
     }
@@ -118,6 +120,35 @@ import ZnodeTree
         try allowInitialVote()
         #expect(try open(voters: [1, 2]).peer.state.integrity == .trusted)
         #expect(try open(voters: [1, 2]).peer.state.integrity == .trusted, "and also later")
+    }
+
+    @Test func `a start that is held does not use up the file initialize`() throws {
+        try allowInitialVote()
+        try start(voters: [2], creating: Self.own + ["/client"])
+        _ = try open(voters: [2], clusterID: "prod")
+        try allowInitialVote()
+        #expect(try open(voters: [1, 2], clusterID: "prd").hold == .otherName)
+        #expect(try open(voters: [1, 2], clusterID: "prod").peer.state.integrity == .trusted)
+    }
+
+    @Test(arguments: [true, false])
+    func `data of a ZooKeeper ensemble need a line, also if the log ends at the snapshot`(
+        isQuiet: Bool
+    ) throws {
+        try allowInitialVote()
+        try start(voters: [1, 2, 3], creating: ["/client"])
+        disk.restart()
+        if isQuiet {
+            let directory = try DataDirectory(.init(dataDirectory: "data"), on: disk)
+            try directory.snapshots.write(directory.newestTree())
+        }
+        for name in try disk.names(in: "data/version-2") where name.hasPrefix("aviary.") {
+            try disk.remove("data/version-2/" + name)
+        }
+        let error = #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
+        #expect(error?.description.contains("come from a ZooKeeper ensemble") == true)
+        let own = try Membership(servers: [Server(id: 1, parsing: "a:2888:3888")])
+        #expect(try open(voters: [1], membership: own).peer.state.integrity == .trusted)
     }
 
     /// Perhaps all voters are lost, and an administrator goes on with the data of an observer.
