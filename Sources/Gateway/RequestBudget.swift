@@ -51,7 +51,7 @@ package final class RequestBudget: Sendable {
         }
     }
 
-    /// The share of a request that waits in a queue before it has a `Call`.
+    /// A share that no `Call` keeps, such as that of a request that waits in a queue.
     final class Reservation: Sendable {
         private let share: Mutex<Share?>
 
@@ -94,11 +94,7 @@ package final class RequestBudget: Sendable {
             let size = 4 * request.headers.byteCount + 150 * parameters + request.body.count
             let client = credentials.client(of: request.head)
             share.memory = (client, size)
-            let fits = bytes.withLock { tally in
-                defer { tally.add(size, for: client) }
-                return tally.total + tally[client] < limits.bytes
-            }
-            if !fits { isAllowed = false }
+            if !add(size, for: client) { isAllowed = false }
         }
         var own = 0
         if count > uncounted {
@@ -117,9 +113,32 @@ package final class RequestBudget: Sendable {
         let isExempt =
             traits.contains(.essential)
             || traits.contains(.renews) && own <= limits.requests * 3 / 4
-        guard isAllowed || isExempt && isSmall else {
-            throw Problem(.busy, "This node, or your address, has too many unfinished requests.")
-        }
+        guard isAllowed || isExempt && isSmall else { throw Self.busy }
         return share
+    }
+
+    /// Counts bytes that a request copies from the tree, until the reservation ends.
+    ///
+    /// - Returns: Nil if the bytes are too few to be counted.
+    /// - Throws: `busy` above the limit.
+    func reserve(_ size: Int, for call: Call) throws(Problem) -> Reservation? {
+        guard size > Self.smallBytes else { return nil }
+        let client = call.credentials.client(of: call.request.head)
+        requests.add(1, ordering: .relaxed)
+        let reservation = Reservation(Share(budget: self, memory: (client, size)))
+        guard add(size, for: client) else { throw Self.busy }
+        return reservation
+    }
+
+    /// Counts bytes, and returns whether the client had room left.
+    private func add(_ size: Int, for client: String) -> Bool {
+        bytes.withLock { tally in
+            defer { tally.add(size, for: client) }
+            return tally.total + tally[client] < limits.bytes
+        }
+    }
+
+    private static var busy: Problem {
+        Problem(.busy, "This node, or your address, has too many unfinished requests.")
     }
 }

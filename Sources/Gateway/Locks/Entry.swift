@@ -157,14 +157,19 @@ struct Entry: Sendable {
     private func join(_ own: Contention.Contender) throws(Problem) -> HTTPResponse? {
         // If the request has no value, the write contains the present value again. Check its
         // length, because a ZooKeeper client may have set a value that is too long.
-        if request.data == nil { try Entry.checkValue(own.data, path) }
+        let copied = request.data == nil ? own.data : nil
+        try Entry.checkValue(copied, path)
+        // The budget has counted only the request's own bytes. The write and its packet each have
+        // a copy of the value.
+        let reservation = try gateway.budget.reserve(2 * (copied?.count ?? 0), for: call)
         let write = Write.put(
-            path.appending(own.name), data: request.data ?? own.data ?? [],
+            path.appending(own.name), data: request.data ?? copied ?? [],
             .version(own.stat.version), nil)
         let own = own.withoutData
         var caller = caller
         caller.learnsLate = { if case .committed = $0 { withdraw(own.name) } }
         gateway.node.submit(write, caller, timeout: call.timeLeft) { outcome in
+            reservation?.end()
             proceed { () throws(Problem) in
                 switch outcome {
                 case .committed:

@@ -507,6 +507,23 @@ def test_requests_with_a_forged_session_count_while_they_wait(make_ensemble):
     ensemble.kill()
 
 
+def test_repeated_requests_for_a_lock_count_the_value_that_they_copy(make_ensemble, send):
+    settings = {"http.memory.max": "32MiB", "http.request.timeout": "120s", "syncLimit": 1_000}
+    ensemble = make_ensemble(settings=settings).wait_sessions()
+    node = ensemble.leader()
+    session = node.http.post("/v1/sessions", {"timeout": "120s"}).expect(201).json["token"]
+    node.http.post("/v1/locks/l", {"value": "x" * 65_000}, Aviary_Session=session).expect(201)
+    for follower in ensemble.followers():
+        follower.process.pause()
+    request = f"POST /v1/locks/l HTTP/1.1\r\nHost: localhost\r\nAviary-Session: {session}\r\n\r\n"
+    connections = [send(node) for _ in range(100)]
+    for connection in connections:
+        connection.sendall(request.encode())
+    answered, _, _ = select.select(connections, [], [], 5)
+    assert answered and begin_answer(answered[0]).status == 429
+    ensemble.kill()
+
+
 def test_the_bodies_of_strangers_use_no_memory(make_ensemble, send, tmp_path):
     tokens = write_tokens(tmp_path / "tokens", writer="write")
     node = make_ensemble(ALONE, {"http.tokens": tokens, "http.memory.max": "32MiB"})[1]
