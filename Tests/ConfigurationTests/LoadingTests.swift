@@ -49,6 +49,20 @@ import Zab
         #expect(Configuration.clientBytes(ofMemory: memory << 20) == forClients << 20)
     }
 
+    @Test(arguments: [(64, 500), (2_048, 4_096), (65_536, 10_000)])
+    func `with fewer connections in a small container`(memory: Int, connections: Int) {
+        #expect(Configuration.connections(ofMemory: memory << 20) == connections)
+    }
+
+    @Test(arguments: [(10_000, [8_000, 1_000, 800]), (500, [400, 250, 200]), (1, [1, 1, 1])])
+    func `the other limits follow the limit of connections`(connections: Int, limits: [Int]) {
+        var http = Configuration.HTTP()
+        http.address.host = "0.0.0.0"
+        http.maximumConnections = connections
+        #expect(
+            [http.waitLimit, http.connectionLimitPerAddress, http.waitLimitPerAddress] == limits)
+    }
+
     @Test func `flags over environment over file`() throws {
         let environment = ["AVIARY_HTTP_PORT": "2", "AVIARY_TICK_TIME": "200"]
         let configuration = try load(

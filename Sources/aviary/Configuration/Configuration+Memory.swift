@@ -11,4 +11,14 @@ extension Configuration {
     static func clientBytes(ofMemory memoryBytes: Int) -> Int {
         min(max(memoryBytes / 8, 32 << 20), 512 << 20)
     }
+
+    /// The default of `http.connections.max`.
+    static let defaultConnections = connections(ofMemory: PosixDisk().memoryBytes)
+    static let defaultConnectionsText = "one for each 512KiB of memory, from 500 to 10000"
+
+    /// How many HTTP connections may be open. Each one can keep some memory that no budget counts,
+    /// for example the buffers of TLS. Only this limit bounds the sum.
+    static func connections(ofMemory memoryBytes: Int) -> Int {
+        min(max(memoryBytes / (512 << 10), 500), 10_000)
+    }
 }

@@ -123,10 +123,10 @@ extension Configuration {
         var clientAuth: ClientAuth?
         /// Whether other machines are allowed to connect without TLS (`http.insecure`).
         var isInsecure = false
-        /// How many long polls may wait at the same time.
-        var maximumWaits = 8000
+        /// How many long polls may wait at the same time; nil for the default.
+        var maximumWaits: Int?
         /// How many connections may be open at the same time.
-        var maximumConnections = 10_000
+        var maximumConnections = Configuration.defaultConnections
         /// How many threads serve HTTP. Nil means that the number of cores decides.
         var loops: Int?
         /// The same two limits for each address of a client; nil for the defaults.
@@ -140,8 +140,17 @@ extension Configuration {
         var slowRate = 1_024
 
         var connectionLimitPerAddress: Int {
-            connectionsPerAddress ?? (address.isLoopback ? .max : 1_000)
+            connectionsPerAddress ?? (address.isLoopback ? .max : usualConnectionsPerAddress)
         }
+
+        // The waits leave a fifth of the connections to other requests.
+        var waitLimit: Int { maximumWaits ?? max(1, maximumConnections * 4 / 5) }
+        var waitLimitPerAddress: Int {
+            waitsPerAddress
+                ?? (address.isLoopback ? .max : max(1, usualConnectionsPerAddress * 4 / 5))
+        }
+
+        private var usualConnectionsPerAddress: Int { min(1_000, (maximumConnections + 1) / 2) }
 
         var clientCheck: PeerCheck {
             (clientAuth ?? (clientAuthorities == nil ? .none : .want)).check

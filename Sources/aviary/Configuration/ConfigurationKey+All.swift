@@ -140,7 +140,8 @@ extension ConfigurationKey {
             "http.wait.max", .duration, \.gateway.maximumWait, default: "60s",
             "longest time that a long poll may wait"),
         .init(
-            "http.waits.max", .number(1...100_000_000), \.http.maximumWaits, default: "8000",
+            "http.waits.max", .number(1...100_000_000), \.http.maximumWaits,
+            default: "four fifths of http.connections.max",
             "long polls that may wait at the same time"),
         .init(
             "http.session.max", .duration, \.gateway.longestSession,
@@ -151,7 +152,8 @@ extension ConfigurationKey {
             "largest body of PUT /v1/tree"),
         .init(
             "http.connections.max", .number(1...100_000_000), \.http.maximumConnections,
-            default: "10000", "connections that may be open at the same time"),
+            default: Configuration.defaultConnectionsText,
+            "connections that may be open at the same time"),
         .init(
             "http.loops", .orNone(.number(0...16)), \.http.loops, default: "0",
             "threads that serve HTTP; 0: one for every two cores, at most four"),

@@ -99,11 +99,12 @@ extension ConfigurationKey {
     private static let limits: [ConfigurationKey] = [
         .init(
             "http.connections.perAddress", .number(1...100_000_000), \.http.connectionsPerAddress,
-            default: "no limit on loopback, otherwise 1000",
+            default: "no limit on loopback, otherwise half of http.connections.max, at most 1000",
             "connections that one address may have open"),
         .init(
             "http.waits.perAddress", .number(1...100_000_000), \.http.waitsPerAddress,
-            default: "no limit on loopback, otherwise 800",
+            default:
+                "no limit on loopback, otherwise two fifths of http.connections.max, at most 800",
             "long polls and streams that one address may have"),
         .init(
             "http.rate.max", .orNone(.number(0...100_000_000)),

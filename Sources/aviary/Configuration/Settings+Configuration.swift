@@ -80,10 +80,8 @@ extension NodeSettings {
             """
             {"http":"\(configuration.http.address)",\(secure)"version":"\(Aviary.version)"}
             """.utf8)
-        waitLimit = configuration.http.maximumWaits
-        waitsPerAddress =
-            configuration.http.waitsPerAddress
-            ?? (configuration.http.address.isLoopback ? .max : 800)
+        waitLimit = configuration.http.waitLimit
+        waitsPerAddress = configuration.http.waitLimitPerAddress
         clusterName = configuration.gateway.clusterID
         slowSync = configuration.log.slowSync
         alarmTime = configuration.gateway.cluster.alarmTime
