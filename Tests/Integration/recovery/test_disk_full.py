@@ -534,7 +534,9 @@ def test_a_full_disk_keeps_its_logs_while_the_other_disk_is_missing(make_ensembl
         disk.unmount()
 
 
+@pytest.mark.timing
 def test_old_snapshots_make_room_for_a_leaders_state(make_ensemble):
+    """If the state arrives slowly, the node already makes room before a write fails."""
     ensemble = make_ensemble(settings=SETTINGS, start=False)
     node = ensemble[1]
     disk = disks.SmallDisk(node.data, "200m")
