@@ -88,13 +88,29 @@ package final class ListeningSocket {
                 default:
                     let bound = result.map { channel in
                         self.channel = channel
-                        return self.address ?? address
+                        let actual = self.address ?? address
+                        reopen(on: actual, whenClosed: channel)
+                        return actual
                     }.mapError { BindError(address: address, problem: "\($0)") }
                     eventLoop.assumeIsolated().execute { [self] in
                         if !isClosed { whenBound(bound) }
                     }
                 }
             }
+    }
+
+    /// SwiftNIO closes a listening channel after most errors of `accept`, although they may concern
+    /// only one connection.
+    private func reopen(on address: PeerAddress, whenClosed channel: any Channel) {
+        channel.closeFuture.assumeIsolated().whenComplete { [self] _ in
+            guard !isClosed else { return }
+            // The delay keeps a lasting error from using a whole core.
+            eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) { [self] in
+                guard !isClosed else { return }
+                logger.error("the socket of \(address) has failed, and is opened again")
+                open(on: address, attempts: .max, retryDelay: .seconds(1)) { _ in }
+            }
+        }
     }
 
     package func close() {

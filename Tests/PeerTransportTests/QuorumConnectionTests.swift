@@ -1,3 +1,4 @@
+import Glibc
 import Jute
 import NIOCore
 import NIOPosix
@@ -33,6 +34,33 @@ import Testing
             await learner.packets == Self.packets
         }
         await leader.suspend()
+    }
+
+    @Test func `a listening socket that fails is opened again`() async throws {
+        let leader = TestLeader(on: leaderLoop)
+        let address = try await leader.start()
+        let listening = try #require(
+            (0..<4_096).first { Self.port(listenedBy: $0) == address.port })
+        // After this, `accept` fails.
+        shutdown(listening, Int32(SHUT_RD))
+        try await eventually("it listens again") {
+            (0..<4_096).contains { Self.port(listenedBy: $0) == address.port }
+        }
+        let socket = try await RawSocket.connect(to: address, on: learnerLoop)
+        try await eventually("it is connected") { await leader.connected == [1] }
+        await socket.close()
+        await leader.suspend()
+    }
+
+    private static func port(listenedBy descriptor: Int32) -> Int? {
+        var (isListening, size) = (Int32(0), socklen_t(4))
+        getsockopt(descriptor, SOL_SOCKET, SO_ACCEPTCONN, &isListening, &size)
+        guard isListening != 0 else { return nil }
+        var address = sockaddr()
+        size = socklen_t(MemoryLayout<sockaddr>.size)
+        getsockname(descriptor, &address, &size)
+        return Int(UInt8(bitPattern: address.sa_data.0)) << 8
+            | Int(UInt8(bitPattern: address.sa_data.1))
     }
 
     @Test func `what is on the wire is the packets and nothing else`() async throws {
