@@ -96,6 +96,31 @@ import Testing
         #expect(try directory.detachments().map(\.cause) == [.lostTransactions])
     }
 
+    @Test func `after the repair of an emptied folder, the replaced logs make room`() throws {
+        var member = Member()
+        member.configuration.logDirectory = "logs"
+        let identity = StorageIdentity(history: 1, node: 2, disk: 3)
+        let first = try member.recover()
+        try first.directory.establish(identity)
+        try first.directory.snapshots.write(exact: .zero)
+        var log = first.log()
+        try log.write(records(1, 1...3))
+        for name in try member.names() { try member.disk.remove(Member.folder + "/" + name) }
+        member.disk.restart()
+        let second = try member.recover()
+        let directory = second.directory
+        try directory.establish(identity)
+        log = second.log()
+        var writer = try directory.snapshots.begin(zxid(2, 0))
+        try writer.append(InstallTests.body)
+        try directory.install(writer, digest: nil, losesTransactions: false, &log)
+        try directory.removeCopies()
+        #expect(try !directory.detachments().isEmpty)
+        try directory.clearLoss()
+        try directory.removeCopies()
+        #expect(try directory.detachments().isEmpty)
+    }
+
     @Test func `how the epochs ended outlives their logs`() throws {
         let directory = try Member().open()
         #expect(try directory.epochEnds(through: zxid(3, 4)).isEmpty)

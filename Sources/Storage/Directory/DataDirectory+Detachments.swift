@@ -1,4 +1,5 @@
 import Jute
+import Synchronization
 
 /// Files that were set aside together.
 package struct Detachment: Codable, Equatable, Sendable {
@@ -43,7 +44,8 @@ extension DataDirectory {
     ///
     /// - Throws: `.disk`.
     package func removeCopies() throws(StorageError) {
-        guard try knownLoss() == nil else { return }
+        // If a folder was missing, the loss is stored only together with the new identity.
+        guard nextIdentity.withLock({ $0 == nil }), try storedLoss() == nil else { return }
         // The newest detachment of a TRUNC is kept, because the log thread may be moving files into
         // it at this moment.
         try disk.removeCopies(in: folders) { $0 == .truncation }
