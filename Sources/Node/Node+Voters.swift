@@ -75,8 +75,8 @@ extension OpenedNode {
         let directory = try DataDirectory(settings.directory, on: disk)
         defer { directory.close() }
         guard let node = directory.identity?.node else {
-            // One of the two disks may be missing.
-            if directory.isOurs { try checkMember(of: ensemble, settings, directory, on: disk) }
+            // One of the two disks may be missing, or the data may be ZooKeeper's.
+            if !directory.isFresh { try checkMember(of: ensemble, settings, directory, on: disk) }
             return
         }
         let path = settings.directory.dataDirectory
@@ -100,10 +100,13 @@ extension OpenedNode {
         of ensemble: (id: String?, name: String?), _ settings: NodeSettings,
         _ directory: DataDirectory, on disk: any Disk
     ) throws(StorageError) {
-        // Damaged data have no name, and a leader's state replaces them.
-        let tree = try DataDirectory(settings.directory, on: disk, readOnly: true).undamagedTree()
+        // A start would use the data before a damage, and find the name in them.
+        let tree = try DataDirectory(settings.directory, on: disk, readOnly: true)
+            .readableTree(skippingDamage: true)
+        // Without data, a start replaces the saved `cluster.id`. See `Opening.hold`.
+        let hasData = tree?.lastApplied != .zero || directory.openingLoss != nil
         let pairs = [
-            (try directory.clusterName(), ensemble.id),
+            (hasData ? try directory.clusterName() : nil, ensemble.id),
             (tree.flatMap { Lineage(in: $0) }?.name, ensemble.name),
         ]
         for case (let own?, let other?) in pairs where own != other {
@@ -123,7 +126,8 @@ extension OpenedNode {
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
         guard try directory.knownLoss() == nil else { return false }
         // Damaged data count as used, so they are kept. `open` then reports the damage.
-        guard let tree = try directory.undamagedTree(), let root = tree.stat(of: ZnodePath.root),
+        guard let tree = try directory.readableTree(skippingDamage: false),
+            let root = tree.stat(of: ZnodePath.root),
             root.version == 0, root.aversion == 0
         else { return false }
         let own =
@@ -137,12 +141,10 @@ extension OpenedNode {
 }
 
 extension DataDirectory {
-    /// The newest state; nil if the data are damaged.
-    ///
-    /// - Throws: `.disk`.
-    fileprivate func undamagedTree() throws(StorageError) -> DataTree? {
+    /// Like `newestTree`, but nil for every error except `.disk`.
+    fileprivate func readableTree(skippingDamage: Bool) throws(StorageError) -> DataTree? {
         do throws(StorageError) {
-            return try newestTree()
+            return try newestTree(skippingDamage: skippingDamage)
         } catch {
             if case .disk = error { throw error }
             return nil

@@ -71,13 +71,15 @@ extension DataDirectory {
     /// The newest state. It has all transactions of the log, even if some are perhaps not
     /// committed.
     ///
+    /// - Parameter skippingDamage: Whether to return the newest state that can still be read.
+    /// - Returns: The state.
     /// - Throws: `.damagedLog` if the log cannot be read to its end, and the errors of `recover`.
-    package func newestTree() throws(StorageError) -> DataTree {
+    package func newestTree(skippingDamage: Bool = false) throws(StorageError) -> DataTree {
         var records: [LoggedRecord] = []
         var (tree, state) = try recoverTree { record throws(StorageError) in
             records.append(record)
         }
-        if let damage = state.damage.first { throw damage }
+        if !skippingDamage, let damage = state.damage.first { throw damage }
         for record in records { _ = tree.apply(try record.transaction()) }
         return tree
     }

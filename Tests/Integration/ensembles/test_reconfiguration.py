@@ -10,6 +10,7 @@ import pytest
 from harness import aviary
 from harness.client import znode
 from harness.ensemble import Seat
+from harness.faults import disk
 from harness.joining import (
     CHANGEABLE,
     MEMBERS,
@@ -420,6 +421,24 @@ class TestRestarts:
             refusal = aviary.run(*join_arguments(member, other[1]), *key).stderr
             assert "has data of the ensemble" in refusal
         assert roles(other[1]).keys() == {1, 2, 3}
+        assert voters(join(member, three[1])) == {1, 2, 3, 4}
+
+    @pytest.mark.parametrize("data", ["damaged", "of ZooKeeper"])
+    def test_nor_with_unusual_data(self, three, make_ensemble, data):
+        other = make_ensemble(settings=CHANGEABLE).wait_sessions()
+        member = join(newcomer(three, 4), three[1])
+        for value in "rotten", "later":
+            member.http.put(znode("/a"), value).expect(200, 201)
+        member.stop()
+        folder = member.data / "version-2"
+        if data == "damaged":
+            for log in folder.glob("log.*"):
+                if (offset := log.read_bytes().find(b"rotten")) >= 0:
+                    disk.flip(log, offset, 0)
+        else:
+            for file in folder.glob("aviary.*"):
+                file.unlink()
+        assert "has data of the ensemble" in aviary.run(*join_arguments(member, other[1])).stderr
         assert voters(join(member, three[1])) == {1, 2, 3, 4}
 
     def test_a_member_may_join_without_the_cluster_id_but_not_with_another(self, make_ensemble):
