@@ -162,18 +162,16 @@ import Testing
         #expect(error?.description.contains("are in logs, but dataLogDir is not set") == true)
         #expect(throws: StorageError.self) { try DataSource("data", on: member.disk) }
 
-        // The old configuration still works, and so do logs that are moved to the snapshots.
+        // The old configuration still works, and so do logs that are moved to the other disk.
         #expect(try member.recover().zxids == zxids(1, 1...3))
         member.disk.restart()
-        let logs = try member.disk.names(in: "logs/version-2").filter { $0.contains("log.") }
-        for name in logs + ["aviary.begun", "aviary.counter"] {
-            #expect(throws: StorageError.self) { try forgetful.open() }
-            try member.disk.rename("logs/version-2/" + name, to: Member.folder + "/" + name)
+        try member.disk.makeDirectory("data/logs/version-2")
+        for name in try member.disk.names(in: "logs/version-2") {
+            try member.disk.rename("logs/version-2/" + name, to: "data/logs/version-2/" + name)
         }
-        _ = try DataSource("data", on: member.disk)
-        let moved = try forgetful.recover()
+        member.configuration.logDirectory = "data/logs"
+        let moved = try member.recover()
         #expect(moved.zxids == zxids(1, 1...3) && moved.state.loss == nil)
-        #expect(try Set(member.names()).isDisjoint(with: ["aviary.logdir", "aviary.counter"]))
     }
 
     @Test func `a log that is gone with its sidecar is an unknown loss, whatever a snapshot has`()

@@ -116,36 +116,12 @@ extension Disk {
         return counters.lowest <= counters.found && counters.found <= counters.highest
     }
 
-    /// The separate folder that still has the logs of a folder that is now used alone. Nil if the
-    /// logs had no separate folder, or if they were moved here.
-    func missingLogFolder(of folder: String) throws(StorageError) -> String? {
-        guard let bytes = try content(of: folder + "/" + FileNames.logFolder) else { return nil }
-        // A start notices a missing log by `aviary.begun`. The counter shows that this file is
-        // not from an outdated copy.
-        if try exists(folder + "/" + FileNames.begun), try countersFit(folder, folder) {
-            return nil
-        }
-        return ChecksummedText(bytes)?["folder"] ?? "another folder"
-    }
-
-    /// Ends the use of a separate folder of logs, if there was one. Durable on return.
-    ///
-    /// - Throws: `.layout` if the logs were not moved to `folder`, `.disk`.
-    func forgetLogFolder(of folder: String) throws(StorageError) {
-        if let missing = try missingLogFolder(of: folder) {
-            throw .layout(
-                """
-                the logs of \(folder) are in \(missing), but dataLogDir is not set: set it again, or \
-                move the files log.*, aviary.log.*, \(FileNames.begun) and \(FileNames.counter) to \
-                this folder. If the logs are lost, set dataLogDir to an empty folder
-                """)
-        }
-        // The counter goes last, because the check above needs it after a crash.
-        guard try exists(folder + "/" + FileNames.logFolder) else { return }
-        for name in [FileNames.logFolder, FileNames.counter] {
-            try removeIfPresent(folder + "/" + name)
-            try syncDirectory(folder)
-        }
+    /// The separate folder that the logs had at the last start. Nil if the logs had no separate
+    /// folder, or if they still have one.
+    func missingLogFolder(_ folders: [String]) throws(StorageError) -> String? {
+        guard folders.count == 1 else { return nil }
+        return try content(of: folders[0] + "/" + FileNames.logFolder)
+            .map { ChecksummedText($0)?["folder"] ?? "another folder" }
     }
 
     /// The identity in a folder; nil if it is damaged or missing.

@@ -117,7 +117,13 @@ package final class DataDirectory: Sendable {
         let disk = self.disk
         try disk.checkLayout(logs: logPath, snapshots: snapshotPath)
         if !readOnly {
-            if folders.count == 1 { try disk.forgetLogFolder(of: snapshotPath) }
+            if let missing = try disk.missingLogFolder(folders) {
+                throw .layout(
+                    """
+                    the logs of \(snapshotPath) are in \(missing), but dataLogDir is not set: set \
+                    it again. If the logs are lost, set it to an empty folder
+                    """)
+            }
             try disk.checkIsNoLogFolder(snapshotPath)
             try disk.checkSameOwner(snapshotPath, logPath)
             try disk.finishInstall(snapshotPath, logPath)

@@ -45,8 +45,7 @@ package struct DataSource: Sendable {
         let configuration = DataDirectory.Configuration(
             dataDirectory: path, logDirectory: logDirectory)
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
-        if directory.folders.count == 1, let logs = try disk.missingLogFolder(of: directory.logPath)
-        {
+        if let logs = try disk.missingLogFolder(directory.folders) {
             throw .refused(
                 "the logs of \(path) are in \(logs): add --data-log-dir, or name a snapshot file")
         }
