@@ -179,7 +179,8 @@ struct Opening {
             throw .layout(
                 """
                 the data belong to an ensemble with \(voters.count) voters, but the configuration \
-                has no other server: add all lines server.N, or use aviary data restore
+                has no other server: add all lines server.N, even if only one server is left, or \
+                use aviary data restore
                 """)
         }
         // ZooKeeper does not save its voters. But only an ensemble begins an epoch above 0.
@@ -205,14 +206,11 @@ struct Opening {
 
     /// Whether this node may be the only voter, if `voters` were the voters at its last start.
     private func mayContinueAlone(after voters: Set<PeerID>) -> Bool {
-        if !hasServerLines, let changed = Membership(in: tree), !changed.version.beginsEpoch {
-            // The members were changed at run time, and `aviary.members` is lost.
-            return voters.union(changed.voters) == [settings.id]
-        }
-        // Voters are removed one at a time.
-        if voters.contains(settings.id) { return voters.count <= 2 }
-        // An observer of several voters needs a line that makes it the only voter.
-        return voters.count <= 1 || hasServerLines
+        // Voters are removed one at a time. An observer may continue if all voters are lost.
+        if hasServerLines { return voters.count <= 2 || !voters.contains(settings.id) }
+        // If the members were changed at run time, `aviary.members` is lost.
+        let changed = Membership(in: tree).flatMap { $0.version.beginsEpoch ? nil : $0.voters }
+        return voters.union(changed ?? []) == [settings.id]
     }
 
     /// Whether the configuration makes this node a voter, and it was an observer at its last start.

@@ -52,6 +52,10 @@ import ZnodeTree
         try log.sync()
     }
 
+    private var ownLine: Membership {
+        get throws { try Membership(servers: [Server(id: 1, parsing: "a:2888:3888")]) }
+    }
+
     private static let own: [ZnodePath] = ["/aviary", "/aviary/nodes", "/aviary/nodes/1"]
 
     @Test(arguments: [1, 2] as [PeerID])
@@ -88,7 +92,9 @@ import ZnodeTree
         #expect(try open(voters: [1, 2, 3]).peer.state.integrity == .trusted)
         // Members are removed one at a time.
         _ = try open(voters: [1, 2])
-        _ = try open(voters: [1])
+        // With weights, one of two voters can lack writes too.
+        #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
+        _ = try open(voters: [1], membership: ownLine)
     }
 
     @Test func `what a client has written stays, even at the end of the log`() throws {
@@ -147,8 +153,13 @@ import ZnodeTree
         }
         let error = #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
         #expect(error?.description.contains("come from a ZooKeeper ensemble") == true)
-        let own = try Membership(servers: [Server(id: 1, parsing: "a:2888:3888")])
-        #expect(try open(voters: [1], membership: own).peer.state.integrity == .trusted)
+        #expect(try open(voters: [1], membership: ownLine).peer.state.integrity == .trusted)
+    }
+
+    @Test func `the observer of a single voter does not start without lines`() throws {
+        try allowInitialVote()
+        try start(voters: [2], creating: Self.own + ["/client"])
+        #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
     }
 
     /// Perhaps all voters are lost, and an administrator goes on with the data of an observer.
@@ -157,9 +168,8 @@ import ZnodeTree
         try start(voters: [2, 3], creating: Self.own + ["/client"])
         // Without any line, it is probably a mistake.
         #expect(throws: StorageError.self) { _ = try open(voters: [1]) }
-        let own = try Membership(servers: [Server(id: 1, parsing: "a:2888:3888")])
         for voters: Set<PeerID> in [[1], [1, 4], [1, 4, 5]] {
-            let state = try open(voters: voters, membership: own).peer.state
+            let state = try open(voters: voters, membership: ownLine).peer.state
             #expect(state.integrity == .trusted)
             #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 4))
         }
@@ -169,7 +179,7 @@ import ZnodeTree
         try allowInitialVote()
         try start(voters: [1, 2], creating: Self.own)
         for voters: Set<PeerID> in [[1], [1, 2, 3]] {
-            let opened = try open(voters: voters)
+            let opened = try open(voters: voters, membership: ownLine)
             let state = opened.peer.state
             #expect(state.integrity == .trusted)
             #expect(state.history.lastLogged == Zxid(epoch: 1, counter: 3))
