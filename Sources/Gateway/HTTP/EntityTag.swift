@@ -23,9 +23,9 @@ package struct EntityTag: Hashable, Sendable {
     }
 
     /// This tag of a list of children, for a page that also shows their stats or data.
-    func including(versions hash: UInt64) -> EntityTag {
+    func including(versions: UInt64) -> EntityTag {
         var longer = opaque + [UInt8(ascii: ".")]
-        longer.append(hexadecimal: hash)
+        longer.append(hexadecimal: versions)
         return EntityTag(opaque: longer)
     }
 

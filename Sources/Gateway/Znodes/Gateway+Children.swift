@@ -112,10 +112,13 @@ struct ChildrenRequest: Sendable {
 
     var includesAnything: Bool { includesStat || includesData }
 
-    /// A hash (FNV-1a) that changes with the included data or stats of the children on the page.
+    /// A number that changes with the included data or stats of the children on the page.
+    ///
+    /// It is a sum of numbers that only grow, so no write can hide another one, as it could with a
+    /// simple hash. The rest of the tag changes if a child is created or deleted.
     func versions(below parent: ZnodeID, in tree: DataTree) -> UInt64 {
-        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-        func add(_ number: Int64) { hash = (hash ^ UInt64(bitPattern: number)) &* 0x100_0000_01B3 }
+        var sum: UInt64 = 0
+        func add(_ number: Int64) { sum &+= UInt64(bitPattern: number) }
         var count = 0
         tree.forEachChild(of: parent, after: start) { child in
             guard tree.withName(of: child, { $0.starts(with: prefix) }) else { return false }
@@ -126,7 +129,7 @@ struct ChildrenRequest: Sendable {
             count += 1
             return count < limit
         }
-        return hash
+        return sum
     }
 
     /// A page ends early when it has this many bytes of data. Nil for a page without data.

@@ -34,6 +34,17 @@ class TestChildren:
         http.put(znode(base + "/a")).expect(201)
         http.get(children(base), If_None_Match=etag).expect(200)
 
+    def test_no_write_can_bring_an_earlier_tag_back(self, http, base):
+        """The end of the tag grows with each change of a child."""
+        for name in "abc":
+            http.put(znode(f"{base}/{name}")).expect(201)
+        ends = []
+        for name in "abccba" * 2:
+            http.put(znode(f"{base}/{name}")).expect(200)
+            etag = http.get(children(base, include="data")).etag
+            ends.append(int(etag.strip('"').rpartition(".")[2], 16))
+        assert ends == sorted(set(ends))
+
     @pytest.mark.parametrize("query", ["limit=0", "limit=10001", "limit=x", "cursor=%21"])
     def test_bad_pages(self, http, base, query):
         assert http.get(f"/v1/children{base}?{query}").status == 400
