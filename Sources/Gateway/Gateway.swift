@@ -36,6 +36,8 @@ package final class Gateway: HTTPHandler {
     /// Nil if no backups are configured.
     let backups: BackupSchedule?
     let disk: any Disk
+    /// The memory that this process may use.
+    let memoryBytes: Int
     let logger: Logger
     package let requestLog: RequestLog
     let tasks = PeriodicTasks()
@@ -81,6 +83,7 @@ package final class Gateway: HTTPHandler {
         self.snapshots = snapshots
         self.backups = backups
         self.disk = disk
+        memoryBytes = disk.memoryBytes
         self.logger = logger
         budget = RequestBudget(options.budget)
         requestLog = RequestLog(logger)

@@ -47,13 +47,17 @@ extension Gateway {
                 return self.fail(call, Problem(.zxidDiverged))
             }
             let deadline = ContinuousClock.now + call.timeLeft
+            let isAdministrative = call.match.traits.contains(.administrative)
+            let growth = MemoryGrowth(mostBytes: self.memoryBytes / 8) { self.disk.residentBytes }
             self.node.history.lookBack(
-                isUrgent: call.match.traits.contains(.administrative),
-                hasLeft: { call.client.hasLeft }
+                isUrgent: isAdministrative,
+                hasLeft: { call.client.hasLeft || !isAdministrative && growth.isExceeded() }
             ) { reader throws(HistoryGone) -> Answer? in
                 // Many reads of earlier states may be queued. Skip those that have waited too long.
                 guard ContinuousClock.now < deadline else { return nil }
                 guard let (present, now) = self.presentState(), now >= minimum else { return nil }
+                growth.begin()
+                defer { growth.end() }
                 var moment = PastMoment(zxid: minimum, now: now, present: present)
                 if case .milliseconds(let time) = point {
                     moment.zxid = min(try reader.zxid(at: time), now)
@@ -83,6 +87,9 @@ extension Gateway {
                         throw Problem(
                             .busy,
                             "The request has waited too long for other reads of earlier states.")
+                    case .failure where growth.wasExceeded:
+                        throw Problem(
+                            .busy, "Too much was written during this read of an earlier state.")
                     case .failure(let gone) where gone == .interrupted:
                         throw Problem(.abandoned)
                     case .failure where attempts == 0:

@@ -25,6 +25,14 @@ extension Disk {
         return limits.min() ?? .max
     }
 
+    /// The memory that this process uses now; 0 if it is not known.
+    package var residentBytes: Int {
+        let line = lines(of: "/proc/self/status").first { $0.hasPrefix("RssAnon:") }
+        return
+            (line?.split(whereSeparator: \.isWhitespace).dropFirst().first.flatMap { Int($0) } ?? 0)
+            << 10
+    }
+
     /// The lines of a file that the kernel provides. A file that cannot be read sets no limit, so
     /// it counts as empty.
     private func lines(of path: String) -> [Substring] {
