@@ -87,7 +87,9 @@ final class WriteQueue {
         }
         while let first = large.first, first.latest <= now || (hasRoom && !history.isBehind) {
             large.removeFirst()
-            first.proceed(hasRoom)
+            // The client chooses `latest`, so the wait alone does not protect the history. Large
+            // writes are refused earlier than small ones, which then still work.
+            first.proceed(hasRoom && !history.isFarBehind)
         }
     }
 

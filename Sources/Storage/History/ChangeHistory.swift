@@ -144,10 +144,13 @@ package final class ChangeHistory: Sendable {
 
     /// Whether a part of the history would soon be lost if clients continued to write, or the disk
     /// would fall far behind.
-    package var isNearlyLost: Bool {
-        state.withLock {
-            !$0.hasFailed && $0.unwritten.new + $0.unwritten.oldACLs > 8 * windowLimit
-        }
+    package var isNearlyLost: Bool { isUnwritten(above: 8 * windowLimit) }
+
+    /// Whether the history is half way to `isNearlyLost`.
+    package var isFarBehind: Bool { isUnwritten(above: 4 * windowLimit) }
+
+    private func isUnwritten(above bytes: Int) -> Bool {
+        state.withLock { !$0.hasFailed && $0.unwritten.new + $0.unwritten.oldACLs > bytes }
     }
 
     /// Starts a new part of the history, because a received state has replaced the served tree. The
