@@ -127,9 +127,14 @@ struct ChildrenRequest: Sendable {
             add(Int64(stat.aversion))
             if includesStat { add(stat.pzxid.rawValue) }
             count += 1
-            return count < limit
+            return count < limit || !mayEndPage(child, in: tree)
         }
         return sum
+    }
+
+    /// Whether a cursor can contain the name of this child.
+    private func mayEndPage(_ child: ZnodeID, in tree: DataTree) -> Bool {
+        tree.withName(of: child, \.count) <= Self.longestCursorName
     }
 
     /// A page ends early when it has this many bytes of data. Nil for a page without data.
@@ -158,8 +163,7 @@ struct ChildrenRequest: Sendable {
                 guard tree.withName(of: child, { $0.starts(with: prefix) }) else { return false }
                 let size = json.bytes.count - start
                 if count >= limit || size >= Self.largestPageBytes, let last,
-                    tree.withName(of: last, \.count) <= Self.longestCursorName
-                        || size >= Self.mostPageBytes
+                    mayEndPage(last, in: tree) || size >= Self.mostPageBytes
                 {
                     next = ChildrenCursor(zxid: tree.lastApplied, name: tree.name(of: last))
                     return false

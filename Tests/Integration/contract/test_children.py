@@ -34,6 +34,15 @@ class TestChildren:
         http.put(znode(base + "/a")).expect(201)
         http.get(children(base), If_None_Match=etag).expect(200)
 
+    def test_the_tag_covers_a_page_that_goes_on_after_a_long_name(self, http, base):
+        for name in "a" * 4_097, "b":
+            http.put(znode(f"{base}/{name}")).expect(201)
+        page = children(base, include="data", limit=1)
+        before = http.get(page).expect(200)
+        assert before.json["children"][-1]["name"] == "b"
+        http.put(znode(base + "/b"), "new").expect(200)
+        http.get(page, If_None_Match=before.etag).expect(200)
+
     def test_no_write_can_bring_an_earlier_tag_back(self, http, base):
         """The end of the tag grows with each change of a child."""
         for name in "abc":
