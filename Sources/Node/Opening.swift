@@ -178,7 +178,7 @@ struct Opening {
         {
             throw .layout(
                 """
-                the data belong to an ensemble with \(voters.count) voters, but the configuration \
+                the data belong to an ensemble (voters: \(voters.listed)), but the configuration \
                 has no other server: add all lines server.N, even if only one server is left, or \
                 use aviary data restore
                 """)
