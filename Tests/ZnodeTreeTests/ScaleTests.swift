@@ -1,6 +1,7 @@
 import Jute
 import Testing
-import ZnodeTree
+
+@testable import ZnodeTree
 
 /// The parts that only show with many znodes: buckets that split, pages, chunks, compaction.
 @Suite struct ScaleTests {
@@ -36,7 +37,7 @@ import ZnodeTree
         #expect(applied.tree.names(below: "/p", after: Array("zz".utf8)) == [])
     }
 
-    @Test func `what is deleted needs no memory, and ACLs count four times`() {
+    @Test func `of a deleted znode only half the record counts, and ACLs count four times`() {
         var applied = AppliedTree()
         let empty = applied.tree.liveBytes
         for number in 0..<1_000 {
@@ -49,7 +50,8 @@ import ZnodeTree
         for number in 0..<1_000 {
             applied.apply(.delete(path: ZnodePath("/n\(number)"), container: false))
         }
-        #expect(applied.tree.liveBytes == empty)
+        let record = MemoryLayout<ZnodeRecord>.stride + 8
+        #expect(applied.tree.liveBytes == empty + 1_000 * record / 2)
     }
 
     @Test func `the path of each quota counts`() {

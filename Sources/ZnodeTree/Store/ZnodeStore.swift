@@ -232,9 +232,14 @@ struct ZnodeStore: Sendable {
             payloadLiveBytes: payloads.liveBytes, indexBytes: index.allocatedBytes)
     }
 
-    /// The memory of the records in use, of their entries in the index, and of names and data.
+    /// The memory of the records, of their entries in the index, and of names and data.
+    ///
+    /// The record of a deleted znode is kept for a new znode, and counts half. If it did not count,
+    /// values could fill the same room a second time. If it counted fully, deleting small znodes
+    /// would not make room.
     var liveBytes: Int {
-        nodeCount * (MemoryLayout<ZnodeRecord>.stride + 8) + payloads.liveBytes
+        (nodeCount + records.count) * (MemoryLayout<ZnodeRecord>.stride + 8) / 2
+            + payloads.liveBytes
     }
 
     private mutating func freshRecord() -> UInt32 {
