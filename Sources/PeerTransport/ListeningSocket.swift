@@ -108,8 +108,17 @@ package final class ListeningSocket {
             eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) { [self] in
                 guard !isClosed else { return }
                 logger.error("the socket of \(address) has failed, and is opened again")
-                open(on: address, attempts: .max, retryDelay: .seconds(1)) { _ in }
+                keepOpening(on: address)
             }
+        }
+    }
+
+    /// Tries until it succeeds, and prints an error every ten seconds.
+    private func keepOpening(on address: PeerAddress) {
+        open(on: address, attempts: 11, retryDelay: .seconds(1)) { [self] result in
+            guard case .failure(let error) = result else { return }
+            logger.error("\(error)")
+            keepOpening(on: address)
         }
     }
 
