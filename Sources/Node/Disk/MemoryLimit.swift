@@ -4,9 +4,7 @@ extension Disk {
     /// The memory that this process may use: all memory of the machine, or less if a control group
     /// limits it, for example in a container.
     package var memoryBytes: Int {
-        var limits = lines(of: "/proc/meminfo").filter { $0.hasPrefix("MemTotal:") }
-            .compactMap { $0.split(separator: " ").dropFirst().first.flatMap { Int($0) } }
-            .map { $0 << 10 }
+        var limits = [bytes(named: "MemTotal", in: "/proc/meminfo") ?? .max]
         for group in lines(of: "/proc/self/cgroup") {
             // A line is `0::/a/b`, or `4:memory:/a/b` in version 1 of control groups.
             let fields = group.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
@@ -26,11 +24,13 @@ extension Disk {
     }
 
     /// The memory that this process uses now; 0 if it is not known.
-    package var residentBytes: Int {
-        let line = lines(of: "/proc/self/status").first { $0.hasPrefix("RssAnon:") }
-        return
-            (line?.split(whereSeparator: \.isWhitespace).dropFirst().first.flatMap { Int($0) } ?? 0)
-            << 10
+    package var residentBytes: Int { bytes(named: "RssAnon", in: "/proc/self/status") ?? 0 }
+
+    /// The value of a line such as `MemTotal:  2048 kB`.
+    private func bytes(named name: String, in path: String) -> Int? {
+        let line = lines(of: path).first { $0.hasPrefix("\(name):") }
+        let number = line?.split(whereSeparator: \.isWhitespace).dropFirst().first
+        return number.flatMap { Int($0) }.map { $0 << 10 }
     }
 
     /// The lines of a file that the kernel provides. A file that cannot be read sets no limit, so
