@@ -65,7 +65,7 @@ extension OpenedNode {
                 try keep(start, committed, identity)
             }
         }
-        let sinceSnapshot = try opening.applyCommitted(recordingIn: history)
+        let (sinceSnapshot, recent) = try opening.applyCommitted(recordingIn: history)
         try opening.chooseMembers()
         try opening.checkMayRunAlone()
         let (integrity, epochs) = try opening.judgeData()
@@ -76,18 +76,14 @@ extension OpenedNode {
             try opening.saveVoters()
             try directory.removeInitializeMarker()
         }
-        let (tree, state, floor) = (opening.tree, opening.state, opening.floor)
+        let (tree, state) = (opening.tree, opening.state)
         logger.info(
             "state at \(tree.lastApplied), log to \(state.lastLogged), \(tree.nodeCount) znodes")
         return OpenedNode(
             peer: Peer(
                 id: settings.id, ensemble: opening.ensemble, memberships: opening.memberships,
                 clusterName: settings.clusterName, timing: settings.timing,
-                history: History(
-                    floor: floor, ends: EpochEnds(try directory.epochEnds(through: floor)),
-                    proposals: opening.proposals, lastCommitted: tree.lastApplied,
-                    limits: settings.recentHistory),
-                acceptedEpoch: epochs.accepted, currentEpoch: epochs.current,
+                history: recent, acceptedEpoch: epochs.accepted, currentEpoch: epochs.current,
                 integrity: integrity,
                 mostLost: settings.mostLostTransactions,
                 startNumber: .random(in: .min ... .max), now: now),

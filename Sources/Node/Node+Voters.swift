@@ -104,7 +104,7 @@ extension OpenedNode {
         let tree = try DataDirectory(settings.directory, on: disk, readOnly: true)
             .readableTree(skippingDamage: true)
         // Without data, a start replaces the saved `cluster.id`. See `Opening.hold`.
-        let hasData = tree?.lastApplied != .zero || directory.openingLoss != nil
+        let hasData = tree.map { directory.mayHaveData(readTo: $0.lastApplied) } ?? true
         let pairs = [
             (hasData ? try directory.clusterName() : nil, ensemble.id),
             (tree.flatMap { Lineage(in: $0) }?.name, ensemble.name),

@@ -57,14 +57,10 @@ package struct NodeSettings: Sendable {
     /// snapshots are written often enough. The reserve may use a sixteenth. After the disk was
     /// full, three times the size of the reserve must become free before the node accepts all
     /// writes again. With a larger reserve, a small disk might never have so much free space.
-    ///
-    /// When a node starts, it keeps all transactions after the last snapshot in memory. So the size
-    /// of these transactions is also limited to an eighth of the memory.
-    package mutating func fit(diskOf totalBytes: Int, memoryOf memoryBytes: Int) {
+    package mutating func fit(diskOf totalBytes: Int) {
         directory.reserveBytes = min(directory.reserveBytes, max(1 << 20, totalBytes / 16))
         retention.historyBytes = min(retention.historyBytes, totalBytes / 4)
         let snapshots = replica.snapshots.bytes ?? .max
-        replica.snapshots.bytes = min(
-            snapshots, max(1 << 20, min(totalBytes / 16, memoryBytes / 8)))
+        replica.snapshots.bytes = min(snapshots, max(1 << 20, totalBytes / 16))
     }
 }

@@ -10,13 +10,12 @@ struct Opening {
     let directory: DataDirectory
     private(set) var tree: DataTree
     private(set) var state: RecoveredState
-    /// The transactions in the log after the snapshot.
-    let proposals: [Proposal]
     /// Set by `chooseMembers`; nil if the members cannot change at run time.
     private(set) var memberships: Memberships?
 
     private let settings: NodeSettings
     private let logger: Logger
+    private let log: LogAfterSnapshot
     /// What `aviary.members` says.
     private var saved: Memberships?
     /// Whether this is the first start with restored data.
@@ -56,11 +55,9 @@ struct Opening {
         // Every process has its own seed. So an attacker cannot know which paths have the same
         // hash.
         options.hashSeed = .random(in: .min ... .max)
-        var proposals: [Proposal] = []
-        (tree, state) = try directory.recoverTree(options) { record throws(StorageError) in
-            proposals.append(Proposal(zxid: record.zxid, payload: record.payload))
-        }
-        self.proposals = proposals
+        var log = LogAfterSnapshot(recent: settings.recentHistory)
+        (tree, state) = try directory.recoverTree(options) { log.append($0) }
+        self.log = log
         for damage in state.damage { logger.error("\(damage)") }
         // A snapshot of ZooKeeper may have effects of transactions after its zxid. ZooKeeper had
         // applied them, so they are committed.
@@ -91,21 +88,28 @@ struct Opening {
 
     /// Applies the transactions that are known to be committed.
     ///
-    /// - Returns: How much was applied.
+    /// - Returns: How much was applied, and the part of the log that the protocol needs.
     mutating func applyCommitted(
         recordingIn history: ChangeHistory?
-    ) throws(StorageError) -> SnapshotSchedule.Amount {
+    ) throws(StorageError) -> (applied: SnapshotSchedule.Amount, recent: History) {
         if state.mayHaveGap, try !digestsMatch() {
             logger.error("the log does not fit the state before it: transactions are missing")
             try noteUnknownLoss()
         }
         var amount = SnapshotSchedule.Amount()
-        for proposal in proposals where proposal.zxid <= state.committed {
+        var recent = History(
+            floor: floor, ends: EpochEnds(try directory.epochEnds(through: floor)),
+            lastCommitted: floor, limits: settings.recentHistory)
+        try log.forEach(in: directory, after: floor) { proposal throws(StorageError) in
+            let isCommitted = proposal.zxid <= state.committed
+            recent.restore(proposal, isCommitted: isCommitted)
+            guard isCommitted else { return }
             amount.add(proposal.payload)
             let result = tree.apply(try Self.record(of: proposal))
             history?.applied(result)
+            history?.waitIfBehind()
         }
-        return amount
+        return (amount, recent)
     }
 
     /// Whether the first digest of each epoch is right. A new leader computes it from its whole
@@ -116,15 +120,17 @@ struct Opening {
         let snapshotEnd = state.snapshot?.upperBound ?? floor
         var tree = tree
         var checkedEpoch = tree.lastApplied.epoch
-        for proposal in proposals {
+        var allMatch = true
+        try log.forEach(in: directory, after: floor) { proposal throws(StorageError) in
+            guard allMatch else { return }
             let result = tree.apply(try Self.record(of: proposal))
             guard proposal.zxid > snapshotEnd, proposal.zxid.epoch > checkedEpoch,
                 let matches = result.digestMatches
-            else { continue }
-            if !matches { return false }
+            else { return }
+            allMatch = matches
             checkedEpoch = proposal.zxid.epoch
         }
-        return true
+        return allMatch
     }
 
     private static func record(of proposal: Proposal) throws(StorageError) -> TxnRecord {
@@ -285,10 +291,9 @@ struct Opening {
         guard let name = settings.clusterName else { return nil }
         let known = try directory.clusterName()
         if known == name { return nil }
-        // If a disk is missing or wrong, the data may be on the right one.
-        let hasData =
-            max(state.lastLogged, tree.lastApplied) > .zero || directory.openingLoss != nil
-        if known != nil, hasData { return .otherName }
+        if known != nil, directory.mayHaveData(readTo: max(state.lastLogged, tree.lastApplied)) {
+            return .otherName
+        }
         try directory.setClusterName(name)
         return nil
     }
@@ -300,4 +305,10 @@ struct Opening {
         let servers = (memberships?.committed ?? settings.membership).servers
         if isAlone, servers.count > 1 { try directory.noteObservers() }
     }
+}
+
+extension DataDirectory {
+    /// Whether this node has transactions, if `last` is the last one that could be read. If a disk
+    /// is missing or wrong, they may be on the right one.
+    func mayHaveData(readTo last: Zxid) -> Bool { last > .zero || openingLoss != nil }
 }

@@ -57,18 +57,20 @@ package struct History: Sendable {
         self.ends.append(floor)
         self.limits = limits
         self.floor = floor
-        self.lastCommitted = max(lastCommitted, floor)
+        self.lastCommitted = floor
         lastLogged = floor
         durable = floor
         for proposal in proposals {
-            append(proposal)
+            restore(proposal, isCommitted: proposal.zxid <= lastCommitted)
         }
+        precondition(lastCommitted <= lastLogged)
+    }
+
+    /// Adds the next transaction that a start has found on the disk.
+    package mutating func restore(_ proposal: Proposal, isCommitted: Bool) {
+        append(proposal)
         durable = lastLogged
-        precondition(self.lastCommitted <= lastLogged)
-        let committed = window.prefix { $0.zxid <= self.lastCommitted }
-        committedCount = committed.count
-        committedBytes = committed.reduce(0) { $0 + $1.payload.count }
-        trim()
+        if isCommitted { _ = commitNext() }
     }
 
     /// All transactions up to this zxid are certainly committed. This includes all epochs before

@@ -122,11 +122,11 @@ import Zab
         #expect((1 << 20..<1 << 50).contains(PosixDisk().memoryBytes))
     }
 
-    @Test func `a start reads little log into a small memory`() {
+    @Test func `the log between two snapshots uses little of a small disk`() {
         var settings = NodeSettings(
             id: 1, ensemble: Ensemble(quorum: .majority(voters: [1]), configText: []),
             directory: DataDirectory.Configuration(dataDirectory: "data"))
-        settings.fit(diskOf: 1 << 40, memoryOf: 400 << 20)
+        settings.fit(diskOf: 800 << 20)
         #expect(settings.replica.snapshots.bytes == 50 << 20)
     }
 

@@ -133,7 +133,7 @@ final class NodeStorage {
 
     /// Whether a leader's disk is so slow that another server should lead. The other servers do not
     /// wait for the leader's disk, so the leader's backlog would fill its memory.
-    var isFarBehind: Bool { backlogBytes > 4 * NodeStorage.mostBacklog }
+    var isTooSlowToLead: Bool { backlogBytes > 4 * NodeStorage.mostBacklog }
 
     private static let mostBacklog = 32 << 20
 

@@ -83,7 +83,7 @@ final class NodeLoop {
         let memoryBytes = disk.memoryBytes
         var settings = settings
         for folder in [directory.dataDirectory, directory.logDirectory].compactMap({ $0 }) {
-            settings.fit(diskOf: try disk.totalBytes(in: folder), memoryOf: memoryBytes)
+            settings.fit(diskOf: try disk.totalBytes(in: folder))
         }
         let retention = settings.retention
         var opened = try OpenedNode.open(
@@ -225,7 +225,7 @@ final class NodeLoop {
     /// slow. The leader first waits some seconds, so that the members can tell each other whose
     /// disks are full.
     private func leaveLeadershipIfUnfit(_ now: Milliseconds) {
-        let isSlow = storage.isFarBehind
+        let isSlow = storage.isTooSlowToLead
         if spaceGuard.isFullHere { lastFullAt = now }
         guard let replica, isSlow || spaceGuard.isFullHere else {
             // A disk that has room only for a moment does not make the leader wait again.

@@ -142,6 +142,12 @@ package final class ChangeHistory: Sendable {
         state.withLock { !$0.hasFailed && $0.unwritten.total > 2 * windowLimit }
     }
 
+    /// Blocks the calling thread while the disk catches up. A start calls this, because it applies
+    /// the log faster than the history is written, and has no clients that it could slow down.
+    package func waitIfBehind() {
+        if isBehind { writer.sync { write() } }
+    }
+
     /// Whether a part of the history would soon be lost if clients continued to write, or the disk
     /// would fall far behind.
     package var isNearlyLost: Bool { isUnwritten(above: 8 * windowLimit) }

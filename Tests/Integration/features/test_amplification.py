@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import shutil
 import socket
 import struct
 from pathlib import Path
@@ -142,6 +143,22 @@ def test_large_acls_are_not_checked_on_the_thread_that_serves_all_clients(node):
     for _ in range(30):
         node.http.post("/v1/reads", reads).expect(200)
     assert http_thread_seconds(node) - before < 0.3
+
+
+def test_a_start_keeps_neither_a_long_log_nor_its_history_in_memory(make_ensemble):
+    ensemble = make_ensemble(("aviary",), settings={"snapSizeLimitInKb": 0})
+    node = ensemble.wait_sessions()[1]
+    zxids = []
+    for number in range(400):
+        answer = node.http.put(znode("/v"), f"{number:04}" * 250_000).expect(200, 201)
+        zxids.append(answer.json["zxid"])
+    node.kill()
+    shutil.rmtree(node.data / "aviary-history")
+    node.start().wait_ready(120)
+    assert node.process.peak_memory_bytes() < 300 * MIB
+    for number in (0, 399):
+        answer = node.http.get(znode("/v", raw=True, at=zxids[number])).expect(200)
+        assert answer.body == b"%04d" % number * 250_000
 
 
 @pytest.mark.parametrize("accept", ["application/json", "text/event-stream"])
