@@ -21,6 +21,7 @@ package enum Happening: Int, CaseIterable, Sendable {
     // Synchronization, and recovery from losses.
     case leaderEstablished, broughtInLineByDiff, broughtInLineByTrunc, broughtInLineBySnap
     case logReadForLearner, stateTransferWasLong, boundedLossFound, unboundedLossFound
+    case servedDuringCatchUp
     case lossMadeGood, emptyDiskTrusted, snapshotWritten, snapshotOfEarlierState, logPurged
 
     // Changes of the members and of the leader.

@@ -20,6 +20,8 @@ struct Network {
         var lastArrival: (toLeader: Int64, toLearner: Int64) = (0, 0)
         /// Whether nothing arrives any more. Perhaps the two ends do not know it yet.
         var isBroken = false
+        /// The epoch in LEADERINFO, once it has arrived.
+        var epoch: Epoch?
         var isUpToDate = false
 
         func link(toLeader: Bool) -> Link {
@@ -150,6 +152,7 @@ extension NodeSimulation {
         noteSent(packet, on: number, toLeader: false)
         let packet = isChaotic && random.oneIn(2_000) ? damaged(packet) : packet
         sendToLearner(on: number) { [self] replica, now in
+            if packet.kind == .leaderInfo { network.connections[number]?.epoch = packet.zxid.epoch }
             if packet.kind == .upToDate { network.connections[number]?.isUpToDate = true }
             replica.step(.fromLeader(packet), now: now)
         }

@@ -187,7 +187,7 @@ package final class NodeSimulation {
         _ result: TxnResult, _ digest: UInt64, after last: Zxid, at node: SimulatedNode
     ) {
         if node.id == stranger { return fail("\(node.id), a stranger, applies \(result.zxid)") }
-        checkIsUpToDate(node)
+        checkLeaderIsEstablished(node)
         if isChaotic, chronicle.last < result.zxid, random.oneIn(3),
             result.changes.contains(where: { $0.path == SystemPath.lineage })
         {
@@ -202,18 +202,21 @@ package final class NodeSimulation {
 
     func replaced(_ zxid: Zxid, _ digest: UInt64, at node: SimulatedNode) {
         if node.id == stranger { return }
-        checkIsUpToDate(node)
+        checkLeaderIsEstablished(node)
         checking("\(node.id) serves another state") { () throws(BrokenPromise) in
             try chronicle.served(zxid, digest)
         }
     }
 
-    /// Checks that a learner serves no transactions of its leader before UPTODATE has arrived.
-    /// Before UPTODATE, these transactions can still be lost if the leader fails.
-    private func checkIsUpToDate(_ node: SimulatedNode) {
-        if let uplink = node.uplink, network.connections[uplink]?.isUpToDate == false {
-            fail("\(node.id) serves before UPTODATE what its leader has sent")
+    /// Checks that a learner serves no transactions of its leader before this leader is
+    /// established. Until then, these transactions can still be lost if the leader fails.
+    private func checkLeaderIsEstablished(_ node: SimulatedNode) {
+        guard let uplink = node.uplink.flatMap({ network.connections[$0] }), !uplink.isUpToDate
+        else { return }
+        guard let epoch = uplink.epoch, leaders[epoch] == uplink.leader.id else {
+            return fail("\(node.id) serves what a leader has sent that is not established")
         }
+        count(.servedDuringCatchUp)
     }
 
     func changed(_ status: Status, at node: SimulatedNode) {

@@ -264,8 +264,8 @@ package struct PeerState: Sendable {
         perform(.append(proposal, generation: generation))
     }
 
-    /// - Parameter isCertain: False before UPTODATE. A new leader sends COMMITs for its whole history
-    ///   before a quorum has this history, so a change of the members may still be lost.
+    /// - Parameter isCertain: Whether the leader is established. A new leader sends COMMITs for its
+    ///   whole history before a quorum has it, so a change of the members may still be lost.
     mutating func deliverNext(isCertain: Bool = true) {
         let proposal = history.commitNext()
         if proposal.isReconfig, isCertain { updateMembers { $0.commit(through: proposal.zxid) } }

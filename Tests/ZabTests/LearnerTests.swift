@@ -153,7 +153,7 @@ import Testing
         #expect(follower.receive(.upToDate, .untrusted).toLeader == ["ACK 2|0"])
     }
 
-    @Test func `nothing is served before UPTODATE, and everything committed with it`() {
+    @Test func `a new leader's COMMITs are served only at UPTODATE`() {
         var follower = PeerHarness(
             log: log(1, 1...2), committed: zxid(1, 1), accepted: 1, current: 1)
         follower.discover(epoch: 2)
@@ -372,7 +372,33 @@ import Testing
         #expect(installed.has(.saveCurrentEpoch(2), before: .sendToLeader(acknowledgement)))
     }
 
-    @Test func `nothing of a SNAP is served before UPTODATE`() {
+    @Test(arguments: [false, true], [false, true])
+    func `a long catch-up is applied once an Aviary leader commits in its own epoch`(
+        takesSnapshot: Bool, isLedByAviary: Bool
+    ) {
+        var follower = PeerHarness(
+            log: log(1, 1...2), committed: zxid(1, 2), accepted: 1, current: 1)
+        follower.joinQuorum(of: 3, epoch: 2)
+        follower.connect()
+        let info: [UInt8] = isLedByAviary ? [0, 1, 0, 0, 0, 0, 0, 1] : [0, 1, 0, 0]
+        follower.receive(.leaderInfo, zxid(2, 0), data: info)
+        if takesSnapshot {
+            follower.takeSnapshot(at: zxid(1, 2))
+        } else {
+            follower.receive(.diff, zxid(2, 9))
+        }
+        var said: [Effect] = []
+        for proposal in log(1, 3...3) + log(2, 1...1) {
+            #expect(!said.contains(.serveSnapshot) && (takesSnapshot || said.delivered.isEmpty))
+            said += follower.receive(proposal) + follower.receive(.commit, proposal.zxid)
+            said += follower.sync()
+        }
+        #expect(follower.status.phase == .synchronization)
+        #expect(said.contains(.serveSnapshot) == (takesSnapshot && isLedByAviary))
+        #expect(said.delivered == (takesSnapshot || isLedByAviary ? [zxid(1, 3), zxid(2, 1)] : []))
+    }
+
+    @Test func `nothing of a new leader's SNAP is served before UPTODATE`() {
         var follower = PeerHarness()
         follower.discover(epoch: 2)
         follower.takeSnapshot(at: zxid(1, 7))

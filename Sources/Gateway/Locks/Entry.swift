@@ -389,13 +389,15 @@ struct Entry: Sendable {
     /// Checks with a linearizable read that the client's entry still exists, then tells the client
     /// that it holds the lock. The check is necessary after a wait: if this node has lost its
     /// connection to the leader, the session may have ended, and another client may hold the lock.
+    ///
+    /// If the check is not possible, the client keeps its place. After an error, the entry would
+    /// block the lock, because this node cannot withdraw it without a leader.
     private func confirm(_ response: HTTPResponse, _ own: Contention.Contender) -> HTTPResponse? {
         let entry = path.appending(own.name)
         gateway.node.linearize(timeout: call.timeLeft) { outcome in
             gateway.complete(call) { () throws(Problem) in
                 guard outcome == .ready else {
-                    withdraw(own.name)
-                    throw gateway.unconfirmed(outcome)
+                    return placed(own, position: 1, zxid: gateway.servedZxid)
                 }
                 guard gateway.exists(entry) else { throw gone(entry) }
                 return response
@@ -414,14 +416,20 @@ struct Entry: Sendable {
     private func answer(
         _ own: Contention.Contender, _ blockers: Blockers, hasWaited: Bool
     ) -> HTTPResponse? {
-        var response = gateway.json(
-            call, status: blockers.count == 0 ? 201 : 202, zxid: blockers.zxid
-        ) { $0.place(own, blockers.count) }
+        let response = placed(own, position: blockers.count, zxid: blockers.zxid)
+        return hasWaited && blockers.count == 0 ? confirm(response, own) : response
+    }
+
+    /// The answer for a client that holds the lock (position 0), or is in the queue.
+    private func placed(_ own: Contention.Contender, position: Int, zxid: Zxid) -> HTTPResponse {
+        var response = gateway.json(call, status: position == 0 ? 201 : 202, zxid: zxid) {
+            $0.place(own, position)
+        }
         let resource: StaticString = kind == .lock ? "/v1/locks" : "/v1/elections"
         let address = path.appending(own.name).address(below: resource)
         // A very long header field may not fit into the memory of libmicrohttpd.
         if address.count <= 8_000 { response.headers.add("Location", bytes: address) }
         response.onUndelivered = { withdraw(own.name) }
-        return hasWaited && blockers.count == 0 ? confirm(response, own) : response
+        return response
     }
 }

@@ -184,7 +184,9 @@ extension RecoveryView: JSONWritable {
             self.report = report?.digest
         } else if status.isSynchronized {
             state = .healthy
-        } else if let leaderless = status.leaderlessFor, leaderless >= patience {
+        } else if let leaderless = status.leaderlessFor, leaderless >= patience,
+            status.role == .leading || status.protocolStatus.phase != .synchronization
+        {
             state = .stranded
             cause =
                 status.integrity.lack

@@ -15,7 +15,7 @@ extension Learner {
             }
             members.forgetRumors()
         }
-        if hasSnapshot { state.perform(.serveSnapshot) }
+        noteEstablishedLeader(&state)
         acknowledge(Zxid(epoch: epoch, counter: 0), &state)
         deliverCommitted(&state)
     }
@@ -105,16 +105,17 @@ extension Learner {
 
     /// Delivers everything that is committed and on this server's own disk.
     func deliverCommitted(_ state: inout PeerState) {
+        // Until the leader is established, transactions are applied only to a state that was
+        // received with SNAP. Clients do not read this state yet.
+        guard isLeaderEstablished || hasSnapshot else { return }
         let limit = min(commitReceived, state.history.durable)
         while let next = state.history.firstUncommitted, next.zxid <= limit {
-            state.deliverNext(isCertain: statusPhase == .broadcast)
+            state.deliverNext(isCertain: isLeaderEstablished)
         }
     }
 
     mutating func logged(_ state: inout PeerState) throws(RoleEnded) {
-        // Before UPTODATE, transactions are applied only to a state that was received with SNAP.
-        // Clients do not read this state yet.
-        if hasSnapshot, statusPhase == .synchronization { deliverCommitted(&state) }
+        if statusPhase == .synchronization { deliverCommitted(&state) }
         switch phase {
         case .synchronization(_, .persisting):
             try acknowledgeNewLeaderIfDurable(&state)

@@ -191,6 +191,7 @@ extension Learner {
         state.perform(.disconnectFromLeader)
         waiting = []
         looksBehindTrunc = false
+        isLeaderEstablished = false
         synchronizedBy = nil
         connectUntil = state.now + state.timing.leaderConnectPeriod
         deadline = state.now + state.timing.initPeriod

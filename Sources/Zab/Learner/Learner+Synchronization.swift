@@ -102,7 +102,16 @@ extension Learner {
             throw RoleEnded("COMMIT \(zxid) of what was never proposed")
         }
         commitReceived = zxid
-        if hasSnapshot { deliverCommitted(&state) }
+        // Only an established leader commits transactions of its own epoch. So this server need not
+        // wait for UPTODATE, which may be gigabytes away on a slow line. It could neither free this
+        // memory nor write a snapshot until then. But a ZooKeeper leader's state may be fuzzy.
+        if isLedByAviary, zxid.epoch == epoch, !zxid.beginsEpoch { noteEstablishedLeader(&state) }
+        deliverCommitted(&state)
+    }
+
+    mutating func noteEstablishedLeader(_ state: inout PeerState) {
+        guard !exchange(&isLeaderEstablished, with: true) else { return }
+        if hasSnapshot { state.perform(.serveSnapshot) }
     }
 
     // MARK: NEWLEADER

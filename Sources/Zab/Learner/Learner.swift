@@ -42,9 +42,12 @@ struct Learner: Sendable {
     /// Packets that arrived while this server was waiting for its disk or for the leader's state.
     /// They are handled later, in order.
     var waiting: [QuorumPacket] = []
-    /// Whether the leader's state has replaced this server's state on disk. Until UPTODATE, clients
-    /// still read the old state.
+    /// Whether the leader's state has replaced this server's state on disk. Until
+    /// `isLeaderEstablished`, clients still read the old state.
     var hasSnapshot = false
+    /// Whether a quorum is known to have the leader's history. Until then, the leader's state and
+    /// its COMMITs may still be lost.
+    var isLeaderEstablished = false
     /// Whether this server has committed transactions that the leader's history lacks.
     var losesTransactions = false
     /// The ends of the epochs in the leader's history; nil for a ZooKeeper leader.
@@ -204,8 +207,8 @@ struct Learner: Sendable {
 
     /// Called when this server stops following the leader. If it was receiving the leader's whole
     /// state, it discards this state. This server restarts if the leader's state may already be on
-    /// the disk while clients still read the old state. After the restart, memory and disk agree
-    /// again (rule 5 in quorum-protocol.md).
+    /// the disk, because clients may still read the old state. After the restart, memory and disk
+    /// agree again (rule 5 in quorum-protocol.md).
     mutating func leave(_ state: inout PeerState) {
         state.perform(.disconnectFromLeader)
         switch phase {
@@ -214,9 +217,9 @@ struct Learner: Sendable {
         case .synchronization(_, .installingSnapshot):
             state.perform(.restart(reason: "the leader was lost while its state was taken over"))
         case .synchronization where hasSnapshot:
-            // This server may have applied further transactions to the leader's state. Perhaps they
-            // were never committed.
-            state.perform(.restart(reason: "the leader was lost before its state could be served"))
+            // Unless the leader was established, this server may have applied transactions to the
+            // leader's state that were never committed.
+            state.perform(.restart(reason: "the leader was lost during the synchronization"))
         case .connecting, .discovery, .choosing, .synchronization, .broadcast:
             break
         }

@@ -91,6 +91,45 @@ class Overwriting:
             self.written += ZNODE
 
 
+def slow_link(ensemble, learner, rate, folder):
+    """Makes a stopped member reach the quorum ports of the others through a slow link."""
+    ports = {member.seat.quorum: free_port() for member in ensemble if member is not learner}
+    lines = [member.seat.server_line(with_client=False) for member in ensemble]
+    for port, own in ports.items():
+        lines = [line.replace(f":{port}:", f":{own}:") for line in lines]
+    learner.write_config(lines)
+    return SlowLink(folder, rate, ports)
+
+
+@pytest.mark.timing
+def test_a_node_that_cannot_catch_up_applies_what_it_gets_and_writes_snapshots(
+    make_ensemble, tmp_path
+):
+    ensemble = make_ensemble(settings={"snapSizeLimitInKb": 2_000, "syncLimit": 2})
+    first, _, joining = ensemble
+    joining.kill()
+    shutil.rmtree(joining.data / "version-2")
+    ensemble.leader()
+    for number in range(20):
+        first.http.put(znode(f"/{number}"), bytes(MB // 2)).expect(201)
+
+    def write_and_count_snapshots():
+        for _ in range(4):
+            first.http.put(znode("/0"), bytes(MB // 2)).expect(200)
+        return joining.process.output()[logged:].count("wrote snapshot")
+
+    with slow_link(ensemble, joining, 2 * MB, tmp_path):
+        logged = len(joining.process.output())
+        joining.start()
+        eventually(lambda: write_and_count_snapshots() >= 2, "it writes snapshots", 60)
+        assert "following in broadcast" not in joining.process.output()[logged:]
+        assert joining.http.get("/v1/recovery").expect(200).json["state"] == "repairing"
+        joining.kill()
+    joining.write_config([member.seat.server_line(with_client=False) for member in ensemble])
+    joining.start()
+    ensemble.wait_ready().wait_equal()
+
+
 @pytest.mark.timing
 def test_a_node_joins_within_a_minute_over_a_slow_link_while_much_is_written(
     make_ensemble, tmp_path
@@ -109,12 +148,7 @@ def test_a_node_joins_within_a_minute_over_a_slow_link_while_much_is_written(
         ]
         first.http.post("/v1/transactions", {"operations": operations}).expect(200)
 
-    ports = {member.seat.quorum: free_port() for member in (first, second)}
-    lines = [member.seat.server_line(with_client=False) for member in ensemble]
-    for port, own in ports.items():
-        lines = [line.replace(f":{port}:", f":{own}:") for line in lines]
-    joining.write_config(lines)
-    with SlowLink(tmp_path, LINK, ports):
+    with slow_link(ensemble, joining, LINK, tmp_path):
         with Overwriting([first, second], WRITTEN) as writing:
             eventually(lambda: writing.written > 2 * WRITTEN, "the writes run")
             began, before = time.monotonic(), writing.written
