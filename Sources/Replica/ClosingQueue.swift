@@ -27,6 +27,7 @@ package struct ClosingQueue {
 
     private var small: Lane
     private var large: Lane
+    private var sessions: Set<SessionID> = []
     private let ephemeralsAtOnce: Int
 
     /// - Parameter ephemeralsAtOnce: How many ephemerals each lane may delete between two calls of
@@ -37,7 +38,14 @@ package struct ClosingQueue {
         large = small
     }
 
+    package func contains(_ session: SessionID) -> Bool { sessions.contains(session) }
+
+    /// - Precondition: The session is not in the queue yet.
     package mutating func append(_ closing: RequestPreparer.Input, ephemerals: Int) {
+        var closing = closing
+        // They can be long, and the end of a session needs no permission.
+        closing.identities = []
+        sessions.insert(closing.session)
         if ephemerals <= Self.mostEphemeralsOfSmall {
             small.waiting.append(closing)
         } else {
@@ -56,6 +64,8 @@ package struct ClosingQueue {
     package mutating func next(
         countingEphemerals count: (SessionID) -> Int
     ) -> RequestPreparer.Input? {
-        small.next(count) ?? large.next(count)
+        guard let closing = small.next(count) ?? large.next(count) else { return nil }
+        sessions.remove(closing.session)
+        return closing
     }
 }

@@ -23,6 +23,11 @@ extension Replica {
                 expectWork(closing: input.session)
                 return prepare(input, now)
             }
+            // Repeated requests must not pile up in the queue.
+            if closings.contains(input.session) {
+                input.operation = .failure(.sessionExpired)
+                return input.isLeaderInternal || prepare(input, now)
+            }
             closings.append(input, ephemerals: weightOfEphemerals(of: input.session))
             proposeClosings(now)
             return true

@@ -201,6 +201,9 @@ extension Replica {
 
     /// Called when the leader has refused a write because of its session.
     func sessionRefused(_ write: PendingWrite, _ result: TxnResult, _ now: Milliseconds) {
+        // The session is already in the leader's `ClosingQueue`. It has not ended yet, and a new
+        // leader would keep it.
+        if case .closeSession = write.write { return end(write, .unavailable(.busy)) }
         guard write.attempts < options.maximumAttempts else {
             return end(write, .unavailable(.noQuorum))
         }

@@ -59,6 +59,21 @@ import ZnodeTree
         }
     }
 
+    @Test func `repeated requests to close a session do not pile up in the leader`() {
+        let session = leader.replica.newSessionID()
+        let caller = Caller(identities: [], session: session)
+        _ = leader.send(.createSession(timeoutMs: 10_000), as: caller)
+        leader.sync()
+        leader.replica.closings = ClosingQueue(ephemeralsAtOnce: 0)
+        let requests = (0..<3).map { _ in leader.send(.closeSession(session)) }
+        leader.sync()
+        #expect(leader.outcome(of: requests[0]) == nil, "the first one waits for its turn")
+        for repeated in requests.dropFirst() {
+            if case .unavailable(.busy)? = leader.outcome(of: repeated) { continue }
+            Issue.record("the request is not refused as busy")
+        }
+    }
+
     @Test func `a session is reported as ended only when its end is committed`() {
         let session = leader.replica.newSessionID()
         let caller = Caller(identities: [], session: session)
