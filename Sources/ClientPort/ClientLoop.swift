@@ -27,6 +27,8 @@ final class ClientLoop: ReplicaCompanion {
     private var retry: Scheduled<Void>?
     /// How long the last time slice took.
     private var lastSlice = TimeAmount.zero
+    /// When the history last allowed writes.
+    private var wroteAt: Milliseconds = 0
     private var warnings: [ClientService.Trouble: Throttle] = [:]
 
     private static let slice = TimeAmount.milliseconds(5)
@@ -119,9 +121,12 @@ final class ClientLoop: ReplicaCompanion {
 
     func work() {
         guard pause == nil, service.hasWork || service.hasStalledWrites else { return }
-        service.delaysWrites = thread.isDiskBehind
-        service.retryWrites()
         let start = NIODeadline.now()
+        let now = Milliseconds(start.uptimeNanoseconds / 1_000_000)
+        (service.delaysWrites, service.leastDelayedBytes) = thread.delayedWrites(
+            haveWaited: now - wroteAt >= ReplicaThread.longestDelay)
+        if !service.delaysWrites { wroteAt = now }
+        service.retryWrites()
         var time = start
         while service.hasWork, time - start < Self.slice {
             service.serveNext(now: Milliseconds(time.uptimeNanoseconds / 1_000_000))

@@ -121,8 +121,8 @@ extension ClientService {
             + operation.authBytes(for: connection.identities)
         let parts =
             if case .multi(let all) = operation { all.map(\.code) } else { [OperationCode]() }
-        let isLarge = Self.weight(ofWrite: bytes, parts: parts.count) > 0
-        guard hasRoom(forLargeWrite: isLarge, on: connection) else { return false }
+        let weight = Self.weight(ofWrite: bytes, parts: parts.count)
+        guard hasRoom(forWriteOf: weight, on: connection) else { return false }
         let cxid = replica.relay(
             operation, session: connection.session, identities: connection.identities, now: now)
         guard let cxid, !connection.isClosed else {
@@ -134,8 +134,9 @@ extension ClientService {
         return true
     }
 
-    private func hasRoom(forLargeWrite isLarge: Bool, on connection: ClientConnection) -> Bool {
-        if delaysWrites || (isLarge && !hasRoomForLargeWrite) {
+    private func hasRoom(forWriteOf weight: Int, on connection: ClientConnection) -> Bool {
+        let isDelayed = delaysWrites || weight >= leastDelayedBytes
+        if isDelayed || (weight > 0 && !hasRoomForLargeWrite) {
             if !exchange(&connection.isStalled, with: true) { stalled.append(connection) }
             return false
         }

@@ -74,6 +74,8 @@ package final class ClientService {
 
     /// Whether new writes must wait, because the node's disk is behind. The owner sets this.
     package var delaysWrites = false
+    /// Like `delaysWrites`, but only for writes of at least this size.
+    package var leastDelayedBytes = Int.max
     /// Returns the answer to a four-letter word; nil if there is no such word.
     package var answerWord: (String) -> String? = { _ in nil }
     package var onTrouble: (Trouble, HostPort) -> Void = { _, _ in }
@@ -258,7 +260,10 @@ package final class ClientService {
         }
         // A connection that waits for its turn is not silent: this node has not read its packets.
         for connection in Array(connections.values) where !connection.isReady {
-            let limit = connection.session == .none ? Self.greetingMs : Int64(connection.timeoutMs)
+            var limit = connection.session == .none ? Self.greetingMs : Int64(connection.timeoutMs)
+            // This node does not read the client's pings, so the session may expire although the
+            // client lives. The client must learn of the danger in time.
+            if connection.isStalled, !connection.wantsInput { limit /= 2 }
             if now - connection.heardAt > limit { close(connection) }
         }
     }

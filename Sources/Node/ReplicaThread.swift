@@ -36,8 +36,21 @@ package struct ReplicaThread {
     package var eventLoop: any EventLoop { loop.eventLoop }
     package var now: Milliseconds { loop.now }
     package var settings: NodeSettings { loop.settings }
-    /// Whether so much of the history is not on the disk yet that writes must wait.
-    package var isDiskBehind: Bool { loop.storage.history.isBehind }
+    /// For how long a write usually waits while the history is behind.
+    package static let longestDelay = WriteQueue.longestSmallDelay
+
+    /// Which writes must wait, because too much of the history is not on the disk yet. The limits
+    /// are those of `WriteQueue`. With lower ones, its clients could stop these writes for ever.
+    ///
+    /// - Parameter haveWaited: Whether the writes have waited for `longestDelay`.
+    /// - Returns: Whether all writes must wait, and from which size on they must wait anyway.
+    package func delayedWrites(haveWaited: Bool) -> (all: Bool, fromBytes: Int) {
+        let history = loop.storage.history
+        guard history.isBehind else { return (false, .max) }
+        return (
+            !haveWaited || history.isNearlyLost, history.isFarBehind ? WriteQueue.largeWrite : .max
+        )
+    }
 
     /// The present status.
     package func status() -> NodeStatus {

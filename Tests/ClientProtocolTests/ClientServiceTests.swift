@@ -94,6 +94,25 @@ private func addWatch(_ path: ZnodePath) -> [UInt8] {
         #expect(try lone.takeReplies(of: writer).map(\.error) == [.ok])
     }
 
+    @Test func `small writes pass while only large ones are delayed`() throws {
+        let (small, large) = (lone.connect(), lone.connect())
+        lone.service.leastDelayedBytes = 64 << 10
+        lone.send(setData(Array(repeating: 0, count: 70_000)), on: large)
+        lone.send(setData(Array(repeating: 0, count: 60_000)), on: small)
+        lone.commit()
+        #expect(try lone.takeReplies(of: large).isEmpty && lone.takeReplies(of: small).count == 1)
+    }
+
+    @Test func `a client whose pings are not read is disconnected before its session expires`() {
+        let (heard, unheard) = (lone.connect(), lone.connect())
+        lone.service.delaysWrites = true
+        lone.send(setData([1]), on: heard)
+        for _ in 0..<4 { lone.send(setData(Array(repeating: 0, count: 100_000)), on: unheard) }
+        #expect(!unheard.wantsInput)
+        lone.service.tick(now: lone.now + 5_001)
+        #expect(unheard.isClosed && !heard.isClosed)
+    }
+
     @Test func `with a full disk, only deletes are written`() throws {
         let client = lone.connect()
         lone.send(LoneService.request(.create(CreateOperation(path: "/a"))), on: client)

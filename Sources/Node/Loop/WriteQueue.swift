@@ -29,11 +29,11 @@ final class WriteQueue {
     var voters = 1
 
     /// A write with at least this much data is large. Only large writes are counted.
-    private static let largeWrite = 64 << 10
+    static let largeWrite = 64 << 10
     /// The limit for data in progress, for all voters together.
     private static let mostBytes = 8 << 20
     /// How long a small write usually waits while too much of the history is not on the disk.
-    private static let longestSmallDelay: Milliseconds = 250
+    static let longestSmallDelay: Milliseconds = 250
 
     init(_ history: ChangeHistory) { self.history = history }
 
