@@ -109,6 +109,11 @@ import ZnodeTree
         #expect(all == 20 * 700_000)
         #expect(most == 2 * 700_000)
 
+        let abandoned = await withCheckedContinuation { continuation in
+            history.older(after: before, hasLeft: { true }) { continuation.resume(returning: $0) }
+        }
+        if case .transactions = abandoned { Issue.record("read for a client that has left") }
+
         // What events are made of.
         let events = await withCheckedContinuation { continuation in
             history.older(after: before) { continuation.resume(returning: $0) }

@@ -84,15 +84,16 @@ struct EventReader: Sendable {
     /// - Parameters:
     ///   - cursor: Where to begin.
     ///   - progress: The `progress` of the previous batch, if there is one.
+    ///   - hasLeft: Whether the client has left. If so, the result may be `.onDisk`.
     ///   - complete: Gets the result, either before this method returns, or later on the history's
     ///     thread.
     func read(
         from cursor: EventCursor, _ progress: EventProgress = EventProgress(),
-        complete: @escaping @Sendable (Outcome) -> Void
+        hasLeft: @escaping @Sendable () -> Bool, complete: @escaping @Sendable (Outcome) -> Void
     ) {
         let outcome = read(from: cursor, progress)
         guard case .onDisk = outcome else { return complete(outcome) }
-        gateway.node.history.older(after: cursor.after) { excerpt in
+        gateway.node.history.older(after: cursor.after, hasLeft: hasLeft) { excerpt in
             complete(self.outcome(excerpt, cursor, progress))
         }
     }

@@ -144,9 +144,10 @@ final class EventStream: Sendable {
     private func pumpAside(_ state: inout State) {
         state.isReading = true
         EventStream.catchingUp.async { [cursor = state.cursor, progress = state.progress] in
-            if self.state.withLock({ $0.isOver }) { return self.continueAside(.slow) }
+            let isOver: @Sendable () -> Bool = { self.state.withLock { $0.isOver } }
+            if isOver() { return self.continueAside(.slow) }
             // The batch is sent in the same job. Many batches in a queue could fill the memory.
-            self.reader.read(from: cursor, progress, complete: self.continueAside)
+            self.reader.read(from: cursor, progress, hasLeft: isOver, complete: self.continueAside)
         }
     }
 

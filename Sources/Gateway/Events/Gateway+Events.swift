@@ -209,7 +209,8 @@ private final class EventPolling: Sendable {
                 try self.attempt(occasion)
             }
         }
-        reader.read(from: cursor.withLock { $0 }) { outcome in
+        let hasLeft: @Sendable () -> Bool = { self.call.client.hasLeft }
+        reader.read(from: cursor.withLock { $0 }, hasLeft: hasLeft) { outcome in
             // Make the answer on the history's thread too. Batches are large, and would fill the
             // memory if many of them waited for another thread.
             self.gateway.complete(self.call) { () throws(Problem) in try self.proceed(outcome) }
@@ -234,6 +235,7 @@ private final class EventPolling: Sendable {
         case .expired:
             return try gateway.elsewhere(cursor.withLock { $0 }, call)
         case .onDisk, .slow:
+            if call.client.hasLeft { throw Problem(.abandoned) }
             return try attempt(.deadline(quietThrough: nil))?.made()
         }
     }

@@ -35,12 +35,15 @@ extension ChangeHistory {
     ///
     /// - Parameters:
     ///   - zxid: The result begins after this zxid.
+    ///   - hasLeft: Whether the client has left while this read was in the queue. If so, no file is
+    ///     read, and the result is `.onDisk`.
     ///   - complete: Called on a background thread, with transactions from one file, or with
     ///     `.gone`.
     package func older(
-        after zxid: Zxid, complete: @escaping @Sendable (Excerpt) -> Void
+        after zxid: Zxid, hasLeft: @escaping @Sendable () -> Bool = { false },
+        complete: @escaping @Sendable (Excerpt) -> Void
     ) {
-        feeder.async { complete(self.readFiles(after: zxid)) }
+        feeder.async { complete(hasLeft() ? .onDisk : self.readFiles(after: zxid)) }
     }
 
     private func readFiles(after zxid: Zxid) -> Excerpt {
