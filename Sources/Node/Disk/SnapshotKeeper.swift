@@ -54,7 +54,7 @@ final class SnapshotKeeper: Sendable {
                     // Without a new snapshot, the log cannot become shorter. So older snapshots are
                     // removed to make room for the new one.
                     if retention.interval != nil {
-                        purge(retention.withoutPast(keeping: 1), awaited: awaited)
+                        purge(retention.withoutPast(keeping: 1), awaited: nil)
                     }
                     try write(view, ends)
                 }
@@ -97,9 +97,11 @@ final class SnapshotKeeper: Sendable {
     /// Removes old logs, snapshots and history. Called on `queue`.
     ///
     /// - Parameter awaited: Transactions after this one must still be sent to other servers, so the
-    ///   log keeps them.
+    ///   log keeps them, unless the disk is nearly full. Otherwise one slow server could stop all
+    ///   writes.
     func purge(awaited: Zxid?) {
         let isShort = directory.room?.isLow ?? false
+        let awaited = isShort ? nil : awaited
         if isShort { removeCopies() }
         if let interval = retention.interval,
             isShort || state.withLock({ $0.purges.isDue(after: interval) })
