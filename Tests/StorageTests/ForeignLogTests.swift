@@ -78,6 +78,16 @@ import Testing
         #expect(try !member.names().contains("aviary.log.100000001"))
     }
 
+    @Test func `an empty last log of the original does not stop the second start`() throws {
+        let member = try ForeignLogTests.member([
+            (zxid(1, 1), ForeignLogTests.file(records(1, 1...3))), (zxid(1, 4), []),
+        ])
+        var log = try member.recover().log()
+        try log.write(records(2, 1...2))
+        member.disk.restart()
+        #expect(try member.recover().zxids == zxids(1, 1...3) + zxids(2, 1...2))
+    }
+
     @Test func `the next log may have the name of the record that was torn`() throws {
         let whole = ForeignLogTests.file(records(1, 1...3), padding: 0)
         let member = try ForeignLogTests.member([(zxid(1, 1), Array(whole.dropLast(5)))])

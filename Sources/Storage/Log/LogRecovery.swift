@@ -222,6 +222,10 @@ struct LogRecovery {
                 end, path: path, last: outcome.last, next: next, isEmpty: lastHere == nil)
             if next == nil, lastHere != nil {
                 outcome.repairs.append(.writeAgain(log: file.name, through: end.offset))
+            } else if end.problem == .shortHeader {
+                // ZooKeeper has stopped while it began this file. Before a newer file, it would
+                // look damaged.
+                outcome.repairs.append(.remove(log: file.name))
             }
         }
         return outcome.damage == nil
