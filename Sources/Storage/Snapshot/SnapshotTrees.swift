@@ -75,12 +75,18 @@ extension DataDirectory {
     /// - Returns: The state.
     /// - Throws: `.damagedLog` if the log cannot be read to its end, and the errors of `recover`.
     package func newestTree(skippingDamage: Bool = false) throws(StorageError) -> DataTree {
-        var records: [LoggedRecord] = []
-        var (tree, state) = try recoverTree { record throws(StorageError) in
-            records.append(record)
-        }
+        var reader: TreeReader?
+        var tree = DataTree()
+        let state = try recover(
+            beginSnapshot: { name in
+                reader = name.map { TreeReader($0) }
+            },
+            body: { bytes in try reader?.consume(bytes) },
+            record: { record throws(StorageError) in
+                if let loaded = reader.take()?.tree { tree = loaded }
+                _ = tree.apply(try record.transaction())
+            })
         if !skippingDamage, let damage = state.damage.first { throw damage }
-        for record in records { _ = tree.apply(try record.transaction()) }
-        return tree
+        return reader?.tree ?? tree
     }
 }
