@@ -168,6 +168,20 @@ import ZnodeTree
         }
     }
 
+    @Test func `a contender cannot choose a value that keeps the tag`() async throws {
+        try await LoneGateway.run { lone in
+            let eve = try await lone.session()
+            var tags: Set<String> = []
+            // These values have the same hash with FNV-1a.
+            for value in ["8yn0iYCKYHlIj4-BwPqk", "GReLUrM4wMqfg9yzV3KQ"] {
+                let body = #"{"value":"\#(value)"}"#
+                #expect(await lone.send(.post, "/v1/elections/e", body, [eve]).status == 201)
+                tags.insert(try #require(await lone.get("/v1/elections/e").headers["ETag"]))
+            }
+            #expect(tags.count == 2)
+        }
+    }
+
     @Test func `who leaves a queue wakes the next one only, and nobody is forgotten`()
         async throws
     {
