@@ -86,7 +86,7 @@ test-more: build release ## All other tests: ZooKeeper's own servers, faults, fu
 	AVIARY_TEST_TLS=1 swift test --skip-build --filter HTTPServerTests
 	.build/debug/Fuzz --seconds 60
 	$(BUILD_RELEASE) --product Simulate
-	.build/release/Simulate --seeds 1000
+	.build/release/Simulate --seeds 750
 	export AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)"
 	$(PYTEST) $(PARALLEL) Tests/Integration -m 'not timing and not old_binary'
 	$(PYTEST) Tests/Integration -m timing

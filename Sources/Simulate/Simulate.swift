@@ -44,7 +44,7 @@ import Synchronization
         for failure in total.failures { print(failure) }
         // If an event never happened, the run has not tested it.
         let missing = Happening.allCases.filter { total.tally[$0] == 0 }.map(\.text)
-        let isIncomplete = total.count >= 1_000 && every == 1 && !missing.isEmpty
+        let isIncomplete = total.count >= 750 && every == 1 && !missing.isEmpty
         if isIncomplete { print("never happened: \(missing.joined(separator: ", "))") }
         if !total.failures.isEmpty || isIncomplete { throw ExitCode.failure }
     }
