@@ -261,7 +261,8 @@ def test_a_folder_of_the_originals_from_another_ensemble_never_leads(make_ensemb
         client = leader.kazoo()
         try:
             client.create(f"/theirs{number}")
-            for child in range(150):
+            # Only those in the last snapshot count as committed, and up to 100 may come after it.
+            for child in range(100 + LOST):
                 client.create(f"/theirs{number}/{child}", b"x")
         finally:
             client.stop()
