@@ -40,7 +40,7 @@ package struct ReplicaThread {
     package static let longestDelay = WriteQueue.longestSmallDelay
 
     /// Which writes must wait, because too much of the history is not on the disk yet. The limits
-    /// are those of `WriteQueue`. With lower ones, its clients could stop these writes for ever.
+    /// are those of `WriteQueue`. With lower ones, its clients could stop all of these writes.
     ///
     /// - Parameter haveWaited: Whether the writes have waited for `longestDelay`.
     /// - Returns: Whether all writes must wait, and from which size on they must wait anyway.

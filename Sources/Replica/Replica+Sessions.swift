@@ -246,6 +246,15 @@ extension Replica {
             now)
     }
 
+    /// Gives up a session that this node has begun to open before a synchronization. Its request may
+    /// be lost, or `resume` may refuse it, and no write would be sent again. If the session was
+    /// created, it expires.
+    func forgetUnopenedGateway() {
+        guard case .creating = gateway else { return }
+        gateway = .none
+        parked.removeAll { if case .node = $0.completion { true } else { false } }
+    }
+
     private func gatewayIsLive(_ session: SessionID, _ now: Milliseconds) {
         gateway = .open(session)
         owned[session] = .owned
