@@ -19,7 +19,6 @@ extension Replica {
                 served.write { setConfig(in: &$0) }
             }
             settleLostWrites(status, now)
-            forgetUnopenedGateway()
             owned = [:]
             lastChange = peer.state.history.lastLogged
             if status.role == .leading { beginLeading(now) } else { used.reportAllAgain() }

@@ -227,10 +227,8 @@ extension Replica {
     func openGateway(_ now: Milliseconds) {
         guard status.isSynchronized else { return }
         switch gateway {
-        case .creating(let session):
-            // If this node has just received a leader's whole state, the session may already be in
-            // it. Otherwise, the transaction that creates the session is still on its way.
-            if served.read({ $0.timeout(of: session) }) != nil { gatewayIsLive(session, now) }
+        case .creating:
+            // If the request fails or its outcome is unknown, `end` gives this session up.
             return
         case .open(let session):
             if served.read({ $0.timeout(of: session) }) != nil { return }
@@ -242,17 +240,9 @@ extension Replica {
         dispatch(
             PendingWrite(
                 write: .createSession(timeoutMs: options.maxSessionTimeoutMs),
-                caller: Caller(identities: [], session: session), completion: .node),
+                caller: Caller(identities: [], session: session),
+                cameAfter: peer.state.history.lastLogged, completion: .node),
             now)
-    }
-
-    /// Gives up a session that this node has begun to open before a synchronization. Its request may
-    /// be lost, or `resume` may refuse it, and no write would be sent again. If the session was
-    /// created, it expires.
-    func forgetUnopenedGateway() {
-        guard case .creating = gateway else { return }
-        gateway = .none
-        parked.removeAll { if case .node = $0.completion { true } else { false } }
     }
 
     private func gatewayIsLive(_ session: SessionID, _ now: Milliseconds) {
@@ -433,6 +423,8 @@ extension Replica {
         let expired = tracker.expired(now: now, reportedAt: peer.reportedAt(now: now))
         expectWork(microseconds: 5 * expired.count)
         for session in expired { proposeInternally(.closeSession, session: session, now) }
+        // These deletions have no client that could be slowed down, so they wait here.
+        guard !environment.isHistoryFull else { return }
         closings.refill()
         proposeClosings(now)
         guard now >= nextSweep, peer.state.history.lastCommitted >= lastSwept else { return }

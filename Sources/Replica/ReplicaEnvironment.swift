@@ -46,6 +46,9 @@ package protocol ReplicaEnvironment: AnyObject {
     ///
     /// - Returns: Whether the log is on the disk. Also false if the node has left the ensemble.
     func drainLog() -> Bool
+    /// Whether so much of the history is not on the disk yet that further changes could be lost from
+    /// it. The writes of clients stop earlier.
+    var isHistoryFull: Bool { get }
     /// Whether a snapshot is being written. There is only one at a time.
     var isSavingSnapshot: Bool { get }
     /// Writes a snapshot in the background, for the next start.

@@ -28,9 +28,11 @@ package struct RequestCompiler: Sendable {
             if case .multi(let operations) = operation { operations } else { [operation] }
         }
 
-        /// Whether the number of results fits this request. A client of a ZooKeeper member can take
-        /// over this node's session, and cause another transaction with the same cxid.
+        /// Whether a transaction with this request's cxid fits the request. A client of a ZooKeeper
+        /// member can take over this node's session, and cause another transaction with this cxid.
         func mayHaveCaused(_ result: TxnResult) -> Bool {
+            // The end of an expired session has cxid 0, like the request that created the session.
+            if result.header.type == .closeSession { return operation == .closeSession }
             let count =
                 switch operation {
                 case .multi(let operations): operations.count

@@ -214,6 +214,8 @@ extension SimulatedNode: ReplicaEnvironment {
         world.after(world.delay(20)) { [self] in finishInstallation(life) }
     }
 
+    var isHistoryFull: Bool { false }
+
     var isSavingSnapshot: Bool { snapshot != nil }
 
     func saveSnapshot(of view: DataTree, _ ends: EpochEnds) {

@@ -145,6 +145,7 @@ package final class LoneService: ReplicaEnvironment {
     package func changed(_ status: Status) { service.updateMode(now: now) }
 
     package var wallClock: Int64 { 1_000 + now }
+    package var isHistoryFull: Bool { false }
     package var isSavingSnapshot: Bool { false }
     package func drainLog() -> Bool { true }
     package func truncateLog(after zxid: Zxid) -> TruncationOutcome { .needsSnapshot }

@@ -18,6 +18,7 @@ final class LoneLeader: ReplicaEnvironment {
 
     /// Whether the log can no longer be written.
     var isDiskBroken = false
+    var isHistoryFull = false
     private(set) var chancesForHeartbeats = 0
     /// All transactions that were logged, in order.
     private(set) var log: [Proposal]

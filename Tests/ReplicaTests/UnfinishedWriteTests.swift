@@ -74,6 +74,36 @@ import ZnodeTree
         }
     }
 
+    @Test func `expired sessions wait while the history is full`() {
+        let session = leader.replica.newSessionID()
+        let caller = Caller(identities: [], session: session)
+        _ = leader.send(.createSession(timeoutMs: 4_000), as: caller)
+        leader.sync()
+        leader.replica.closings = ClosingQueue(ephemeralsAtOnce: 1)
+        // This request uses up the room in the queue.
+        _ = leader.send(.closeSession(leader.replica.newSessionID()))
+        func isOpen(after duration: Int64) -> Bool {
+            leader.wait(duration)
+            leader.sync()
+            return leader.replica.served.read { $0.timeout(of: session) } != nil
+        }
+        leader.isHistoryFull = true
+        #expect(isOpen(after: 10_000))
+        leader.isHistoryFull = false
+        #expect(!isOpen(after: 1_000))
+    }
+
+    @Test func `the end of a session does not answer the request that created it`() {
+        let session = leader.replica.newSessionID()
+        let creation = leader.send(
+            .createSession(timeoutMs: 4_000), as: Caller(identities: [], session: session))
+        let header = TxnHeader(session: session, cxid: 0, zxid: .zero, time: 0, type: .closeSession)
+        var tree = DataTree()
+        leader.replica.answer(
+            tree.apply(TxnRecord(header: header, txn: .closeSession(paths: []), digest: nil)), 0)
+        #expect(leader.outcome(of: creation) == nil)
+    }
+
     @Test func `a session is reported as ended only when its end is committed`() {
         let session = leader.replica.newSessionID()
         let caller = Caller(identities: [], session: session)

@@ -44,7 +44,7 @@ extension Gateway {
         case .unavailable(.electing): Problem(.electing, path: path)
         case .unavailable(.noQuorum): Problem(.noQuorum, path: path)
         case .unavailable(.busy):
-            Problem(.busy, "Too much was written while this write waited.", path: path)
+            Problem(.busy, "Too many other writes are in progress.", path: path)
         case .unavailable(.stopping): Problem(.stopping, path: path)
         case .unavailable(.abandoned): Problem(.abandoned, path: path)
         case .unknown: Problem(.outcomeUnknown, path: path)

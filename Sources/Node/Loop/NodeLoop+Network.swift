@@ -410,6 +410,8 @@ extension NodeLoop: ReplicaEnvironment {
         desk.restartNow()
     }
 
+    var isHistoryFull: Bool { storage.history.isFull }
+
     var isSavingSnapshot: Bool { storage.snapshots.isWriting }
 
     func saveSnapshot(of view: DataTree, _ ends: EpochEnds) {

@@ -152,6 +152,12 @@ package final class ChangeHistory: Sendable {
     /// would fall far behind.
     package var isNearlyLost: Bool { isUnwritten(above: 8 * windowLimit) }
 
+    /// Whether the leader must also delay the deletions that it makes by itself. This limit is above
+    /// `isNearlyLost`, so that writers cannot keep an expired session and its locks alive.
+    package var isFull: Bool {
+        state.withLock { !$0.hasFailed && $0.unwritten.new > 10 * windowLimit }
+    }
+
     /// Whether the history is half way to `isNearlyLost`.
     package var isFarBehind: Bool { isUnwritten(above: 4 * windowLimit) }
 
