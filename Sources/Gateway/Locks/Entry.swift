@@ -417,7 +417,14 @@ struct Entry: Sendable {
         _ own: Contention.Contender, _ blockers: Blockers, hasWaited: Bool
     ) -> HTTPResponse? {
         let response = placed(own, position: blockers.count, zxid: blockers.zxid)
-        return hasWaited && blockers.count == 0 ? confirm(response, own) : response
+        return blockers.count == 0 && (hasWaited || isSlow) ? confirm(response, own) : response
+    }
+
+    /// Whether the request has taken so long that its session may have expired meanwhile. This node
+    /// would not know that yet, if it is still catching up after a lost connection.
+    private var isSlow: Bool {
+        let timeoutMs = gateway.node.served.read { $0.timeout(of: session) } ?? 0
+        return .now - call.receivedAt > .milliseconds(timeoutMs / 4)
     }
 
     /// The answer for a client that holds the lock (position 0), or is in the queue.

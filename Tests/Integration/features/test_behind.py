@@ -5,6 +5,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness.client import acl, children, znode
 from harness.events import Held
+from harness.faults import firewall
+from harness.waiting import eventually
 
 READ_ONLY = [{"scheme": "world", "id": "anyone", "perms": ["read", "admin"]}]
 NO_CHILDREN = [{"scheme": "world", "id": "anyone", "perms": ["read", "write", "admin"]}]
@@ -43,6 +45,29 @@ def test_a_wait_with_the_newest_tag_is_not_answered_with_an_older_state(ensemble
     for target, each in zip(targets, held):
         with each:
             assert each.answer().status == 304, target
+
+
+def test_a_lock_that_has_expired_during_its_request_is_not_granted(make_ensemble):
+    """The node gets the request's write and the end of its session in one catch-up."""
+    settings = {"tickTime": 500, "syncLimit": 6, "http.request.timeout": "60s"}
+    ensemble = make_ensemble(settings=settings).wait_sessions()
+    leader, behind = ensemble.leader(), ensemble.followers()[0]
+    session = behind.http.post("/v1/sessions", {"timeout": "3s"}).expect(201).json["token"]
+    token = behind.http.post("/v1/locks/job", Aviary_Session=session).expect(201).json["token"]
+
+    def entry():
+        return leader.http.get(znode(f"/job/{token}"))
+
+    assert firewall.forget([behind], {leader.seat.quorum}) == 1
+    with ThreadPoolExecutor() as threads, behind.client(timeout=60) as client:
+        repeated = threads.submit(client.post, "/v1/locks/job", Aviary_Session=session)
+        eventually(lambda: entry().json["stat"]["version"] == 1, "the write is committed")
+        behind.process.pause()
+        try:
+            eventually(lambda: entry().status == 404, "the session has expired")
+        finally:
+            behind.process.resume()
+        repeated.result().problem(410, "session-expired")
 
 
 def test_a_put_is_compared_with_the_newest_znode(ensemble):
