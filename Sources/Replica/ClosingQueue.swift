@@ -64,6 +64,9 @@ package struct ClosingQueue {
     package mutating func next(
         countingEphemerals count: (SessionID) -> Int
     ) -> RequestPreparer.Input? {
+        while let first = small.waiting.first, count(first.session) > Self.mostEphemeralsOfSmall {
+            large.waiting.append(small.waiting.removeFirst())
+        }
         guard let closing = small.next(count) ?? large.next(count) else { return nil }
         sessions.remove(closing.session)
         return closing

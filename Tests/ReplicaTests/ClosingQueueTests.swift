@@ -31,8 +31,8 @@ import ZnodeTree
     }
 
     @Test func `the next one waits as much longer as the last one was larger`() {
-        var queue = queue(4)
-        let ephemerals = [33, 4, 4, 4]
+        let ephemerals = [33, 11, 11]
+        var queue = queue(3, sizes: ephemerals)
         #expect(closed(&queue, ephemerals) == [0])
         for _ in 0..<2 {
             queue.refill()
@@ -41,7 +41,12 @@ import ZnodeTree
         queue.refill()
         #expect(closed(&queue, ephemerals) == [1])
         queue.refill()
-        #expect(closed(&queue, ephemerals) == [2, 3])
+        #expect(closed(&queue, ephemerals) == [2])
+    }
+
+    @Test func `a session that has grown since its end was requested counts as large`() {
+        var queue = queue(3, sizes: [0, 0, 1])
+        #expect(closed(&queue, [900, 800, 1]) == [2, 0])
     }
 
     @Test func `a small session does not wait for large ones that ended earlier`() {
