@@ -57,10 +57,14 @@ package struct NodeSettings: Sendable {
     /// snapshots are written often enough. The reserve may use a sixteenth. After the disk was
     /// full, three times the size of the reserve must become free before the node accepts all
     /// writes again. With a larger reserve, a small disk might never have so much free space.
-    package mutating func fit(diskOf totalBytes: Int) {
+    ///
+    /// The log after a snapshot is also limited to an eighth of the memory. If its sidecar is lost,
+    /// a start does not know what is committed, and keeps this whole log in memory.
+    package mutating func fit(diskOf totalBytes: Int, memoryOf memoryBytes: Int) {
         directory.reserveBytes = min(directory.reserveBytes, max(1 << 20, totalBytes / 16))
         retention.historyBytes = min(retention.historyBytes, totalBytes / 4)
         let snapshots = replica.snapshots.bytes ?? .max
-        replica.snapshots.bytes = min(snapshots, max(1 << 20, totalBytes / 16))
+        replica.snapshots.bytes = min(
+            snapshots, max(1 << 20, min(totalBytes / 16, memoryBytes / 8)))
     }
 }

@@ -122,12 +122,14 @@ import Zab
         #expect((1 << 20..<1 << 50).contains(PosixDisk().memoryBytes))
     }
 
-    @Test func `the log between two snapshots uses little of a small disk`() {
+    @Test func `the log between two snapshots uses little of a small disk or memory`() {
         var settings = NodeSettings(
             id: 1, ensemble: Ensemble(quorum: .majority(voters: [1]), configText: []),
             directory: DataDirectory.Configuration(dataDirectory: "data"))
-        settings.fit(diskOf: 800 << 20)
+        settings.fit(diskOf: 800 << 20, memoryOf: 1 << 40)
         #expect(settings.replica.snapshots.bytes == 50 << 20)
+        settings.fit(diskOf: 1 << 40, memoryOf: 320 << 20)
+        #expect(settings.replica.snapshots.bytes == 40 << 20)
     }
 
     private static let growing: [Write] = [

@@ -83,7 +83,7 @@ final class NodeLoop {
         let memoryBytes = disk.memoryBytes
         var settings = settings
         for folder in [directory.dataDirectory, directory.logDirectory].compactMap({ $0 }) {
-            settings.fit(diskOf: try disk.totalBytes(in: folder))
+            settings.fit(diskOf: try disk.totalBytes(in: folder), memoryOf: memoryBytes)
         }
         let retention = settings.retention
         var opened = try OpenedNode.open(
