@@ -155,6 +155,12 @@ import Testing
         #expect(removed == ["snapshot.0", "log.100000001", "snapshot.100000002"])
     }
 
+    @Test func `nothing goes while a leader's state is being installed`() throws {
+        let (member, directory) = try PurgeTests.member()
+        try member.disk.write([], as: FileNames.install, in: Member.folder)
+        #expect(try directory.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day)) == [])
+    }
+
     @Test func `nothing goes while a snapshot that is kept is damaged`() throws {
         let (member, directory) = try PurgeTests.member()
         member.disk.flip(bit: 0, at: 30, of: Member.folder + "/snapshot.100000006")

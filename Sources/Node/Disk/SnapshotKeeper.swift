@@ -142,8 +142,8 @@ final class SnapshotKeeper: Sendable {
     }
 
     /// Removes the files of earlier repairs. Unless purging is off, also removes all snapshots except
-    /// the newest. Called on `queue` when a leader's state did not fit on the disk.
-    func makeRoomForState() {
+    /// the newest. Called on `queue` when the node leaves the ensemble because its disk is full.
+    func removeAllOldFiles() {
         do throws(StorageError) {
             try directory.removeEarlierCopies()
         } catch {

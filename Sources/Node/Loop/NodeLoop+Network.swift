@@ -431,10 +431,13 @@ extension NodeLoop: ReplicaEnvironment {
         // of them must not replace files in the other.
         let isMismatched =
             storage.directory.openingLoss != nil && replica.peer.state.integrity != .trusted
-        if hasLeft || isMismatched { return }
+        if (hasLeft && !spaceGuard.hasLeft) || hasDiskFailed || isMismatched { return }
         let (snapshots, awaited) = (storage.snapshots, replica.peer.oldestAwaited)
         snapshots.queue.async { snapshots.purge(awaited: awaited) }
-        if snapshots.lastSaved != served.read({ $0.lastApplied }) {
+        if hasLeft {
+            // The node's own old files must not keep it out of the ensemble.
+            snapshots.queue.async { snapshots.removeAllOldFiles() }
+        } else if snapshots.lastSaved != served.read({ $0.lastApplied }) {
             replica.requestSnapshot()
         }
     }

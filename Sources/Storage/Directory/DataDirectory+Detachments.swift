@@ -51,7 +51,7 @@ extension DataDirectory {
         try disk.removeCopies(in: folders) { $0 == .truncation }
     }
 
-    /// Like `removeCopies`, but also during a repair, if a leader's state does not fit otherwise.
+    /// Like `removeCopies`, but also during a repair that cannot continue without more room.
     /// The newest damaged files stay, because they may belong to this repair.
     ///
     /// - Throws: `.disk`.

@@ -124,6 +124,8 @@ extension DataDirectory {
     package func purge(
         _ policy: RetentionPolicy, awaited: Zxid? = nil, now: Duration
     ) throws(StorageError) -> [String] {
+        // Until an installation is finished, the newest snapshot may be one that it replaces.
+        if try disk.exists(snapshotPath + "/" + FileNames.install) { return [] }
         var found = try snapshots.list().map { (Purge.Kind.snapshot, $0.zxid, $0.fileName) }
         // If a disk is missing or wrong, the snapshots do not show which logs are needed.
         if nextIdentity.withLock({ $0 == nil }) {

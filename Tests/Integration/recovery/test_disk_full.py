@@ -9,7 +9,7 @@ import pytest
 from harness import CANNOT
 from harness.faults import disks
 from harness.client import znode
-from harness.faults.disk import flip, records
+from harness.faults.disk import detach_during_repair, flip, records
 from harness.load import Load
 from harness.waiting import eventually
 
@@ -235,14 +235,17 @@ def test_all_are_full_and_another_leader_is_elected_meanwhile(small):
     assert same_processes(ensemble) == processes
 
 
-@pytest.mark.parametrize("who", ["follower", "leader"])
-def test_a_node_whose_reserve_is_used_up_leaves_and_comes_back_by_itself(small, who):
+@pytest.mark.parametrize(
+    "who, filler", [("leader", "foreign"), ("follower", "old log"), ("follower", "replaced")]
+)
+def test_a_node_whose_reserve_is_used_up_leaves_and_comes_back_by_itself(small, who, filler):
     ensemble = small
     processes = same_processes(ensemble)
     leader = ensemble.leader()
     full = leader if who == "leader" else ensemble.followers()[0]
     others = [member for member in ensemble if member is not full]
     full.http.put(znode("/kept"), "before").expect(201)
+    full.http.post("/v1/snapshots").expect(201)
 
     names = [f"/long/{number:04}-{'x' * 240}" for number in range(1_200)]
     full.http.put(znode("/long")).expect(201)
@@ -275,7 +278,15 @@ def test_a_node_whose_reserve_is_used_up_leaves_and_comes_back_by_itself(small, 
         wait_alarm(others[0], full)
         assert full.process.alive
 
-        full.disk.clear()
+        # The node must delete its own old files, although it has left.
+        file = full.data / disks.FILLER
+        if filler == "foreign":
+            full.disk.clear()
+        elif filler == "old log":
+            file.rename(full.data / "version-2/log.1")
+        else:
+            os.truncate(file, file.stat().st_size - (64 << 10))
+            detach_during_repair(full.data / "version-2", file)
         full.wait_ready(60)
         eventually(lambda: "no-space" not in alarms(full), "no alarm is left", 20)
     latest = eventually(

@@ -121,6 +121,16 @@ def order_rebuild(member):
     (folder / "aviary.rebuild").write_bytes(text + f"crc32c {_crc32c(text):x}\n".encode())
 
 
+def detach_during_repair(folder, file):
+    """Makes a file look as if a leader's state had replaced it, in a repair that is not finished."""
+    place = folder / "aviary-detached/0001"
+    place.mkdir(parents=True)
+    text = b"cause received-state\n"
+    place.with_suffix(".about").write_bytes(text + f"crc32c {_crc32c(text):x}\n".encode())
+    (folder / "aviary.loss").touch()
+    file.rename(place / "log.1")
+
+
 def _crc32c(data):
     value = 0xFFFF_FFFF
     for byte in data:
