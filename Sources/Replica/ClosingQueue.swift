@@ -53,9 +53,9 @@ package struct ClosingQueue {
         }
     }
 
-    package mutating func refill() {
+    package mutating func refill(onlySmall: Bool = false) {
         small.room = min(small.room, 0) + ephemeralsAtOnce
-        large.room = min(large.room, 0) + ephemeralsAtOnce
+        if !onlySmall { large.room = min(large.room, 0) + ephemeralsAtOnce }
     }
 
     /// Returns the next request to close a session; nil if there is none, or if it must wait until

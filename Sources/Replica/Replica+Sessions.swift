@@ -423,11 +423,14 @@ extension Replica {
         let expired = tracker.expired(now: now, reportedAt: peer.reportedAt(now: now))
         expectWork(microseconds: 5 * expired.count)
         for session in expired { proposeInternally(.closeSession, session: session, now) }
-        // These deletions have no client that could be slowed down, so they wait here.
-        guard !environment.isHistoryFull else { return }
-        closings.refill()
+        // These deletions have no client that could be slowed down, so they wait here. Small sessions
+        // do not wait, because the locks of dead clients matter more than the history.
+        let mustWait = environment.isHistoryFull
+        closings.refill(onlySmall: mustWait)
         proposeClosings(now)
-        guard now >= nextSweep, peer.state.history.lastCommitted >= lastSwept else { return }
+        guard !mustWait, now >= nextSweep, peer.state.history.lastCommitted >= lastSwept else {
+            return
+        }
         let most = 1_000
         let candidates = served.read {
             $0.sweepCandidates(now: environment.wallClock, limit: most)

@@ -74,23 +74,29 @@ import ZnodeTree
         }
     }
 
-    @Test func `expired sessions wait while the history is full`() {
-        let session = leader.replica.newSessionID()
-        let caller = Caller(identities: [], session: session)
-        _ = leader.send(.createSession(timeoutMs: 4_000), as: caller)
-        leader.sync()
+    @Test func `only large sessions wait while the history is full`() {
         leader.replica.closings = ClosingQueue(ephemeralsAtOnce: 1)
-        // This request uses up the room in the queue.
-        _ = leader.send(.closeSession(leader.replica.newSessionID()))
-        func isOpen(after duration: Int64) -> Bool {
+        for (name, ephemerals) in [("a", 11), ("b", 11), ("c", 1), ("d", 1)] {
+            let caller = Caller(identities: [], session: leader.replica.newSessionID())
+            _ = leader.send(.createSession(timeoutMs: 4_000), as: caller)
+            leader.sync()
+            let creation = Creation(mode: .ephemeral(sequential: true))
+            for _ in 0..<ephemerals {
+                _ = leader.send(.create(ZnodePath("/\(name)"), data: [], creation), as: caller)
+            }
+            leader.sync()
+        }
+        func ephemerals(after duration: Int64) -> Int {
             leader.wait(duration)
             leader.sync()
-            return leader.replica.served.read { $0.timeout(of: session) } != nil
+            return leader.replica.served.read { tree in
+                tree.sessions.reduce(0) { $0 + tree.ephemeralCount(of: $1.id) }
+            }
         }
         leader.isHistoryFull = true
-        #expect(isOpen(after: 10_000))
+        #expect(ephemerals(after: 20_000) == 11, "the first large session still had room")
         leader.isHistoryFull = false
-        #expect(!isOpen(after: 1_000))
+        #expect(ephemerals(after: 10_000) == 0)
     }
 
     @Test func `the end of a session does not answer the request that created it`() {

@@ -152,8 +152,8 @@ package final class ChangeHistory: Sendable {
     /// would fall far behind.
     package var isNearlyLost: Bool { isUnwritten(above: 8 * windowLimit) }
 
-    /// Whether the leader must also delay the deletions that it makes by itself. This limit is above
-    /// `isNearlyLost`, so that writers cannot keep an expired session and its locks alive.
+    /// Whether the leader must also delay large deletions that it makes by itself. This limit is above
+    /// `isNearlyLost`, so these deletions come before the writes of this node's clients.
     package var isFull: Bool {
         state.withLock { !$0.hasFailed && $0.unwritten.new > 10 * windowLimit }
     }
