@@ -155,6 +155,9 @@ extension Replica {
         reads.applied(through: served.read { $0.lastApplied })
     }
 
+    /// The size of the transactions that were applied after the last snapshot began.
+    package var bytesSinceSnapshot: Int { snapshots.since.bytes }
+
     /// Requests a snapshot. It is written as soon as this node's own disk has all of the served
     /// state.
     package func requestSnapshot() {

@@ -36,7 +36,7 @@ package struct SnapshotSchedule: Sendable {
     }
 
     private let limits: Limits
-    private var since: Amount
+    private(set) var since: Amount
     private var due = Amount()
     /// Whether a snapshot was requested, and has not begun yet.
     package private(set) var isDemanded = false

@@ -28,6 +28,16 @@ import Testing
         #expect(directory.room?.isLow == false)
     }
 
+    @Test func `a node restarts to replace a long log on a separate disk by a snapshot`() throws {
+        var member = member()
+        member.configuration.logDirectory = "logs"
+        let room = try #require(try member.open().room)
+        room.noteLogAfterSnapshot(bytes: Self.reserve)
+        #expect(try !room.hasNewRoomForSnapshot())
+        room.noteLogAfterSnapshot(bytes: 2 * Self.reserve)
+        #expect(try room.hasNewRoomForSnapshot())
+    }
+
     @Test func `the members are saved on a full disk`() throws {
         let member = member()
         let directory = try member.open()

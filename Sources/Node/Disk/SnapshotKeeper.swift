@@ -141,6 +141,17 @@ final class SnapshotKeeper: Sendable {
         }
     }
 
+    /// Whether it would free much room to purge the newest log. Called on `queue`.
+    var isNewestLogLong: Bool {
+        askDisk { _ throws(StorageError) in try directory.newestLogBytes() > 256 << 10 } ?? false
+    }
+
+    /// Called on `queue` while the node is out of the ensemble because its disk is full.
+    func prepareComeback(logAfterSnapshot bytes: Int) {
+        removeAllOldFiles()
+        directory.room?.noteLogAfterSnapshot(bytes: bytes)
+    }
+
     /// Removes the files of earlier repairs. Unless purging is off, also removes all snapshots except
     /// the newest. Called on `queue` when the node leaves the ensemble because its disk is full.
     func removeAllOldFiles() {

@@ -45,7 +45,7 @@ extension DataDirectory {
     /// - Throws: `.disk`.
     package func removeCopies() throws(StorageError) {
         // If a folder was missing, the loss is stored only together with the new identity.
-        guard nextIdentity.withLock({ $0 == nil }), try storedLoss() == nil else { return }
+        guard !lacksIdentity, try storedLoss() == nil else { return }
         // The newest detachment of a TRUNC is kept, because the log thread may be moving files into
         // it at this moment.
         try disk.removeCopies(in: folders) { $0 == .truncation }

@@ -23,6 +23,9 @@ extension DataDirectory {
         nextIdentity.withLock { $0 = identity }
     }
 
+    /// Whether the identity is damaged or missing, and no leader's state has replaced the data yet.
+    package var lacksIdentity: Bool { nextIdentity.withLock { $0 != nil } }
+
     /// Saves the new identity if the old one is damaged or missing. Called before a leader's state
     /// replaces the data. Durable on return.
     func replaceIdentity() throws(StorageError) {

@@ -128,7 +128,7 @@ extension DataDirectory {
         if try disk.exists(snapshotPath + "/" + FileNames.install) { return [] }
         var found = try snapshots.list().map { (Purge.Kind.snapshot, $0.zxid, $0.fileName) }
         // If a disk is missing or wrong, the snapshots do not show which logs are needed.
-        if nextIdentity.withLock({ $0 == nil }) {
+        if !lacksIdentity {
             found += try disk.logs(in: logPath).map { (.log, $0, FileNames.log($0)) }
         }
         let files = try found.map { kind, zxid, name throws(StorageError) in
@@ -153,6 +153,14 @@ extension DataDirectory {
         }
         try disk.syncDirectory(logPath)
         return removable.map(\.fileName)
+    }
+
+    /// The size of the newest log, which no purge removes; 0 if there is none.
+    ///
+    /// - Throws: `.disk`.
+    package func newestLogBytes() throws(StorageError) -> Int {
+        guard let newest = try disk.logs(in: logPath).max() else { return 0 }
+        return try disk.size(of: logPath + "/" + FileNames.log(newest))
     }
 
     private func folder(of kind: Purge.Kind) -> String { kind == .log ? logPath : snapshotPath }

@@ -80,6 +80,13 @@ package final class DiskRoom: Sendable {
         freeAtFailedSnapshot.withLock { $0 = bytes }
     }
 
+    /// Called while the node can write no snapshot. If a snapshot would free much of the log's disk,
+    /// this counts like a snapshot that did not fit.
+    package func noteLogAfterSnapshot(bytes: Int) {
+        guard reserves.count > 1, bytes > reserves[1].leastBytes else { return }
+        freeAtFailedSnapshot.withLock { $0 = $0 ?? 0 }
+    }
+
     /// Whether the last snapshot did not fit, and its disk has more room now than it had then.
     /// Always false if the log has no separate folder.
     ///

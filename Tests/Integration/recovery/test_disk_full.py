@@ -383,6 +383,17 @@ def test_a_node_with_two_disks_comes_back_when_snapshots_fit_again(make_ensemble
         logs.unmount()
 
 
+def test_the_newest_log_makes_room_although_no_client_can_write(make_ensemble):
+    with alone(make_ensemble, "256m") as member:
+        for _ in range(14):
+            member.http.put(znode("/large"), bytes(500_000)).expect(200, 201)
+        member.http.post("/v1/snapshots").expect(201)
+        (log,) = member.log_files()
+        member.disk.fill(leaving=1 << 20)
+        eventually(lambda: not log.exists(), "the log is purged")
+        eventually_grows(member, "/new")
+
+
 def test_the_older_snapshot_makes_room_for_writes(make_ensemble):
     with alone(make_ensemble, "128m") as member:
         for number in range(15):
