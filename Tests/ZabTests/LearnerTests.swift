@@ -52,6 +52,13 @@ import Testing
         #expect(effects.contains(.disconnectFromLeader) && !effects.endsRole)
     }
 
+    @Test func `an observer refuses a leader that is older than its last transaction`() {
+        var observer = PeerHarness(
+            id: 4, log: log(2, 1...3), committed: zxid(2, 3), accepted: 2, current: 1)
+        #expect(observer.discover(epoch: 1).contains(.disconnectFromLeader))
+        #expect(observer.effects.toLeader.isEmpty)
+    }
+
     @Test func `a ZooKeeper leader of an older epoch is not asked again at once`() {
         var follower = PeerHarness(accepted: 6, current: 3)
         #expect(follower.discover(epoch: 5).contains(.disconnectFromLeader))

@@ -11,8 +11,10 @@ extension Learner {
         let epoch = packet.zxid.epoch
         isLedByAviary = LeaderInfo.isAviarys(packet.data ?? [])
         // An observer's promise never counts. So an observer that has promised a higher epoch can
-        // still follow this leader.
-        guard epoch >= (observes ? state.currentEpoch : state.acceptedEpoch) else {
+        // still follow this leader. But an interrupted catch-up may have brought transactions of an
+        // epoch above `currentEpoch`, and they prove that this leader was replaced.
+        let reached = max(state.currentEpoch, state.history.lastLogged.epoch)
+        guard epoch >= (observes ? reached : state.acceptedEpoch) else {
             let reason = "leader's epoch \(epoch) is older than \(state.acceptedEpoch)"
             // No leader gives up its role for an observer.
             if observes { return refuseLeader(reason, &state) }
