@@ -423,7 +423,7 @@ extension Replica {
         let expired = tracker.expired(now: now, reportedAt: peer.reportedAt(now: now))
         expectWork(microseconds: 5 * expired.count)
         for session in expired { proposeInternally(.closeSession, session: session, now) }
-        // These deletions have no client that could be slowed down, so they wait here. Small sessions
+        // These deletions are not delayed where clients' writes are, so they wait here. Small sessions
         // do not wait, because the locks of dead clients matter more than the history.
         let mustWait = environment.isHistoryFull
         closings.refill(onlySmall: mustWait)

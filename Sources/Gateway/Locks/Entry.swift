@@ -387,17 +387,20 @@ struct Entry: Sendable {
     }
 
     /// Checks with a linearizable read that the client's entry still exists, then tells the client
-    /// that it holds the lock. The check is necessary after a wait: if this node has lost its
-    /// connection to the leader, the session may have ended, and another client may hold the lock.
+    /// that it holds the lock. The check is necessary after a wait or a slow write: if this node has
+    /// lost its leader, the session may have ended, and another client may hold the lock.
     ///
     /// If the check is not possible, the client keeps its place. After an error, the entry would
-    /// block the lock, because this node cannot withdraw it without a leader.
+    /// block the lock, because this node cannot withdraw it without a leader. But a request that
+    /// does not queue must never get a place, so it gets the error.
     private func confirm(_ response: HTTPResponse, _ own: Contention.Contender) -> HTTPResponse? {
         let entry = path.appending(own.name)
         gateway.node.linearize(timeout: call.timeLeft) { outcome in
             gateway.complete(call) { () throws(Problem) in
                 guard outcome == .ready else {
-                    return placed(own, position: 1, zxid: gateway.servedZxid)
+                    if request.queues { return placed(own, position: 1, zxid: gateway.servedZxid) }
+                    withdraw(own.name)
+                    throw gateway.unconfirmed(outcome)
                 }
                 guard gateway.exists(entry) else { throw gone(entry) }
                 return response

@@ -143,7 +143,8 @@ final class SnapshotKeeper: Sendable {
 
     /// Whether it would free much room to purge the newest log. Called on `queue`.
     var isNewestLogLong: Bool {
-        askDisk { _ throws(StorageError) in try directory.newestLogBytes() > 256 << 10 } ?? false
+        guard retention.interval != nil else { return false }
+        return askDisk { _ throws(StorageError) in try directory.newestLogBytes() } ?? 0 > 256 << 10
     }
 
     /// Called on `queue` while the node is out of the ensemble because its disk is full.

@@ -29,9 +29,10 @@ extension DataDirectory {
     /// Saves the new identity if the old one is damaged or missing. Called before a leader's state
     /// replaces the data. Durable on return.
     func replaceIdentity() throws(StorageError) {
-        guard let identity = nextIdentity.withLock({ $0.take() }) else { return }
+        guard let identity = nextIdentity.withLock({ $0 }) else { return }
         try store(.unknown)
         try save(identity)
+        nextIdentity.withLock { $0 = nil }
     }
 
     /// Records that this start uses the separate folder of the logs, if there is one. Durable on

@@ -12,7 +12,8 @@ package final class DiskRoom: Sendable {
     private let low = Atomic(false)
     /// What the log's reserve needs for deletes; nil until the tree is known.
     private let deleteBytes = Mutex<Int?>(nil)
-    /// The free space of the snapshots' disk, if the last snapshot did not fit on it.
+    /// The free space of the snapshots' disk, if the last snapshot did not fit on it; 0 if the node
+    /// needs a snapshot, but has not tried one.
     private let freeAtFailedSnapshot = Mutex<Int?>(nil)
 
     init(_ reserves: [DiskReserve], on disk: any Disk) {
@@ -87,7 +88,7 @@ package final class DiskRoom: Sendable {
         freeAtFailedSnapshot.withLock { $0 = $0 ?? 0 }
     }
 
-    /// Whether the last snapshot did not fit, and its disk has more room now than it had then.
+    /// Whether a snapshot is missing, and its disk has more room now than at the last attempt.
     /// Always false if the log has no separate folder.
     ///
     /// - Throws: `.disk`.
