@@ -269,8 +269,10 @@ def test_in_a_trunc_that_a_java_leader_orders(make_ensemble, request):
         kills = KillsUnderJava(ensemble, victim, request.node.name, client)
         kills.write(20)
         # If the victim has joined while the leader had no quorum yet, its first snapshot does not
-        # say where it ends. With only this snapshot, it would ask for a SNAP instead of cutting.
+        # say where it ends. A cut would set this snapshot aside, and the victim would need a SNAP.
         victim.wait_ready().http.post("/v1/snapshots").expect(201)
+        for older in victim.snapshot_files()[:-1]:
+            older.unlink()
 
         def log_what_nobody_else_has():
             # From where the leader is, or the two would have different transactions of one zxid.
