@@ -117,7 +117,8 @@ package struct TreeDifference: Sendable {
             guard rules.prunes else { return entry }
             if holding.contains(current) { return keep(entry, .ancestor) }
             removals.append(entry)
-            return entry
+            // The ephemeral does not come back, so the path still differs after the deletion.
+            return isEphemeralInTarget ? keep(entry, .ephemeral) : entry
         }
         let hasSameMode = currentTree.mode(of: current) == targetTree.mode(of: target)
         let hasSameData = hasSameData(current, target)

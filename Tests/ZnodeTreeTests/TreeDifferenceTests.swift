@@ -135,6 +135,16 @@ import ZnodeTree
         #expect(back.stepCount == 0)
     }
 
+    @Test func `a znode that was an ephemeral is deleted, and listed as still different`() {
+        var leader = Leader()
+        leader.create("/a")
+        var target = Leader()
+        target.create("/a", mode: .ephemeral)
+        let difference = TreeDifference(from: leader.tree, to: target.tree, at: .root, .init())
+        #expect(difference.delete.map { difference.path(of: $0) } == ["/a"])
+        #expect(difference.kept.map(\.reason) == [.ephemeral])
+    }
+
     @Test func `a live ephemeral keeps what is above it, and nothing comes below it`() {
         var leader = Leader()
         leader.create("/box", "other")
