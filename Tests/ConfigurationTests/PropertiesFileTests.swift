@@ -50,4 +50,12 @@ import Testing
         }
         #expect(folder?.description.hasPrefix("\(scratch.path): cannot be read: ") == true)
     }
+
+    @Test func `a failed read is named with the system's words`() {
+        // Linux refuses to read the first page of a process's memory.
+        let failed = #expect(throws: ConfigurationError.self) {
+            try Configuration.load(file: "/proc/self/mem")
+        }
+        #expect(failed?.description == "/proc/self/mem: cannot be read: input/output error")
+    }
 }

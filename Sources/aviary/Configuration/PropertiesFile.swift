@@ -100,8 +100,14 @@ func reading<Content>(
             switch (error as? CocoaError)?.code {
             case .fileReadNoSuchFile, .fileNoSuchFile: "no such file"
             case .fileReadNoPermission: "permission denied"
-            default: error.localizedDescription
+            default: systemMessage(of: error) ?? error.localizedDescription
             }
         throw ConfigurationError(origin: path, problem: "cannot be read: \(reason)")
     }
+}
+
+/// The text of the system's error behind an error of Foundation, such as "input/output error".
+private func systemMessage(of error: any Error) -> String? {
+    guard let cause = (error as? CocoaError)?.underlying as? POSIXError else { return nil }
+    return String(cString: strerror(cause.code.rawValue)).lowercased()
 }
