@@ -1,3 +1,4 @@
+import Dispatch
 import Gateway
 import GatewayTesting
 import HTTPServer
@@ -96,6 +97,20 @@ import ZnodeTree
             #expect(refused.status == 409)
             #expect(refused.code == "held")
             #expect(lone.stat("/l")?.numChildren == 1)
+        }
+    }
+
+    @Test(arguments: [(true, 202), (false, 503)])
+    func `a slow request gets no lock unless the leader confirms it`(queues: Bool, status: Int)
+        async throws
+    {
+        try await LoneGateway.run { lone in
+            let session = try await lone.session()
+            #expect(await lone.send(.put, "/v1/znodes/l").status == 201)
+            // This is more than a quarter of the session's timeout.
+            let gateway = lone.cutOff(after: .seconds(8))
+            let body = Array(#"{"queue":\#(queues)}"#.utf8)
+            #expect(await gateway.send(.post, "/v1/locks/l", body, [session]).status == status)
         }
     }
 

@@ -1,0 +1,84 @@
+import Dispatch
+import Gateway
+import GatewayTesting
+import Jute
+import Logging
+import Node
+import Replica
+import Storage
+import Synchronization
+
+/// A real node that learns late of the outcome of its first write, and reaches no leader after it.
+final class CutOffNode: NodeInterface {
+    private let node: Node
+    private let delay: DispatchTimeInterval
+    private let isCutOff = Atomic(false)
+
+    init(_ node: Node, delay: DispatchTimeInterval) {
+        self.node = node
+        self.delay = delay
+    }
+
+    func submit(
+        _ write: Write, _ caller: Caller, timeout: Duration, complete: @escaping WriteCompletion
+    ) {
+        let isFirst = !isCutOff.exchange(true, ordering: .relaxed)
+        let due = DispatchTime.now() + (isFirst ? delay : .seconds(0))
+        node.submit(write, caller, timeout: timeout) { outcome in
+            DispatchQueue.global().asyncAfter(deadline: due) { complete(outcome) }
+        }
+    }
+
+    func linearize(timeout: Duration, complete: @escaping ReadCompletion) {
+        if isCutOff.load(ordering: .relaxed) { return complete(.unavailable) }
+        node.linearize(timeout: timeout, complete: complete)
+    }
+
+    // MARK: Unchanged
+
+    var id: PeerID { node.id }
+    var startedAt: Int64 { node.startedAt }
+    var served: ServedTree { node.served }
+    var history: ChangeHistory { node.history }
+    var recovery: RecoveryDesk { node.recovery }
+    var digests: [Zxid: UInt64] { node.digests }
+    var waits: WaitService { node.waits }
+    var sessionUses: SessionUses { node.sessionUses }
+    var standing: NodeStanding { node.standing }
+    var status: NodeStatus { node.status }
+
+    func distrust(_ reason: String) { node.distrust(reason) }
+    func takeSnapshot(complete: @escaping SnapshotCompletion) {
+        node.takeSnapshot(complete: complete)
+    }
+    func touch(_ session: SessionID) { node.touch(session) }
+    func note(full: Set<PeerID>) { node.note(full: full) }
+    func end(of session: SessionID) -> SessionEnd? { node.end(of: session) }
+
+    func wait(for zxid: Zxid, timeout: Duration, complete: @escaping ReadCompletion) {
+        node.wait(for: zxid, timeout: timeout, complete: complete)
+    }
+
+    func openSession(
+        timeoutMs: Int32, timeout: Duration,
+        complete: @escaping @Sendable (SessionID, WriteOutcome) -> Void
+    ) {
+        node.openSession(timeoutMs: timeoutMs, timeout: timeout, complete: complete)
+    }
+
+    func keepAlive(
+        _ session: SessionID, timeout: Duration, complete: @escaping @Sendable (Bool?) -> Void
+    ) {
+        node.keepAlive(session, timeout: timeout, complete: complete)
+    }
+}
+
+extension LoneGateway {
+    /// A second gateway, which sees this node through a `CutOffNode`.
+    func cutOff(after delay: DispatchTimeInterval) -> Gateway {
+        Gateway(
+            node: CutOffNode(node, delay: delay), options: GatewayOptions(),
+            snapshots: SnapshotCatalog(in: folder + "/version-2", on: PosixDisk()),
+            disk: PosixDisk(), logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+    }
+}
