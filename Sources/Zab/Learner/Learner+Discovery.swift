@@ -14,8 +14,9 @@ extension Learner {
         // still follow this leader. But an interrupted catch-up may have brought transactions of an
         // epoch above `currentEpoch`, and they prove that this leader was replaced.
         let reached = max(state.currentEpoch, state.history.lastLogged.epoch)
-        guard epoch >= (observes ? reached : state.acceptedEpoch) else {
-            let reason = "leader's epoch \(epoch) is older than \(state.acceptedEpoch)"
+        let oldestAllowed = observes ? reached : state.acceptedEpoch
+        guard epoch >= oldestAllowed else {
+            let reason = "leader's epoch \(epoch) is older than \(oldestAllowed)"
             // No leader gives up its role for an observer.
             if observes { return refuseLeader(reason, &state) }
             if isLedByAviary { throw RoleEnded(reason) }

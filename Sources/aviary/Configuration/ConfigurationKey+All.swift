@@ -100,7 +100,7 @@ extension ConfigurationKey {
             "transactions between snapshots, at most"),
         .init(
             "snapSizeLimitInKb", .orNone(.kibibytes), \.log.mostBytes, default: "4194304",
-            "KiB of log between snapshots, at most; 0: no limit"),
+            "KiB of log between snapshots, at most; 0: only memory and disk set a limit"),
         .init(
             "preAllocSize", .kibibytes, \.log.preallocationBytes, default: "65536",
             "KiB by which a log file grows"),
