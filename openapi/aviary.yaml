@@ -3224,7 +3224,8 @@ components:
           description: >-
             `repairing`: the node is looking for a leader, or synchronizing with one. `held`: it is
             excluded from the ensemble until an administrator decides. `stranded`: it has had no
-            quorum for a while.
+            quorum for a while, or has left the ensemble because its disk is full (cause
+            `no-space`).
           type: string
           enum: [healthy, repairing, held, stranded]
         cause: {type: [string, 'null'], examples: [would-lose]}

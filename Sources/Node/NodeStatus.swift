@@ -23,6 +23,8 @@ package struct NodeStatus: Sendable {
     package var hasServed: Bool
     /// Whether the node's disk or memory has too little room for writes that make data grow.
     package var isOutOfSpace: Bool
+    /// Whether the node has left the ensemble until its disk has room again.
+    package var waitsForSpace: Bool
     /// Whether a write or sync has failed. The node has then left the ensemble.
     package var hasDiskFailed: Bool
     /// Whether a sync of the log takes too long now, or did so within `cluster.alarmTime`.

@@ -12,6 +12,7 @@ const causes = {
   empty: 'The node has no data, and waits for a leader that sends them.',
   'lost-data': 'The node has lost a part of its data, and waits for a leader that sends them.',
   'no-quorum': 'The node reaches too few of the others. Start them, or repair the network.',
+  'no-space': 'The node’s disk is full. The node comes back by itself when there is room.',
   'other-ensemble': 'The node and the others have the data of different ensembles.',
   'other-name': 'The node’s data do not belong to the configured cluster.id.',
   'would-lose': 'The node has committed writes that the others do not have. To join them, it would have to discard these writes.',

@@ -184,6 +184,9 @@ extension RecoveryView: JSONWritable {
             self.report = report?.digest
         } else if status.isSynchronized {
             state = .healthy
+        } else if status.waitsForSpace {
+            state = .stranded
+            cause = "no-space"
         } else if let leaderless = status.leaderlessFor, leaderless >= patience,
             status.role == .leading || status.protocolStatus.phase != .synchronization
         {

@@ -147,9 +147,12 @@ final class SnapshotKeeper: Sendable {
         return askDisk { _ throws(StorageError) in try directory.newestLogBytes() } ?? 0 > 256 << 10
     }
 
-    /// Called on `queue` while the node is out of the ensemble because its disk is full.
+    /// Called on `queue` while the node is out of the ensemble because its disk is full. The node's
+    /// own old files must not keep it out.
     func prepareComeback(logAfterSnapshot bytes: Int) {
+        removeCopies()
         removeAllOldFiles()
+        history.purge(now: WallClock.now)
         directory.room?.noteLogAfterSnapshot(bytes: bytes)
     }
 

@@ -424,35 +424,6 @@ extension NodeLoop: ReplicaEnvironment {
         storage.saveSnapshot(of: view, ends, awaited: replica?.peer.oldestAwaited)
     }
 
-    /// Called when the disk is nearly full. Removes old files, and requests a snapshot so that more
-    /// old files can be removed.
-    func makeRoom(_ replica: Replica) {
-        // If a disk is missing or wrong, the two folders do not belong together. A snapshot in one
-        // of them must not replace files in the other.
-        let isMismatched =
-            storage.directory.lacksIdentity && replica.peer.state.integrity != .trusted
-        if (hasLeft && !spaceGuard.hasLeft) || hasDiskFailed || isMismatched { return }
-        let (snapshots, awaited) = (storage.snapshots, replica.peer.oldestAwaited)
-        snapshots.queue.async { snapshots.purge(awaited: awaited) }
-        if hasLeft {
-            // The node's own old files must not keep it out of the ensemble.
-            let bytes = replica.bytesSinceSnapshot
-            snapshots.queue.async { snapshots.prepareComeback(logAfterSnapshot: bytes) }
-        } else if snapshots.lastSaved != served.read({ $0.lastApplied }) {
-            replica.requestSnapshot()
-        } else {
-            // The newest log can be purged only when a transaction has begun the next one. Clients
-            // may never send one, because their writes are refused.
-            snapshots.queue.async { [shared] in
-                guard snapshots.isNewestLogLong else { return }
-                shared.post { loop, _ in
-                    loop.submit(.barrier, Caller(identities: []), deadline: loop.now + 5_000) { _ in
-                    }
-                }
-            }
-        }
-    }
-
     func changed(_ status: Status) {
         var line = "\(status.role) in \(status.phase), epoch \(status.epoch)"
         if let leader = status.leader, status.role != .leading { line += ", leader \(leader)" }

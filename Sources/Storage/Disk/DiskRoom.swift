@@ -12,9 +12,8 @@ package final class DiskRoom: Sendable {
     private let low = Atomic(false)
     /// What the log's reserve needs for deletes; nil until the tree is known.
     private let deleteBytes = Mutex<Int?>(nil)
-    /// The free space of the snapshots' disk, if the last snapshot did not fit on it; 0 if the node
-    /// needs a snapshot, but has not tried one.
-    private let freeAtFailedSnapshot = Mutex<Int?>(nil)
+    /// If a snapshot is missing: how much free space its disk needs before the node tries one.
+    private let wantedForSnapshot = Mutex<Int?>(nil)
 
     init(_ reserves: [DiskReserve], on disk: any Disk) {
         self.reserves = reserves
@@ -77,15 +76,15 @@ package final class DiskRoom: Sendable {
     ///
     /// - Throws: `.disk`.
     package func noteSnapshot(lackedSpace: Bool) throws(StorageError) {
-        let bytes = lackedSpace && reserves.count > 1 ? try free(reserves[0]) : nil
-        freeAtFailedSnapshot.withLock { $0 = bytes }
+        let tooLittle = lackedSpace && reserves.count > 1 ? try free(reserves[0]) : nil
+        wantedForSnapshot.withLock { $0 = tooLittle.map { max(0, $0) + snapshotMargin } }
     }
 
     /// Called while the node can write no snapshot. If a snapshot would free much of the log's disk,
-    /// this counts like a snapshot that did not fit.
+    /// that snapshot counts as missing.
     package func noteLogAfterSnapshot(bytes: Int) {
         guard reserves.count > 1, bytes > reserves[1].leastBytes else { return }
-        freeAtFailedSnapshot.withLock { $0 = $0 ?? 0 }
+        wantedForSnapshot.withLock { $0 = $0 ?? snapshotMargin }
     }
 
     /// Whether a snapshot is missing, and its disk has more room now than at the last attempt.
@@ -93,9 +92,12 @@ package final class DiskRoom: Sendable {
     ///
     /// - Throws: `.disk`.
     package func hasNewRoomForSnapshot() throws(StorageError) -> Bool {
-        guard let before = freeAtFailedSnapshot.withLock({ $0 }) else { return false }
-        return try free(reserves[0]) >= max(0, before) + 2 * reserves[0].leastBytes
+        guard let wanted = wantedForSnapshot.withLock({ $0 }) else { return false }
+        return try free(reserves[0]) >= wanted
     }
+
+    /// How much more room makes another attempt to write a snapshot worthwhile.
+    private var snapshotMargin: Int { 2 * reserves[0].leastBytes }
 
     /// The space that would be free if the reserve had its full size.
     private func free(_ reserve: DiskReserve) throws(StorageError) -> Int {

@@ -275,6 +275,8 @@ def test_a_node_whose_reserve_is_used_up_leaves_and_comes_back_by_itself(small, 
             503, "no-quorum", "electing"
         )
         full.http.get("/readyz").problem(503, "electing")
+        recovery = full.http.get("/v1/recovery").expect(200).json
+        assert (recovery["state"], recovery["cause"]) == ("stranded", "no-space")
         wait_alarm(others[0], full)
         assert full.process.alive
 

@@ -1,0 +1,42 @@
+import Dispatch
+import Jute
+import Replica
+import Storage
+import Zab
+import ZnodeTree
+
+/// How a node frees its disk of its own old files.
+extension NodeLoop {
+    /// Called every few seconds while the disk is nearly full.
+    func makeRoom(_ replica: Replica) {
+        // If a disk is missing or wrong, the two folders do not belong together. A snapshot in one
+        // of them must not replace files in the other.
+        let isMismatched =
+            storage.directory.lacksIdentity && replica.peer.state.integrity != .trusted
+        if hasDiskFailed || isMismatched { return }
+        let snapshots = storage.snapshots
+        if spaceGuard.hasLeft {
+            let bytes = replica.bytesSinceSnapshot
+            snapshots.queue.async { snapshots.prepareComeback(logAfterSnapshot: bytes) }
+        } else if !hasLeft {
+            let awaited = replica.peer.oldestAwaited
+            snapshots.queue.async { snapshots.purge(awaited: awaited) }
+            let isSaved = snapshots.lastSaved == served.read { $0.lastApplied }
+            if isSaved { endNewestLog() } else { replica.requestSnapshot() }
+        }
+    }
+
+    /// The newest log can be purged only when a transaction has begun the next one. Clients may
+    /// never send one, because their writes are refused. So the node sends an empty write.
+    private func endNewestLog() {
+        let snapshots = storage.snapshots
+        snapshots.queue.async { [shared] in
+            if snapshots.isNewestLogLong { shared.post { loop, _ in loop.sendEmptyWrite() } }
+        }
+    }
+
+    /// Its outcome does not matter: if it fails, the next call of `makeRoom` sends another one.
+    private func sendEmptyWrite() {
+        submit(.barrier, Caller(identities: []), deadline: now + 5_000) { _ in }
+    }
+}
