@@ -121,11 +121,13 @@ extension Replica {
             complete(outcome)
         case .keepalive(let renewal, let epoch, let lives):
             guard outcome == .ready, status.epoch == epoch else { return interrupt(renewal) }
-            // The end of the session may not be committed yet, and the next leader may not have it.
-            if !lives, served.read({ $0.timeout(of: renewal.session) }) != nil {
-                return keepalives.interrupted.append(renewal)
+            // If the confirmation came late, the session may have ended after the leader's answer.
+            if served.read({ $0.timeout(of: renewal.session) }) == nil {
+                return renewal.complete(false)
             }
-            renewal.complete(lives)
+            // The end of the session may not be committed yet, and the next leader may not have it.
+            guard lives else { return keepalives.interrupted.append(renewal) }
+            renewal.complete(true)
         case .write(var write):
             guard outcome == .ready, !isStopping else {
                 return end(write, .unavailable(isStopping ? .stopping : .noQuorum))

@@ -1,6 +1,7 @@
 import Jute
 import Synchronization
 import Testing
+import Zab
 import ZnodeTree
 
 @testable import Replica
@@ -108,6 +109,15 @@ import ZnodeTree
         leader.replica.answer(
             tree.apply(TxnRecord(header: header, txn: .closeSession(paths: []), digest: nil)), 0)
         #expect(leader.outcome(of: creation) == nil)
+    }
+
+    @Test func `a keepalive that is confirmed after the end of its session reports that end`() {
+        let answers = Mutex<[Bool?]>([])
+        let renewal = Keepalives.Renewal(session: leader.replica.newSessionID(), deadline: 5_000) {
+            lives in answers.withLock { $0.append(lives) }
+        }
+        leader.replica.end(.keepalive(renewal, leader.replica.status.epoch, lives: true), .ready, 0)
+        #expect(answers.withLock { $0 } == [false])
     }
 
     @Test func `a session is reported as ended only when its end is committed`() {
