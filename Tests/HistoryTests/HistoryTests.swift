@@ -441,6 +441,29 @@ extension Recorder {
         #expect(await recorder.read(after: floor) == recorder.expected(after: floor))
     }
 
+    @Test(arguments: ["oldest", "middle", "newest", "all"])
+    func `lost files stop neither the history nor its purges`(lost: String) async throws {
+        let recorder = try Recorder(windowBytes: 1_000, segmentBytes: 2_000)
+        var retention = RetentionPolicy()
+        retention.historyBytes = 20_000
+        try recorder.restart(from: .zero, retention: retention)
+        func paths() throws -> [String] {
+            try recorder.disk.names(in: "/data/history").filter { $0.hasPrefix("events") }.sorted()
+                .map { "/data/history/\($0)" }
+        }
+        recorder.write(60)
+        let before = try paths()
+        let index = ["oldest": 0, "middle": 1, "newest": before.count - 1][lost]
+        for path in index.map({ [before[$0]] }) ?? before { try recorder.disk.remove(path) }
+        recorder.write(600)
+        recorder.history.purge(now: .seconds(0))
+        #expect(try (2...12).contains(paths().count))
+        let floor = recorder.history.floor
+        try recorder.restart(from: recorder.last, retention: retention)
+        #expect(floor < recorder.last && recorder.history.floor == floor)
+        #expect(await recorder.read(after: floor) == recorder.expected(after: floor))
+    }
+
     @Test func `what is older or larger than is kept goes, and the floor rises`() async throws {
         let recorder = try Recorder(windowBytes: 1_000, segmentBytes: 2_000)
         recorder.write(100)

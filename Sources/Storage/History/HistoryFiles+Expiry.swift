@@ -17,15 +17,17 @@ extension HistoryFiles {
     ) throws(StorageError) -> [String] {
         var files = (older?.segments ?? []) + segments
         var sizes = try files.map { segment throws(StorageError) in
-            let size = try disk.size(of: segment.path)
-            guard try disk.exists(segment.indexPath) else { return size }
-            return try size + disk.size(of: segment.indexPath)
+            try size(ifPresent: segment.path) + size(ifPresent: segment.indexPath)
         }
         var total = sizes.reduce(0, +)
         // At least one file is kept, even if `segments` is empty after a failed restart.
         while files.count > max(1, min(2, segments.count)), files[1].base <= base {
-            let age = now - (try disk.modificationTime(of: files[0].path))
-            guard age > policy.historyTime || total > policy.historyBytes else { break }
+            // A lost file must not stop the removal of the others.
+            if total <= policy.historyBytes, try disk.exists(files[0].path),
+                now - (try disk.modificationTime(of: files[0].path)) <= policy.historyTime
+            {
+                break
+            }
             total -= sizes.removeFirst()
             files.removeFirst()
         }
@@ -39,6 +41,10 @@ extension HistoryFiles {
         // The folder may also have unused files: if the history has two holes, the files before the
         // first hole are not used. The result includes them.
         return try paths(but: files)
+    }
+
+    private func size(ifPresent path: String) throws(StorageError) -> Int {
+        try disk.exists(path) ? disk.size(of: path) : 0
     }
 
     func remove(_ paths: [String]) throws(StorageError) {

@@ -108,8 +108,9 @@ package final class HistoryFiles {
         }
     }
 
-    /// - Returns: False if the file has no valid header.
+    /// - Returns: False if the file is lost, or has no valid header.
     private func cut(_ segment: HistorySegment, through limit: Zxid) throws(StorageError) -> Bool {
+        guard try disk.exists(segment.path) else { return false }
         let file = try disk.open(segment.path, .update)
         guard let survey = try segment.survey(file, through: limit) else { return false }
         last = survey.last
@@ -140,6 +141,7 @@ package final class HistoryFiles {
     ) throws(StorageError) -> OlderHistory? {
         var end: Zxid?
         for segment in segments.reversed() {
+            guard try disk.exists(segment.path) else { return nil }
             let file = try disk.open(segment.path, .read)
             guard var walk = try segment.walk(over: file) else { return nil }
             var stamp: TransactionStamp?
