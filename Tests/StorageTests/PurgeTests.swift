@@ -170,4 +170,30 @@ import Testing
         }
         #expect(try member.names() == before)
     }
+
+    @Test func `on a full disk, a damaged snapshot makes room, and the one before it stays`() throws
+    {
+        let (member, directory) = try PurgeTests.member()
+        let damaged = Member.folder + "/snapshot.100000008"
+        member.disk.flip(bit: 0, at: 30, of: damaged)
+        let policy = RetentionPolicy().withoutPast(keeping: 1)
+        let now = Duration.seconds(30 * PurgeTests.day)
+        #expect(try directory.purge(policy, now: now).contains("snapshot.100000004"))
+        #expect(try member.disk.content(of: damaged) == [])
+        member.disk.restart()
+        let found = try member.recover()
+        #expect(found.state.snapshot?.name.zxid == zxid(1, 6))
+        #expect(found.zxids == zxids(1, 7...8) && found.state.loss == nil)
+    }
+
+    @Test func `an emptied snapshot goes when a newer one is kept`() throws {
+        let (member, directory) = try PurgeTests.member()
+        try member.disk.open(Member.folder + "/snapshot.100000006", .update).resize(to: 0)
+        let now = Duration.seconds(30 * PurgeTests.day)
+        for (kept, isRemoved) in [(2, false), (1, true)] {
+            let removed = try directory.purge(
+                RetentionPolicy().withoutPast(keeping: kept), now: now)
+            #expect(removed.contains("snapshot.100000006") == isRemoved)
+        }
+    }
 }

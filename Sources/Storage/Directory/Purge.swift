@@ -118,31 +118,30 @@ extension DataDirectory {
     ///   - policy: How much to keep.
     ///   - awaited: Logs with transactions after this zxid are kept too.
     ///   - now: Time since 1970.
-    /// - Returns: The names of the removed files, the oldest first.
+    /// - Returns: The names of the removed files.
     /// - Throws: `.damagedSnapshot` if one of the snapshots to keep is damaged. In this case,
-    ///   nothing is removed, because an older snapshot may be needed. `.disk`.
+    ///   nothing is removed, because an older snapshot may be needed. But if the policy keeps only
+    ///   one snapshot, the damaged one is emptied, and the next older one is kept. `.disk`.
     package func purge(
         _ policy: RetentionPolicy, awaited: Zxid? = nil, now: Duration
     ) throws(StorageError) -> [String] {
         // Until an installation is finished, the newest snapshot may be one that it replaces.
         if try disk.exists(snapshotPath + "/" + FileNames.install) { return [] }
-        var found = try snapshots.list().map { (Purge.Kind.snapshot, $0.zxid, $0.fileName) }
-        // If a disk is missing or wrong, the snapshots do not show which logs are needed.
-        if !lacksIdentity {
-            found += try disk.logs(in: logPath).map { (.log, $0, FileNames.log($0)) }
-        }
-        let files = try found.map { kind, zxid, name throws(StorageError) in
-            let path = folder(of: kind) + "/" + name
-            return Purge.File(
-                kind: kind, zxid: zxid, fileName: name, sizeBytes: try disk.size(of: path),
-                modified: try disk.modificationTime(of: path))
-        }
+        let complete = try snapshots.list()
+        let files = try files(with: complete)
         let removable = Purge.plan(files, policy: policy, awaited: awaited, now: now)
         if removable.isEmpty { return [] }
-        for file in Purge.retainedSnapshots(files, policy: policy) {
-            guard let name = SnapshotName(fileName: file.fileName) else { continue }
-            try snapshots.verify(name)
+        do throws(StorageError) {
+            for name in complete.prefix(policy.retainedSnapshots) { try snapshots.verify(name) }
+        } catch .damagedSnapshot where policy.retainedSnapshots == 1 && complete.count > 1 {
+            // Otherwise there may never be room for a new snapshot. The name stays, because it
+            // tells a start how far the log must reach.
+            try disk.open(snapshots.path(of: complete[0]), .update).resize(to: 0)
+            return try purge(policy, awaited: awaited, now: now)
         }
+        let oldestKept = files.last { $0.kind == .snapshot && !removable.contains($0) }
+        let incomplete = try removeIncompleteSnapshots(
+            besides: complete, before: oldestKept?.zxid ?? .zero)
         for file in removable {
             let folder = folder(of: file.kind)
             try disk.remove(folder + "/" + file.fileName)
@@ -152,7 +151,31 @@ extension DataDirectory {
             }
         }
         try disk.syncDirectory(logPath)
-        return removable.map(\.fileName)
+        return incomplete + removable.map(\.fileName)
+    }
+
+    /// These snapshots, and all logs that a purge may consider.
+    private func files(with snapshots: [SnapshotName]) throws(StorageError) -> [Purge.File] {
+        var found = snapshots.map { (Purge.Kind.snapshot, $0.zxid, $0.fileName) }
+        // If a disk is missing or wrong, the snapshots do not show which logs are needed.
+        if !lacksIdentity {
+            found += try disk.logs(in: logPath).map { (.log, $0, FileNames.log($0)) }
+        }
+        return try found.map { kind, zxid, name throws(StorageError) in
+            let path = folder(of: kind) + "/" + name
+            return Purge.File(
+                kind: kind, zxid: zxid, fileName: name, sizeBytes: try disk.size(of: path),
+                modified: try disk.modificationTime(of: path))
+        }
+    }
+
+    /// Removes the emptied or cut snapshots that are older than `oldestKept`, and returns their names.
+    private func removeIncompleteSnapshots(
+        besides complete: [SnapshotName], before oldestKept: Zxid
+    ) throws(StorageError) -> [String] {
+        let old = try snapshots.names().filter { $0.zxid < oldestKept && !complete.contains($0) }
+        for name in old { try disk.remove(snapshots.path(of: name)) }
+        return old.map(\.fileName)
     }
 
     /// The size of the newest log, which no purge removes; 0 if there is none.
