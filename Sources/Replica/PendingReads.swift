@@ -19,6 +19,10 @@ struct PendingReads: Sendable {
     struct Waiter: Sendable {
         var deadline: Milliseconds
         var completion: Completion
+
+        fileprivate var renewal: Keepalives.Renewal? {
+            if case .keepalive(let renewal, _, _) = completion { renewal } else { nil }
+        }
     }
 
     enum Completion: Sendable {
@@ -124,6 +128,17 @@ struct PendingReads: Sendable {
         gathering += rounds.sorted { $0.key < $1.key }.flatMap(\.value)
         rounds = [:]
         syncs = []
+    }
+
+    /// Called after `abandonRounds`. Keepalives must not wait as long as reads do, because their
+    /// clients need the time to try another node.
+    mutating func takeKeepalives() -> [Keepalives.Renewal] {
+        let confirmed = applying.unordered.filter { $0.waiter.renewal != nil }
+        if !confirmed.isEmpty {
+            applying = Heap(applying.unordered.filter { $0.waiter.renewal == nil })
+        }
+        defer { gathering.removeAll { $0.renewal != nil } }
+        return (confirmed.sorted().map(\.waiter) + gathering).compactMap(\.renewal)
     }
 
     mutating func expire(_ now: Milliseconds) {

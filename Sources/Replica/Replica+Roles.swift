@@ -30,6 +30,7 @@ extension Replica {
         } else if status.phase == .election {
             counters.elections += 1
             reads.abandonRounds()
+            for renewal in reads.takeKeepalives() { interrupt(renewal) }
             endKeepalives()
         }
     }

@@ -120,6 +120,24 @@ import ZnodeTree
         #expect(answers.withLock { $0 } == [false])
     }
 
+    @Test func `keepalives do not wait for a new leader with the reads`() {
+        var reads = PendingReads()
+        func waiters(session: Int64) -> [PendingReads.Waiter] {
+            let renewal = Keepalives.Renewal(session: SessionID(rawValue: session), deadline: 9) {
+                _ in
+            }
+            return [.keepalive(renewal, 1, lives: true), .client { _ in }]
+                .map { PendingReads.Waiter(deadline: 9, completion: $0) }
+        }
+        reads.wait(for: Zxid(epoch: 1, counter: 1), waiters(session: 1))
+        for waiter in waiters(session: 2) { reads.gather(waiter) }
+        _ = reads.beginRound()
+        reads.abandonRounds()
+        #expect(reads.takeKeepalives().map(\.session.rawValue) == [1, 2])
+        reads.abandonAll()
+        #expect(reads.takeEnded().count == 2)
+    }
+
     @Test func `a session is reported as ended only when its end is committed`() {
         let session = leader.replica.newSessionID()
         let caller = Caller(identities: [], session: session)
