@@ -100,15 +100,15 @@ import ZnodeTree
         }
     }
 
-    @Test(arguments: [(true, 202), (false, 503)])
-    func `a slow request gets no lock unless the leader confirms it`(queues: Bool, status: Int)
-        async throws
-    {
+    @Test(arguments: [(true, 0, 202), (false, 0, 503), (true, 1, 202)])
+    func `a slow request gets no lock unless the leader confirms it quickly`(
+        queues: Bool, confirmations: Int, status: Int
+    ) async throws {
         try await LoneGateway.run { lone in
             let session = try await lone.session()
             #expect(await lone.send(.put, "/v1/znodes/l").status == 201)
             // This is more than a quarter of the session's timeout.
-            let gateway = lone.cutOff(after: .seconds(8))
+            let gateway = lone.cutOff(after: .seconds(8), confirmations: confirmations)
             let body = Array(#"{"queue":\#(queues)}"#.utf8)
             #expect(await gateway.send(.post, "/v1/locks/l", body, [session]).status == status)
         }

@@ -394,7 +394,7 @@ struct Entry: Sendable {
     /// block the lock, because this node cannot withdraw it without a leader. But a request that
     /// does not queue must never get a place, so it gets the error.
     private func confirm(_ response: HTTPResponse, _ own: Contention.Contender) -> HTTPResponse? {
-        let entry = path.appending(own.name)
+        let (entry, askedAt) = (path.appending(own.name), ContinuousClock.now)
         gateway.node.linearize(timeout: call.timeLeft) { outcome in
             gateway.complete(call) { () throws(Problem) in
                 guard outcome == .ready else {
@@ -403,7 +403,7 @@ struct Entry: Sendable {
                     throw gateway.unconfirmed(outcome)
                 }
                 guard gateway.exists(entry) else { throw gone(entry) }
-                return response
+                return isSlow(since: askedAt) ? confirm(response, own) : response
             }
         }
         return nil
@@ -420,14 +420,15 @@ struct Entry: Sendable {
         _ own: Contention.Contender, _ blockers: Blockers, hasWaited: Bool
     ) -> HTTPResponse? {
         let response = placed(own, position: blockers.count, zxid: blockers.zxid)
-        return blockers.count == 0 && (hasWaited || isSlow) ? confirm(response, own) : response
+        guard blockers.count == 0 else { return response }
+        return hasWaited || isSlow(since: call.receivedAt) ? confirm(response, own) : response
     }
 
-    /// Whether the request has taken so long that its session may have expired meanwhile. This node
-    /// would not know that yet, if it is still catching up after a lost connection.
-    private var isSlow: Bool {
+    /// Whether so much time has passed that the session may have expired meanwhile. This node would
+    /// not know that yet, if it has lost its leader or is still catching up.
+    private func isSlow(since start: ContinuousClock.Instant) -> Bool {
         let timeoutMs = gateway.node.served.read { $0.timeout(of: session) } ?? 0
-        return .now - call.receivedAt > .milliseconds(timeoutMs / 4)
+        return .now - start > .milliseconds(timeoutMs / 4)
     }
 
     /// The answer for a client that holds the lock (position 0), or is in the queue.

@@ -8,21 +8,24 @@ import Replica
 import Storage
 import Synchronization
 
-/// A real node that learns late of the outcome of its first write, and reaches no leader after it.
+/// A real node that learns late of the outcome of its first write. After that, it gets a few late
+/// confirmations from its leader, and then none.
 final class CutOffNode: NodeInterface {
     private let node: Node
     private let delay: DispatchTimeInterval
-    private let isCutOff = Atomic(false)
+    private let hasWritten = Atomic(false)
+    private let confirmations: Atomic<Int>
 
-    init(_ node: Node, delay: DispatchTimeInterval) {
+    init(_ node: Node, delay: DispatchTimeInterval, confirmations: Int) {
         self.node = node
         self.delay = delay
+        self.confirmations = Atomic(confirmations)
     }
 
     func submit(
         _ write: Write, _ caller: Caller, timeout: Duration, complete: @escaping WriteCompletion
     ) {
-        let isFirst = !isCutOff.exchange(true, ordering: .relaxed)
+        let isFirst = !hasWritten.exchange(true, ordering: .relaxed)
         let due = DispatchTime.now() + (isFirst ? delay : .seconds(0))
         node.submit(write, caller, timeout: timeout) { outcome in
             DispatchQueue.global().asyncAfter(deadline: due) { complete(outcome) }
@@ -30,8 +33,13 @@ final class CutOffNode: NodeInterface {
     }
 
     func linearize(timeout: Duration, complete: @escaping ReadCompletion) {
-        if isCutOff.load(ordering: .relaxed) { return complete(.unavailable) }
-        node.linearize(timeout: timeout, complete: complete)
+        guard hasWritten.load(ordering: .relaxed) else {
+            return node.linearize(timeout: timeout, complete: complete)
+        }
+        guard confirmations.subtract(1, ordering: .relaxed).oldValue > 0 else {
+            return complete(.unavailable)
+        }
+        DispatchQueue.global().asyncAfter(deadline: .now() + delay) { complete(.ready) }
     }
 
     // MARK: Unchanged
@@ -75,9 +83,10 @@ final class CutOffNode: NodeInterface {
 
 extension LoneGateway {
     /// A second gateway, which sees this node through a `CutOffNode`.
-    func cutOff(after delay: DispatchTimeInterval) -> Gateway {
+    func cutOff(after delay: DispatchTimeInterval, confirmations: Int) -> Gateway {
         Gateway(
-            node: CutOffNode(node, delay: delay), options: GatewayOptions(),
+            node: CutOffNode(node, delay: delay, confirmations: confirmations),
+            options: GatewayOptions(),
             snapshots: SnapshotCatalog(in: folder + "/version-2", on: PosixDisk()),
             disk: PosixDisk(), logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
