@@ -243,4 +243,14 @@ import ZnodeTree
         #expect(recorder.history.floor > .zero)
         #expect(recorder.history.isMissingPart)
     }
+
+    @Test func `a loss leaves room, so that the next transactions cause none`() throws {
+        let recorder = try Recorder(windowBytes: 1_000)
+        recorder.keepsUp = false
+        recorder.history.close()
+        while recorder.history.floor == .zero { recorder.write(1) }
+        let floor = recorder.history.floor
+        recorder.write(3)
+        #expect(recorder.history.floor == floor)
+    }
 }

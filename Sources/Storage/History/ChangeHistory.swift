@@ -186,7 +186,8 @@ package final class ChangeHistory: Sendable {
     /// already on the disk. If too many transactions are waiting to be written, also discards some
     /// of these, to limit the node's memory.
     private func trim(_ state: inout State) {
-        let longestQueue = (state.hasFailed ? 4 : 16) * windowLimit
+        let limit = (state.hasFailed ? 4 : 16) * windowLimit
+        var longestQueue = limit
         while state.windowSize.total > windowLimit, state.window.count > 1 {
             let (first, size) = (state.window[0], state.sizes[0])
             let isOnDisk = first.zxid <= state.written && state.restartsAt == nil
@@ -205,6 +206,9 @@ package final class ChangeHistory: Sendable {
                 logger.error("the disk is slow or full: the history before \(first.zxid) is lost")
             }
             state.writeAnew()
+            // Each loss undoes the write in progress. Without a margin, every new transaction would
+            // cause a loss, and the disk would never catch up.
+            longestQueue = limit / 4 * 3
         }
     }
 
