@@ -46,18 +46,7 @@ final class SnapshotKeeper: Sendable {
             let outcome: SnapshotOutcome
             var lackedSpace = false
             do throws(StorageError) {
-                do throws(StorageError) {
-                    try write(view, ends)
-                } catch {
-                    guard error.isLackOfSpace else { throw error }
-                    removeCopies()
-                    // Without a new snapshot, the log cannot become shorter. So older snapshots are
-                    // removed to make room for the new one.
-                    if retention.interval != nil {
-                        purge(retention.withoutPast(keeping: 1), awaited: nil)
-                    }
-                    try write(view, ends)
-                }
+                try writeMakingRoom(view, ends, awaited: awaited)
                 outcome = .saved(view.lastApplied)
             } catch {
                 // Nothing is lost: the log still has all transactions, and the next snapshot may
@@ -74,6 +63,24 @@ final class SnapshotKeeper: Sendable {
             }
             complete?(outcome)
         }
+    }
+
+    /// Without a new snapshot, the log cannot become shorter. So if a snapshot does not fit, older
+    /// snapshots are removed. Logs that other servers still need are removed last.
+    private func writeMakingRoom(
+        _ view: DataTree, _ ends: EpochEnds, awaited: Zxid?
+    ) throws(StorageError) {
+        for kept in awaited == nil ? [nil] : [awaited, nil] {
+            do throws(StorageError) {
+                return try write(view, ends)
+            } catch  where error.isLackOfSpace {
+                removeCopies()
+                if retention.interval != nil {
+                    purge(retention.withoutPast(keeping: 1), awaited: kept)
+                }
+            }
+        }
+        try write(view, ends)
     }
 
     private func write(_ view: DataTree, _ ends: EpochEnds) throws(StorageError) {
