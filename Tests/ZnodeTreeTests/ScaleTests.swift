@@ -54,6 +54,14 @@ import Testing
         #expect(applied.tree.liveBytes == empty + 1_000 * record / 2)
     }
 
+    @Test func `a large value counts with the unused part of its last page`() {
+        var applied = AppliedTree()
+        applied.create(ZnodePath("/n"), String(repeating: "v", count: 16_400))
+        let full = applied.tree.liveBytes
+        applied.apply(.setData(path: "/n", data: [], version: 1))
+        #expect(full - applied.tree.liveBytes > 20_000)
+    }
+
     @Test func `the path of each quota counts`() {
         var applied = AppliedTree()
         let long = "/zookeeper/quota/" + String(repeating: "n", count: 100_000)

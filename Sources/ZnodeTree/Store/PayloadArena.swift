@@ -15,6 +15,7 @@ struct PayloadArena: Sendable {
     private static let chunkSize = 1 << 16
     /// A block of at least this size has its own chunk.
     private static let dedicatedSize = 1 << 14
+    private static let pageSize = 4_096
     private static let headerSize = 8
     private static let unit = 8
     /// A reference has 13 bits for the position in a chunk, because a chunk has 2^13 units of 8
@@ -37,6 +38,8 @@ struct PayloadArena: Sendable {
 
     private(set) var capacityBytes = 0
     private(set) var liveBytes = 0
+    /// The allocator gives whole pages to a large block, so up to a page is unused for each.
+    private(set) var paddingBytes = 0
 
     /// - Parameter chunkLimit: At most `mostChunks`. Tests use a lower limit.
     init(chunkLimit: Int) {
@@ -74,6 +77,7 @@ struct PayloadArena: Sendable {
         entries[index].used += UInt32(size)
         entries[index].live += UInt32(size)
         liveBytes += size
+        if size >= Self.dedicatedSize { paddingBytes += Self.pageSize }
         let reference = UInt32(index) << Self.offsetBits | UInt32(offset / Self.unit)
         let start = entries[index].chunk.base + offset
         start.storeBytes(of: UInt32(size), as: UInt32.self)
@@ -87,6 +91,7 @@ struct PayloadArena: Sendable {
         let index = Int(reference >> Self.offsetBits)
         entries[index].live -= UInt32(size)
         liveBytes -= size
+        if size >= Self.dedicatedSize { paddingBytes -= Self.pageSize }
         if entries[index].live == 0, index != head { close(index) }
     }
 

@@ -239,7 +239,7 @@ struct ZnodeStore: Sendable {
     /// would not make room.
     var liveBytes: Int {
         (nodeCount + records.count) * (MemoryLayout<ZnodeRecord>.stride + 8) / 2
-            + payloads.liveBytes
+            + payloads.liveBytes + payloads.paddingBytes
     }
 
     private mutating func freshRecord() -> UInt32 {
