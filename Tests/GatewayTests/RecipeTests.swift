@@ -1,4 +1,3 @@
-import Dispatch
 import Gateway
 import GatewayTesting
 import HTTPServer
@@ -100,15 +99,17 @@ import ZnodeTree
         }
     }
 
-    @Test(arguments: [(true, 0, 202), (false, 0, 503), (true, 1, 202)])
+    @Test(arguments: [
+        (true, [], 202), (false, [], 503), (true, [8, 0], 201), (false, [8, 8, 0], 503),
+    ])
     func `a slow request gets no lock unless the leader confirms it quickly`(
-        queues: Bool, confirmations: Int, status: Int
+        queues: Bool, confirmations: [Int], status: Int
     ) async throws {
         try await LoneGateway.run { lone in
             let session = try await lone.session()
             #expect(await lone.send(.put, "/v1/znodes/l").status == 201)
             // This is more than a quarter of the session's timeout.
-            let gateway = lone.cutOff(after: .seconds(8), confirmations: confirmations)
+            let gateway = lone.cutOff(after: 8, confirmations: confirmations)
             let body = Array(#"{"queue":\#(queues)}"#.utf8)
             #expect(await gateway.send(.post, "/v1/locks/l", body, [session]).status == status)
         }

@@ -393,17 +393,22 @@ struct Entry: Sendable {
     /// If the check is not possible, the client keeps its place. After an error, the entry would
     /// block the lock, because this node cannot withdraw it without a leader. But a request that
     /// does not queue must never get a place, so it gets the error.
-    private func confirm(_ response: HTTPResponse, _ own: Contention.Contender) -> HTTPResponse? {
+    ///
+    /// A slow check proves nothing either, so it is repeated once.
+    private func confirm(
+        _ response: HTTPResponse, _ own: Contention.Contender, mayRepeat: Bool = true
+    ) -> HTTPResponse? {
         let (entry, askedAt) = (path.appending(own.name), ContinuousClock.now)
         gateway.node.linearize(timeout: call.timeLeft) { outcome in
             gateway.complete(call) { () throws(Problem) in
-                guard outcome == .ready else {
-                    if request.queues { return placed(own, position: 1, zxid: gateway.servedZxid) }
-                    withdraw(own.name)
-                    throw gateway.unconfirmed(outcome)
+                if outcome == .ready {
+                    guard gateway.exists(entry) else { throw gone(entry) }
+                    if !isSlow(since: askedAt) { return response }
+                    if mayRepeat { return confirm(response, own, mayRepeat: false) }
                 }
-                guard gateway.exists(entry) else { throw gone(entry) }
-                return isSlow(since: askedAt) ? confirm(response, own) : response
+                if request.queues { return placed(own, position: 1, zxid: gateway.servedZxid) }
+                withdraw(own.name)
+                throw gateway.unconfirmed(outcome == .ready ? .late : outcome)
             }
         }
         return nil

@@ -8,25 +8,26 @@ import Replica
 import Storage
 import Synchronization
 
-/// A real node that learns late of the outcome of its first write. After that, it gets a few late
-/// confirmations from its leader, and then none.
+/// A real node that learns late of the outcome of its first write. After that, it gets a few
+/// confirmations from its leader, each with its own delay, and then none.
 final class CutOffNode: NodeInterface {
     private let node: Node
-    private let delay: DispatchTimeInterval
+    private let delay: Int
     private let hasWritten = Atomic(false)
-    private let confirmations: Atomic<Int>
+    private let confirmations: Mutex<ArraySlice<Int>>
 
-    init(_ node: Node, delay: DispatchTimeInterval, confirmations: Int) {
+    /// All delays are in seconds.
+    init(_ node: Node, delay: Int, confirmations: [Int]) {
         self.node = node
         self.delay = delay
-        self.confirmations = Atomic(confirmations)
+        self.confirmations = Mutex(confirmations[...])
     }
 
     func submit(
         _ write: Write, _ caller: Caller, timeout: Duration, complete: @escaping WriteCompletion
     ) {
         let isFirst = !hasWritten.exchange(true, ordering: .relaxed)
-        let due = DispatchTime.now() + (isFirst ? delay : .seconds(0))
+        let due = DispatchTime.now() + .seconds(isFirst ? delay : 0)
         node.submit(write, caller, timeout: timeout) { outcome in
             DispatchQueue.global().asyncAfter(deadline: due) { complete(outcome) }
         }
@@ -36,10 +37,10 @@ final class CutOffNode: NodeInterface {
         guard hasWritten.load(ordering: .relaxed) else {
             return node.linearize(timeout: timeout, complete: complete)
         }
-        guard confirmations.subtract(1, ordering: .relaxed).oldValue > 0 else {
+        guard let delay = confirmations.withLock({ $0.popFirst() }) else {
             return complete(.unavailable)
         }
-        DispatchQueue.global().asyncAfter(deadline: .now() + delay) { complete(.ready) }
+        DispatchQueue.global().asyncAfter(deadline: .now() + .seconds(delay)) { complete(.ready) }
     }
 
     // MARK: Unchanged
@@ -83,7 +84,7 @@ final class CutOffNode: NodeInterface {
 
 extension LoneGateway {
     /// A second gateway, which sees this node through a `CutOffNode`.
-    func cutOff(after delay: DispatchTimeInterval, confirmations: Int) -> Gateway {
+    func cutOff(after delay: Int, confirmations: [Int]) -> Gateway {
         Gateway(
             node: CutOffNode(node, delay: delay, confirmations: confirmations),
             options: GatewayOptions(),

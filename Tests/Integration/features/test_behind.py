@@ -70,6 +70,23 @@ def test_a_lock_that_has_expired_during_its_request_is_not_granted(make_ensemble
         repeated.result().problem(410, "session-expired")
 
 
+def test_a_keepalive_does_not_wait_long_for_a_lost_quorum(make_ensemble):
+    """Its client needs the time to renew the session at another node."""
+    settings = {"tickTime": 500, "syncLimit": 6, "http.request.timeout": "60s"}
+    ensemble = make_ensemble(settings=settings).wait_sessions()
+    leader, followers = ensemble.leader(), ensemble.followers()
+    session = leader.http.post("/v1/sessions", {"timeout": "60s"}).expect(201).json
+    for follower in followers:
+        follower.process.pause()
+    try:
+        with leader.client(timeout=30) as client:
+            target = f"/v1/sessions/{session['id']}/keepalive"
+            client.post(target, Aviary_Session=session["token"]).expect(503)
+    finally:
+        for follower in followers:
+            follower.process.resume()
+
+
 def test_a_put_is_compared_with_the_newest_znode(ensemble):
     leader, behind = ensemble.leader(), ensemble.followers()[0]
     for path in ("/mode", "/acl"):
