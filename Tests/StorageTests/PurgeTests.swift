@@ -178,6 +178,8 @@ import Testing
         member.disk.flip(bit: 0, at: 30, of: damaged)
         let policy = RetentionPolicy().withoutPast(keeping: 1)
         let now = Duration.seconds(30 * PurgeTests.day)
+        #expect(throws: StorageError.self) { try directory.purge(policy, now: now) }
+        #expect(try directory.emptyDamagedSnapshot() == "snapshot.100000008")
         #expect(try directory.purge(policy, now: now).contains("snapshot.100000004"))
         #expect(try member.disk.content(of: damaged) == [])
         member.disk.restart()
@@ -186,7 +188,16 @@ import Testing
         #expect(found.zxids == zxids(1, 7...8) && found.state.loss == nil)
     }
 
-    @Test func `an emptied snapshot goes when a newer one is kept`() throws {
+    @Test func `no snapshot is emptied if it is intact, or if all are damaged`() throws {
+        let (member, directory) = try PurgeTests.member()
+        #expect(try directory.emptyDamagedSnapshot() == nil)
+        for name in try member.names() where name.hasPrefix("snapshot.") {
+            member.disk.flip(bit: 0, at: 30, of: "\(Member.folder)/\(name)")
+        }
+        #expect(try directory.emptyDamagedSnapshot() == nil)
+    }
+
+    @Test func `an emptied snapshot goes when it is older than all that are kept`() throws {
         let (member, directory) = try PurgeTests.member()
         try member.disk.open(Member.folder + "/snapshot.100000006", .update).resize(to: 0)
         let now = Duration.seconds(30 * PurgeTests.day)

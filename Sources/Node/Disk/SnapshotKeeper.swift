@@ -70,16 +70,18 @@ final class SnapshotKeeper: Sendable {
     private func writeMakingRoom(
         _ view: DataTree, _ ends: EpochEnds, awaited: Zxid?
     ) throws(StorageError) {
-        for kept in awaited == nil ? [nil] : [awaited, nil] {
+        func fits() throws(StorageError) -> Bool {
             do throws(StorageError) {
-                return try write(view, ends)
+                try write(view, ends)
+                return true
             } catch  where error.isLackOfSpace {
-                removeCopies()
-                if retention.interval != nil {
-                    purge(retention.withoutPast(keeping: 1), awaited: kept)
-                }
+                return false
             }
         }
+        if try fits() { return }
+        removeCopies()
+        if awaited != nil, keepOneSnapshot(awaited: awaited), try fits() { return }
+        keepOneSnapshot(awaited: nil)
         try write(view, ends)
     }
 
@@ -117,7 +119,7 @@ final class SnapshotKeeper: Sendable {
             // The second snapshot is needed only if the newest gets damaged. Writes matter more. But
             // if files were removed just now, the file system may not show the freed space yet.
             if !purge(policy, awaited: awaited), isShort, lacksRoom {
-                purge(retention.withoutPast(keeping: 1), awaited: awaited)
+                keepOneSnapshot(awaited: awaited)
             }
         }
         history.purge(now: WallClock.now)
@@ -171,7 +173,29 @@ final class SnapshotKeeper: Sendable {
         } catch {
             logger.error("the files that repairs have set aside cannot be removed: \(error)")
         }
-        if retention.interval != nil { purge(retention.withoutPast(keeping: 1), awaited: nil) }
+        keepOneSnapshot(awaited: nil)
+    }
+
+    /// The last way to make room: keeps only the newest intact snapshot, unless purging is off.
+    ///
+    /// - Returns: Whether files were removed.
+    @discardableResult
+    private func keepOneSnapshot(awaited: Zxid?) -> Bool {
+        guard retention.interval != nil else { return false }
+        let policy = retention.withoutPast(keeping: 1)
+        if purge(policy, awaited: awaited) { return true }
+        return emptyDamagedSnapshot() && purge(policy, awaited: awaited)
+    }
+
+    private func emptyDamagedSnapshot() -> Bool {
+        do throws(StorageError) {
+            guard let name = try directory.emptyDamagedSnapshot() else { return false }
+            logger.notice("emptied the damaged \(name) to make room")
+            return true
+        } catch {
+            logger.error("a damaged snapshot cannot be emptied: \(error)")
+            return false
+        }
     }
 
     /// - Returns: Whether files were removed.

@@ -120,28 +120,24 @@ extension DataDirectory {
     ///   - now: Time since 1970.
     /// - Returns: The names of the removed files.
     /// - Throws: `.damagedSnapshot` if one of the snapshots to keep is damaged. In this case,
-    ///   nothing is removed, because an older snapshot may be needed. But if the policy keeps only
-    ///   one snapshot, the damaged one is emptied, and the next older one is kept. `.disk`.
+    ///   nothing is removed, because an older snapshot may be needed. `.disk`.
     package func purge(
         _ policy: RetentionPolicy, awaited: Zxid? = nil, now: Duration
     ) throws(StorageError) -> [String] {
-        // Until an installation is finished, the newest snapshot may be one that it replaces.
-        if try disk.exists(snapshotPath + "/" + FileNames.install) { return [] }
-        let complete = try snapshots.list()
+        if try isInstalling() { return [] }
+        // The folder is listed only once, because an installation may begin meanwhile.
+        let all = try snapshots.names()
+        let complete = try snapshots.complete(among: all)
         let files = try files(with: complete)
         let removable = Purge.plan(files, policy: policy, awaited: awaited, now: now)
         if removable.isEmpty { return [] }
-        do throws(StorageError) {
-            for name in complete.prefix(policy.retainedSnapshots) { try snapshots.verify(name) }
-        } catch .damagedSnapshot where policy.retainedSnapshots == 1 && complete.count > 1 {
-            // Otherwise there may never be room for a new snapshot. The name stays, because it
-            // tells a start how far the log must reach.
-            try disk.open(snapshots.path(of: complete[0]), .update).resize(to: 0)
-            return try purge(policy, awaited: awaited, now: now)
-        }
+        for name in complete.prefix(policy.retainedSnapshots) { try snapshots.verify(name) }
+        // Emptied or cut snapshots go when they are older than all that are kept.
         let oldestKept = files.last { $0.kind == .snapshot && !removable.contains($0) }
-        let incomplete = try removeIncompleteSnapshots(
-            besides: complete, before: oldestKept?.zxid ?? .zero)
+        let incomplete = all.filter {
+            $0.zxid < oldestKept?.zxid ?? .zero && !complete.contains($0)
+        }
+        for name in incomplete { try disk.remove(snapshots.path(of: name)) }
         for file in removable {
             let folder = folder(of: file.kind)
             try disk.remove(folder + "/" + file.fileName)
@@ -151,7 +147,7 @@ extension DataDirectory {
             }
         }
         try disk.syncDirectory(logPath)
-        return incomplete + removable.map(\.fileName)
+        return incomplete.map(\.fileName) + removable.map(\.fileName)
     }
 
     /// These snapshots, and all logs that a purge may consider.
@@ -169,13 +165,37 @@ extension DataDirectory {
         }
     }
 
-    /// Removes the emptied or cut snapshots that are older than `oldestKept`, and returns their names.
-    private func removeIncompleteSnapshots(
-        besides complete: [SnapshotName], before oldestKept: Zxid
-    ) throws(StorageError) -> [String] {
-        let old = try snapshots.names().filter { $0.zxid < oldestKept && !complete.contains($0) }
-        for name in old { try disk.remove(snapshots.path(of: name)) }
-        return old.map(\.fileName)
+    /// Empties the newest snapshot if it is damaged, and an older one is intact. A purge then keeps
+    /// the older one. The name stays, because it tells a start how far the log must reach.
+    ///
+    /// - Returns: The name of the emptied file, or nil.
+    /// - Throws: `.disk`.
+    package func emptyDamagedSnapshot() throws(StorageError) -> String? {
+        let complete = try snapshots.list()
+        guard complete.count > 1, try !isInstalling() else { return nil }
+        let newest = complete[0]
+        // The file is opened first, because a leader's state may get the same name meanwhile.
+        let file = try disk.open(snapshots.path(of: newest), .update)
+        if try isIntact(newest) { return nil }
+        for older in complete.dropFirst() where try isIntact(older) {
+            try file.resize(to: 0)
+            return newest.fileName
+        }
+        return nil
+    }
+
+    /// Until an installation is finished, the newest snapshot may be one that it replaces.
+    private func isInstalling() throws(StorageError) -> Bool {
+        try disk.exists(snapshotPath + "/" + FileNames.install)
+    }
+
+    private func isIntact(_ name: SnapshotName) throws(StorageError) -> Bool {
+        do throws(StorageError) {
+            try snapshots.verify(name)
+            return true
+        } catch .damagedSnapshot {
+            return false
+        }
     }
 
     /// The size of the newest log, which no purge removes; 0 if there is none.

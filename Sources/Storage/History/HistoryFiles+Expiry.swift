@@ -1,8 +1,8 @@
 import Jute
 
 extension HistoryFiles {
-    /// Takes the oldest files out of the history, as long as the oldest file is too old or the
-    /// whole history is too large. Always keeps the file that grows and the file before it.
+    /// Takes the oldest files out of the history, as long as the oldest file is too old or lost, or
+    /// the whole history is too large. Always keeps the file that grows and the file before it.
     ///
     /// - Parameters:
     ///   - policy: How much to keep.

@@ -419,6 +419,21 @@ def test_the_older_snapshot_makes_room_for_writes(make_ensemble):
             eventually(lambda: "no-space" not in alarms(member), "the alarm ends", 20)
 
 
+def test_a_damaged_snapshot_makes_room_for_writes(make_ensemble):
+    with alone(make_ensemble, "128m") as member:
+        for number in range(15):
+            member.http.put(znode(f"/{number}"), bytes(1_000_000)).expect(201)
+        for _ in range(2):
+            member.http.put(znode("/small")).expect(200, 201)
+            eventually(lambda: member.http.post("/v1/snapshots").status < 300, "a snapshot")
+        flip(member.snapshot_files()[-1], 5_000_000, 0)
+        member.disk.fill(leaving=1 << 20)
+        eventually(lambda: "emptied the damaged" in member.process.output(), "it is emptied", 20)
+        eventually_grows(member, "/new")
+        member.kill()
+        member.start().wait_ready().http.get(znode("/new")).expect(200)
+
+
 def test_a_disk_that_is_full_of_long_paths_can_be_emptied(make_ensemble):
     """Each request creates 2 MB of paths, and their deletes need as much room again."""
     with alone(make_ensemble, "200m") as member:
