@@ -2662,7 +2662,8 @@ components:
         change: {type: array, items: {$ref: '#/components/schemas/DifferentZnode'}}
         delete: {type: array, items: {$ref: '#/components/schemas/DifferentZnode'}}
         kept:
-          description: Znodes that differ and are left as they are.
+          description: >-
+            Znodes that will still differ. They are left as they are, unless `delete` lists them too.
           type: array
           items: {$ref: '#/components/schemas/DifferentZnode'}
         acl:
@@ -2708,7 +2709,7 @@ components:
           description: How many ACLs were set.
           type: integer
         kept:
-          description: How many differing znodes were left as they are. A dry run lists them.
+          description: How many znodes still differ. A dry run lists them.
           type: integer
     TreeLine:
       description: One znode of an export or import.

@@ -19,7 +19,7 @@ package struct TreeDifference: Sendable {
         }
     }
 
-    /// Why a znode is not changed although it differs.
+    /// Why a znode still differs after the operations.
     package enum Reason: String, Sendable {
         /// It is an ephemeral, now or in the target.
         case ephemeral

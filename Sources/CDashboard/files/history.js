@@ -64,7 +64,7 @@ async function askToRollBack(path, { zxid: to, time: moment }) {
   }
   const { counts, fits } = dryRun.json
   if (!counts.create && !counts.change && !counts.delete) return ask({ title, content: empty('The subtree already has this state.') })
-  const kinds = { create: 'create', change: 'change', delete: 'delete', kept: 'leave as it is' }
+  const kinds = { create: 'create', change: 'change', delete: 'delete', kept: 'cannot restore' }
   ask({
     title,
     content: [
