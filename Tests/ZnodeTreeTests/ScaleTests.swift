@@ -104,7 +104,30 @@ import Testing
         #expect(applied.tree.nodeCount == 3_004)
     }
 
-    /// A write that meets a copy of the tree begins a new chunk.
+    @Test func `a write beside a copy of the tree begins no new chunk`() {
+        var applied = AppliedTree()
+        applied.create("/first", "v")
+        let before = applied.tree.memory.payloadBytes
+        for number in 0..<100 {
+            let copy = applied.tree
+            applied.create(ZnodePath("/n\(number)"), "v")
+            #expect(copy.nodeCount + 1 == applied.tree.nodeCount)
+        }
+        #expect(applied.tree.memory.payloadBytes == before)
+    }
+
+    @Test func `two copies of a tree that both change keep their own values`() {
+        var one = AppliedTree()
+        one.create("/n", "v")
+        var other = one
+        for round in 0..<3 {
+            one.apply(.setData(path: "/n", data: [1, UInt8(round)], version: 1))
+            other.apply(.setData(path: "/n", data: [2, UInt8(round)], version: 1))
+            #expect(one.tree.data(of: "/n") == [1, UInt8(round)])
+            #expect(other.tree.data(of: "/n") == [2, UInt8(round)])
+        }
+    }
+
     @Test func `reads at every write do not use up the memory`() {
         var applied = AppliedTree()
         let value = String(repeating: "v", count: 200)

@@ -1,3 +1,5 @@
+import Synchronization
+
 /// The names and data of all znodes, in chunks of 64 KiB. New bytes are appended, and existing
 /// bytes are never changed, so copies of the tree can share chunks.
 ///
@@ -72,7 +74,7 @@ struct PayloadArena: Sendable {
         length: Int, owner: UInt32
     ) -> (reference: UInt32, bytes: UnsafeMutableRawPointer) {
         let size = Self.size(ofBlockWith: length)
-        let index = size >= Self.dedicatedSize ? open(capacity: size) : headWithRoom(for: size)
+        let index = size >= Self.dedicatedSize ? open(capacity: size) : claimHead(size)
         let offset = Int(entries[index].used)
         entries[index].used += UInt32(size)
         entries[index].live += UInt32(size)
@@ -126,22 +128,16 @@ struct PayloadArena: Sendable {
         return entries[Int(reference >> Self.offsetBits)].chunk.base + offset
     }
 
-    /// Returns the chunk `head` if it has room for a block, or opens a new chunk. A new chunk is
-    /// also needed if another copy of the arena shares `head`, because both copies would write to
-    /// the same bytes.
-    private mutating func headWithRoom(for size: Int) -> Int {
+    /// Claims room for a block in the chunk `head`, and returns this chunk. Opens a new one if it is
+    /// full, or if another copy of the arena has appended to it.
+    private mutating func claimHead(_ size: Int) -> Int {
         if let head {
-            if Int(entries[head].used) + size <= Self.chunkSize,
-                isKnownUniquelyReferenced(&entries[head].chunk)
-            {
-                return head
-            }
+            if entries[head].chunk.claim(size, at: Int(entries[head].used)) { return head }
             self.head = nil
             if entries[head].live == 0 { close(head) }
         }
-        let index = open(capacity: Self.chunkSize)
-        head = index
-        return index
+        head = open(capacity: Self.chunkSize)
+        return claimHead(size)
     }
 
     private mutating func open(capacity: Int) -> Int {
@@ -184,10 +180,20 @@ struct PayloadArena: Sendable {
 
         let base: UnsafeMutableRawPointer
         let capacity: Int
+        /// The end of the last block that any copy of the arena has appended.
+        private let claimed = Atomic(0)
 
         init(capacity: Int) {
             self.capacity = capacity
             base = .allocate(byteCount: capacity, alignment: 16)
+        }
+
+        /// Whether the caller may write these bytes. Only the first caller for an offset may.
+        func claim(_ size: Int, at offset: Int) -> Bool {
+            offset + size <= capacity
+                && claimed.compareExchange(
+                    expected: offset, desired: offset + size, ordering: .relaxed
+                ).exchanged
         }
 
         deinit {
