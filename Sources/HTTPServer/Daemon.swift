@@ -245,7 +245,11 @@ private func readBody(
 ) -> Int {
     guard let context, let buffer else { return -2 }
     let (connection, handle) = Unmanaged<BodyReader>.fromOpaque(context).takeUnretainedValue().value
-    guard connection.handle == handle else { return -2 }
+    guard connection.handle == handle else {
+        // The connection has left the library.
+        handle.freeSoon()
+        return -2
+    }
     connection.loop.idleTurns = 0
     let room = UnsafeMutableRawBufferPointer(start: buffer, count: min(size, pieceLimitBytes))
     switch connection.readBody(into: room) {

@@ -300,6 +300,27 @@ def test_closed_streams_free_their_connections_beside_an_idle_one(node):
     eventually(lambda: len(list(descriptors.iterdir())) < before + 10, "they are closed", timeout=8)
 
 
+def test_streams_that_leave_the_library_keep_one_descriptor_beside_an_idle_connection(node):
+    def descriptors():
+        found = set()
+        for link in Path(f"/proc/{node.process.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                found.add((link.name, os.readlink(link)))
+        return found
+
+    with contextlib.ExitStack() as connections:
+        connections.enter_context(send(node, message("GET", "/livez"))).recv(1)
+        before = descriptors()
+        request = message("GET", "/v1/events?path=/q", "Accept: text/event-stream\r\n")
+        first = set()
+        for _ in range(40):
+            connections.enter_context(send(node, request)).recv(1)
+            first = first or descriptors() - before
+        # A stream gets a new descriptor when it leaves.
+        eventually(lambda: not first & descriptors(), "the streams have begun to leave")
+        eventually(lambda: len(descriptors()) < len(before) + 50, "the old ones are closed", 8)
+
+
 def test_closed_streams_leave_no_work_in_the_queue(node):
     since = node.http.put(znode("/h")).zxid
     node.http.post("/v1/transactions", {"operations": [{"op": "set", "path": "/h"}] * 40_000}).expect(200)
