@@ -195,6 +195,9 @@ extension DataDirectory {
             return true
         } catch .damagedSnapshot {
             return false
+        } catch  where error.reason == .inputOutput {
+            // btrfs and ZFS report damage in this way.
+            return false
         }
     }
 
