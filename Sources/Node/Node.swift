@@ -18,6 +18,7 @@ package final class Node: NodeInterface {
     package let recovery: RecoveryDesk
     private let digestLog: DigestLog
     private let log: LogWriter
+    private let snapshots: SnapshotKeeper
     private let alarmTime: Duration
     package let id: PeerID
     package let startedAt: Int64
@@ -43,14 +44,15 @@ package final class Node: NodeInterface {
             waits: WaitService(limit: settings.waitLimit, perAddress: settings.waitsPerAddress))
         self.shared = shared
         do {
-            (loop, served, history, recovery, digestLog, log) = try shared.eventLoop.submit {
-                let loop = try NodeLoop(settings, shared, logger: logger)
-                shared.loop.value = loop
-                return (
-                    loop.bound, loop.served, loop.storage.history, loop.desk, loop.digests,
-                    loop.storage.log
-                )
-            }.wait()
+            (loop, served, history, recovery, digestLog, log, snapshots) = try shared.eventLoop
+                .submit {
+                    let loop = try NodeLoop(settings, shared, logger: logger)
+                    shared.loop.value = loop
+                    return (
+                        loop.bound, loop.served, loop.storage.history, loop.desk, loop.digests,
+                        loop.storage.log, loop.storage.snapshots
+                    )
+                }.wait()
         } catch {
             throw NodeError(description: "\(error)")
         }
@@ -126,6 +128,7 @@ package final class Node: NodeInterface {
         // publishes the status.
         status.isDiskSlow = log.wasSlow(within: alarmTime)
         status.slowSyncs = log.counters.slowSyncs
+        status.damagedViews = snapshots.damagedViews
         return status
     }
 

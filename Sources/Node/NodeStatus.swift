@@ -30,6 +30,8 @@ package struct NodeStatus: Sendable {
     /// Whether a sync of the log takes too long now, or did so within `cluster.alarmTime`.
     package var isDiskSlow = false
     package var slowSyncs = 0
+    /// How many snapshots were not written because the state in memory was damaged.
+    package var damagedViews = 0
     /// The learners of this node, if it leads.
     package var learners: [(id: PeerID, acknowledged: Zxid, isActive: Bool)]
     /// Servers that have an open election connection to this node.

@@ -13,6 +13,7 @@ final class SnapshotKeeper: Sendable {
         var isWriting = false
         var lastSaved: Zxid?
         var purges = Throttle()
+        var damagedViews = 0
     }
 
     let queue = DispatchQueue(label: "aviary.snapshot", qos: .utility)
@@ -37,6 +38,8 @@ final class SnapshotKeeper: Sendable {
     var isWriting: Bool { state.withLock { $0.isWriting } }
     /// The zxid of the newest snapshot that this process has written.
     var lastSaved: Zxid? { state.withLock { $0.lastSaved } }
+    /// See `NodeStatus.damagedViews`.
+    var damagedViews: Int { state.withLock { $0.damagedViews } }
 
     func save(
         _ view: DataTree, _ ends: EpochEnds, awaited: Zxid?, then complete: SnapshotCompletion?
@@ -89,6 +92,7 @@ final class SnapshotKeeper: Sendable {
         // If a bit has flipped in memory, the older snapshots and the log still have the right
         // state. So a snapshot of the damaged state must not replace them.
         guard view.recomputedDigest() == view.digest else {
+            state.withLock { $0.damagedViews += 1 }
             throw .refused("the state in memory is damaged")
         }
         var writer = try directory.snapshots.begin(view.lastApplied)

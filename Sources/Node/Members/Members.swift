@@ -36,6 +36,7 @@ package final class Members: Sendable {
     let repair: Mutex<Repair>
     /// How often the digest of the whole state was computed again.
     package let scrubs = Atomic(0)
+    private let knownDamagedViews = Atomic(0)
     let lastKnown = LastKnown()
     let startedAt = ContinuousClock.now
     /// The pause of `completeHistory` after its last failure: how many calls do nothing, and how
@@ -65,6 +66,7 @@ package final class Members: Sendable {
         tasks.start(pause: .seconds(1), of: self) { await $0.completeHistory() }
         tasks.start(pause: .seconds(1), of: self) { $0.compareDigests() }
         tasks.start(pause: options.scrubInterval, of: self) { await $0.scrub() }
+        tasks.start(pause: .seconds(1), of: self) { await $0.scrubIfSnapshotFailed() }
         poller.start(
             addresses: { [weak self] in
                 self.map { $0.lastKnown.merge($0.addresses, members: $0.node.status.otherMembers) }
@@ -179,6 +181,12 @@ extension Members {
             node.recovery.warn("the state in memory is damaged, at \(view.lastApplied)")
         }
         scrubs.add(1, ordering: .relaxed)
+    }
+
+    /// A damaged state gets no snapshot, so the log could fill the disk before the next scrub.
+    private func scrubIfSnapshotFailed() async {
+        let count = node.status.damagedViews
+        if knownDamagedViews.exchange(count, ordering: .relaxed) != count { await scrub() }
     }
 }
 

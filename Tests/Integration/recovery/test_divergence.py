@@ -156,6 +156,18 @@ def test_memory_that_rots_is_replaced_by_the_leaders_state(make_ensemble, leads)
     assert victim.digest_mismatches() == 0
 
 
+def test_damage_that_a_snapshot_finds_is_repaired_before_the_next_scrub(make_ensemble):
+    ensemble = make_ensemble()
+    ensemble[1].http.put(znode("/x"), RIGHT).expect(201)
+    ensemble.wait_equal()
+    victim = ensemble.followers()[0]
+    rot(victim.process, RIGHT, WRONG)
+    assert victim.http.post("/v1/snapshots").status >= 500
+    eventually(lambda: victim.metric("aviary_repairs_total") == 1, "it has been noticed", 30)
+    eventually(lambda: victim.http.get(znode("/x", raw=True)).body == RIGHT, "it is repaired", 30)
+    ensemble.wait_equal()
+
+
 def test_a_digest_that_rots_is_replaced_as_well(make_ensemble):
     ensemble = scrubbed_ensemble(make_ensemble)
     victim = ensemble.followers()[0]
