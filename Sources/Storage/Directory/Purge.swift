@@ -127,7 +127,7 @@ extension DataDirectory {
         if try isInstalling() { return [] }
         // The folder is listed only once, because an installation may begin meanwhile.
         let all = try snapshots.names()
-        let complete = try snapshots.complete(among: all)
+        let complete = try readableAndComplete(among: all)
         let files = try files(with: complete)
         let removable = Purge.plan(files, policy: policy, awaited: awaited, now: now)
         if removable.isEmpty { return [] }
@@ -171,7 +171,7 @@ extension DataDirectory {
     /// - Returns: The name of the emptied file, or nil.
     /// - Throws: `.disk`.
     package func emptyDamagedSnapshot() throws(StorageError) -> String? {
-        let complete = try snapshots.list()
+        let complete = try readableAndComplete(among: snapshots.names())
         guard complete.count > 1, try !isInstalling() else { return nil }
         let newest = complete[0]
         // The file is opened first, because a leader's state may get the same name meanwhile.
@@ -189,14 +189,25 @@ extension DataDirectory {
         try disk.exists(snapshotPath + "/" + FileNames.install)
     }
 
+    private func readableAndComplete(
+        among names: [SnapshotName]
+    ) throws(StorageError) -> [SnapshotName] {
+        var complete: [SnapshotName] = []
+        for name in names {
+            do throws(StorageError) {
+                if try snapshots.looksComplete(name) { complete.append(name) }
+            } catch  where error.isDamage {
+                continue
+            }
+        }
+        return complete
+    }
+
     private func isIntact(_ name: SnapshotName) throws(StorageError) -> Bool {
         do throws(StorageError) {
             try snapshots.verify(name)
             return true
-        } catch .damagedSnapshot {
-            return false
-        } catch  where error.reason == .inputOutput {
-            // btrfs and ZFS report damage in this way.
+        } catch  where error.isDamage {
             return false
         }
     }
@@ -210,4 +221,11 @@ extension DataDirectory {
     }
 
     private func folder(of kind: Purge.Kind) -> String { kind == .log ? logPath : snapshotPath }
+}
+
+extension StorageError {
+    /// Whether a snapshot is damaged. btrfs and ZFS report damage as an input/output error.
+    fileprivate var isDamage: Bool {
+        if case .damagedSnapshot = self { true } else { reason == .inputOutput }
+    }
 }

@@ -23,11 +23,9 @@ package struct SnapshotStore: Sendable {
     /// - Returns: The names. Only the beginning or the end of each file was checked; `verify`
     ///   checks the whole file.
     /// - Throws: `.disk`.
-    package func list() throws(StorageError) -> [SnapshotName] { try complete(among: names()) }
-
-    func complete(among names: [SnapshotName]) throws(StorageError) -> [SnapshotName] {
+    package func list() throws(StorageError) -> [SnapshotName] {
         var complete: [SnapshotName] = []
-        for name in names where try looksComplete(name) {
+        for name in try names() where try looksComplete(name) {
             complete.append(name)
         }
         return complete
