@@ -48,6 +48,8 @@ package final class Gateway: HTTPHandler {
     let budget: RequestBudget
     /// How many `SubtreeRemoval`s are running.
     let removals = Atomic(0)
+    /// How many `DownloadSlot`s exist.
+    let downloads = Atomic(0)
     /// For each entry of a lock, how many calls of `Entry.withdraw` are not finished.
     let withdrawals = Mutex<[ZnodePath: Int]>([:])
     let audit: AuditLog

@@ -71,7 +71,7 @@ extension Gateway {
         headers.add("Repr-Digest", "sha-256=:\(Base64.encode(entry.sha256.bytes)):")
         return HTTPResponse(
             status: 200, headers: headers,
-            stream: HTTPBodyStream(file, sizeBytes: entry.sizeBytes))
+            stream: HTTPBodyStream(file, sizeBytes: entry.sizeBytes, in: try DownloadSlot(self)))
     }
 
     /// Reads files on a separate queue, then answers.

@@ -45,7 +45,7 @@ extension Gateway {
         headers.add("Content-Type", "application/x-ndjson")
         let lines = Mutex(TreeExport(tree: tree, path: path, depth: depth, pending: [(top, 0)]))
         let stream = HTTPBodyStream()
-        stream.send { lines.withLock { $0.next() } }
+        stream.send(in: try DownloadSlot(self)) { lines.withLock { $0.next() } }
         return HTTPResponse(status: 200, headers: headers, stream: stream)
     }
 

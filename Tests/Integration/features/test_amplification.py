@@ -345,6 +345,24 @@ def test_an_import_in_tiny_chunks_needs_little_memory(node):
     assert node.process.peak_memory_bytes() - before < 30 * MIB
 
 
+@pytest.mark.parametrize("kind", ["export", "snapshot"])
+def test_only_a_few_downloads_run_at_once(node, kind):
+    for number in range(12):
+        node.http.put(znode(f"/{number}"), b"x" * 1_000_000).expect(201)
+    small = "/v1/tree/0"
+    large = "/v1/tree/"
+    if kind == "snapshot":
+        large = node.http.post("/v1/snapshots").expect(201).headers["Location"]
+    # Finished downloads do not count.
+    for _ in range(40):
+        node.http.get(large if kind == "snapshot" else small).expect(200)
+    with contextlib.ExitStack() as connections:
+        unread = [connections.enter_context(send(node, message("GET", large))) for _ in range(40)]
+        statuses = [int(each.recv(12)[9:]) for each in unread]
+        assert set(statuses) == {200, 429} and statuses.count(200) <= 32
+    eventually(lambda: node.http.get(small).status == 200, "the closed ones do not count")
+
+
 def test_outcomes_from_the_disk_do_not_wait_in_memory(node):
     many = [{"op": "set", "path": "/"}] * 40_000
     first = node.http.post("/v1/transactions", {"operations": many}, Idempotency_Key="many").expect(200)
