@@ -66,7 +66,7 @@ package final class Members: Sendable {
         tasks.start(pause: .seconds(1), of: self) { await $0.completeHistory() }
         tasks.start(pause: .seconds(1), of: self) { $0.compareDigests() }
         tasks.start(pause: options.scrubInterval, of: self) { await $0.scrub() }
-        tasks.start(pause: .seconds(1), of: self) { await $0.scrubIfSnapshotFailed() }
+        tasks.start(pause: .seconds(1), of: self) { await $0.scrubIfDamageWasFound() }
         poller.start(
             addresses: { [weak self] in
                 self.map { $0.lastKnown.merge($0.addresses, members: $0.node.status.otherMembers) }
@@ -183,10 +183,12 @@ extension Members {
         scrubs.add(1, ordering: .relaxed)
     }
 
-    /// A damaged state gets no snapshot, so the log could fill the disk before the next scrub.
-    private func scrubIfSnapshotFailed() async {
+    /// A damaged state gets no snapshot, so the log could fill the disk before the next scrub. Known
+    /// damage is checked again too, because a repair may have replaced the state meanwhile.
+    private func scrubIfDamageWasFound() async {
         let count = node.status.damagedViews
-        if knownDamagedViews.exchange(count, ordering: .relaxed) != count { await scrub() }
+        let isNew = knownDamagedViews.exchange(count, ordering: .relaxed) != count
+        if isNew || repair.withLock({ $0.isMemoryDamaged }) { await scrub() }
     }
 }
 
