@@ -188,6 +188,15 @@ import Testing
         #expect(found.zxids == zxids(1, 7...8) && found.state.loss == nil)
     }
 
+    @Test func `several damaged snapshots are emptied one by one, even if one is cut`() throws {
+        let (member, directory) = try PurgeTests.member()
+        try member.disk.open(Member.folder + "/snapshot.100000008", .update).resize(to: 40)
+        member.disk.flip(bit: 0, at: 30, of: Member.folder + "/snapshot.100000006")
+        for name in ["snapshot.100000008", "snapshot.100000006", nil] {
+            #expect(try directory.emptyDamagedSnapshot() == name)
+        }
+    }
+
     @Test func `no snapshot is emptied if it is intact, or if all are damaged`() throws {
         let (member, directory) = try PurgeTests.member()
         #expect(try directory.emptyDamagedSnapshot() == nil)

@@ -83,7 +83,10 @@ final class SnapshotKeeper: Sendable {
         }
         if try fits() { return }
         removeCopies()
-        if awaited != nil, keepOneSnapshot(awaited: awaited), try fits() { return }
+        if awaited != nil {
+            keepOneSnapshot(awaited: awaited)
+            if try fits() { return }
+        }
         keepOneSnapshot(awaited: nil)
         try write(view, ends)
     }
@@ -181,14 +184,12 @@ final class SnapshotKeeper: Sendable {
     }
 
     /// The last way to make room: keeps only the newest intact snapshot, unless purging is off.
-    ///
-    /// - Returns: Whether files were removed.
-    @discardableResult
-    private func keepOneSnapshot(awaited: Zxid?) -> Bool {
-        guard retention.interval != nil else { return false }
+    private func keepOneSnapshot(awaited: Zxid?) {
+        guard retention.interval != nil else { return }
         let policy = retention.withoutPast(keeping: 1)
-        if purge(policy, awaited: awaited) { return true }
-        return emptyDamagedSnapshot() && purge(policy, awaited: awaited)
+        while !purge(policy, awaited: awaited) {
+            guard emptyDamagedSnapshot() else { return }
+        }
     }
 
     private func emptyDamagedSnapshot() -> Bool {

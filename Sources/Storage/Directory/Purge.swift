@@ -165,19 +165,22 @@ extension DataDirectory {
         }
     }
 
-    /// Empties the newest snapshot if it is damaged, and an older one is intact. A purge then keeps
-    /// the older one. The name stays, because it tells a start how far the log must reach.
+    /// Empties the newest snapshot that has content, if it is damaged and an older one is intact. A
+    /// purge ignores empty snapshots. The name stays, because it tells a start how far the log must reach.
     ///
     /// - Returns: The name of the emptied file, or nil.
     /// - Throws: `.disk`.
     package func emptyDamagedSnapshot() throws(StorageError) -> String? {
-        let complete = try readableAndComplete(among: snapshots.names())
-        guard complete.count > 1, try !isInstalling() else { return nil }
-        let newest = complete[0]
+        var filled: [SnapshotName] = []
+        for name in try snapshots.names() where try disk.size(of: snapshots.path(of: name)) > 0 {
+            filled.append(name)
+        }
+        guard filled.count > 1, try !isInstalling() else { return nil }
+        let newest = filled[0]
         // The file is opened first, because a leader's state may get the same name meanwhile.
         let file = try disk.open(snapshots.path(of: newest), .update)
         if try isIntact(newest) { return nil }
-        for older in complete.dropFirst() where try isIntact(older) {
+        for older in filled.dropFirst() where try isIntact(older) {
             try file.resize(to: 0)
             return newest.fileName
         }
