@@ -6,6 +6,7 @@ import os
 import shutil
 import socket
 import struct
+import time
 from pathlib import Path
 
 import pytest
@@ -302,22 +303,17 @@ def test_closed_streams_free_their_connections_beside_an_idle_one(node):
 
 def test_streams_that_leave_the_library_keep_one_descriptor_beside_an_idle_connection(node):
     def descriptors():
-        found = set()
-        for link in Path(f"/proc/{node.process.pid}/fd").iterdir():
-            with contextlib.suppress(FileNotFoundError):
-                found.add((link.name, os.readlink(link)))
-        return found
+        return os.listdir(f"/proc/{node.process.pid}/fd")
 
     with contextlib.ExitStack() as connections:
         connections.enter_context(send(node, message("GET", "/livez"))).recv(1)
         before = descriptors()
         request = message("GET", "/v1/events?path=/q", "Accept: text/event-stream\r\n")
-        first = set()
         for _ in range(40):
             connections.enter_context(send(node, request)).recv(1)
-            first = first or descriptors() - before
-        # A stream gets a new descriptor when it leaves.
-        eventually(lambda: not first & descriptors(), "the streams have begun to leave")
+        # Nothing shows that a stream has left. It leaves at its second or third inspection, and
+        # there is one each second.
+        time.sleep(4)
         eventually(lambda: len(descriptors()) < len(before) + 50, "the old ones are closed", 8)
 
 
