@@ -396,13 +396,17 @@ def test_the_newest_log_makes_room_although_no_client_can_write(make_ensemble):
         eventually_grows(member, "/new")
 
 
+def write_large_snapshots(member):
+    for number in range(15):
+        member.http.put(znode(f"/{number}"), bytes(1_000_000)).expect(201)
+    for _ in range(2):
+        member.http.put(znode("/small")).expect(200, 201)
+        eventually(lambda: member.http.post("/v1/snapshots").status < 300, "a snapshot")
+
+
 def test_the_older_snapshot_makes_room_for_writes(make_ensemble):
     with alone(make_ensemble, "128m") as member:
-        for number in range(15):
-            member.http.put(znode(f"/{number}"), bytes(1_000_000)).expect(201)
-        for _ in range(2):
-            member.http.put(znode("/small")).expect(200, 201)
-            eventually(lambda: member.http.post("/v1/snapshots").status < 300, "a snapshot")
+        write_large_snapshots(member)
         for left in 2, 1:
             member.disk.fill(leaving=1 << 20)
             eventually(
@@ -421,11 +425,7 @@ def test_the_older_snapshot_makes_room_for_writes(make_ensemble):
 
 def test_a_damaged_snapshot_makes_room_for_writes(make_ensemble):
     with alone(make_ensemble, "128m") as member:
-        for number in range(15):
-            member.http.put(znode(f"/{number}"), bytes(1_000_000)).expect(201)
-        for _ in range(2):
-            member.http.put(znode("/small")).expect(200, 201)
-            eventually(lambda: member.http.post("/v1/snapshots").status < 300, "a snapshot")
+        write_large_snapshots(member)
         flip(member.snapshot_files()[-1], 5_000_000, 0)
         member.disk.fill(leaving=1 << 20)
         eventually(lambda: "emptied the damaged" in member.process.output(), "it is emptied", 20)
