@@ -166,7 +166,8 @@ extension DataDirectory {
     }
 
     /// Empties the newest snapshot that has content, if it is damaged and an older one is intact. A
-    /// purge ignores empty snapshots. The name stays, because it tells a start how far the log must reach.
+    /// purge ignores empty snapshots. The name stays, because it tells a start how far the log must
+    /// reach.
     ///
     /// - Returns: The name of the emptied file, or nil.
     /// - Throws: `.disk`.
