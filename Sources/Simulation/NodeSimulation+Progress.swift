@@ -241,8 +241,10 @@ extension NodeSimulation {
         case 3: for other in others { network.blocked.insert(Link(from: other.id, to: old.id)) }
         default: old.diskHangsUntil = now + 5_000
         }
-        // An election and a synchronization take some round trips, and a few syncs.
-        let limit = began + 900 + 16 * faults.delay + 4 * faults.syncDelay
+        // An election and a synchronization take some round trips, and a few syncs. A learner needs
+        // up to 800 ms to leave, and the election waits 200 ms for a stranger's vote.
+        let roundTrips = 16 * faults.delay + 4 * faults.syncDelay
+        let limit = began + (stranger == nil ? 900 : 1_000) + roundTrips
         while !others.contains(where: { $0.replica?.status.epoch ?? epoch > epoch }) {
             guard now < limit else { throw BrokenPromise("\(old.id) is silent, but not replaced") }
             write(.putAnything, at: others[0]) { _ in }

@@ -222,6 +222,16 @@ extension PeerHarness {
         #expect(server.patience == 300)
     }
 
+    @Test func theWaitAfterAComplaintDoesNotLastUntilTheNextHeartbeat() {
+        var server = PeerHarness.watching()
+        server.pass(230)
+        server.beat(silence: 200)
+        server.pass(100)
+        server.beat(silence: 300)
+        server.pass(399)
+        #expect(server.peer.nextDeadline == server.now + 1)
+    }
+
     @Test func theElectionDoesNotWaitForTheSilentLeader() {
         var server = PeerHarness.watching()
         server.pass(500)

@@ -16,6 +16,15 @@ extension Learner {
         var unheardSince: Milliseconds?
 
         func silence(_ now: Milliseconds) -> Milliseconds { pulse.clock(now) - heardAt }
+
+        /// The time since the leader first said that it does not hear this server; nil while its
+        /// heartbeats still arrive. TCP stops sending if its acknowledgements are lost. So such a
+        /// leader may fall silent too, and this must not restart the wait.
+        func timeSinceComplaint(_ now: Milliseconds) -> Milliseconds? {
+            let missed = 2 * pulse.interval
+            guard let unheardSince, silence(now) >= missed else { return nil }
+            return pulse.clock(now) - unheardSince - missed
+        }
     }
 
     mutating func receiveHeartbeat(
@@ -60,12 +69,8 @@ extension Learner {
         guard let monitor else { return }
         let silence = monitor.silence(state.now)
         try check(silence: silence, "has been silent", &state)
-        // TCP stops sending if its acknowledgements are lost. So a leader that did not hear this
-        // server may fall silent too, and this must not restart the wait.
-        let missed = 2 * monitor.pulse.interval
-        if let since = monitor.unheardSince, silence >= missed {
-            let unheard = monitor.pulse.clock(state.now) - since
-            try check(silence: unheard - missed, "has not heard from this server", &state)
+        if let unheard = monitor.timeSinceComplaint(state.now) {
+            try check(silence: unheard, "has not heard from this server", &state)
         }
         guard isDue else { return }
         state.perform(.sendToLeader(Heartbeat(limit: monitor.limit, silence: silence).packet))
@@ -74,7 +79,7 @@ extension Learner {
     /// When `checkLeader` must be called next.
     func nextCheck(_ state: PeerState) -> Milliseconds {
         guard let monitor else { return .max }
-        let silence = monitor.silence(state.now)
+        let silence = monitor.timeSinceComplaint(state.now) ?? monitor.silence(state.now)
         let patience = state.rhythm.patience(atLeast: monitor.limit, state.now)
         return min(monitor.pulse.nextBeat, state.now + patience - silence)
     }
