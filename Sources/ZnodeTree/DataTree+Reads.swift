@@ -232,6 +232,11 @@ extension DataTree {
     /// The length of the paths of all znodes.
     package var pathBytes: Int { store.pathBytes }
 
+    /// The size of a snapshot of this tree, roughly.
+    package var snapshotBytes: Int {
+        pathBytes + dataBytes + 76 * nodeCount + acls.liveBytes + 12 * sessionCount
+    }
+
     package var memory: MemoryFigures { store.memory }
 
     /// The memory that the znodes, their ACLs and the quotas need, roughly. Memory that was freed

@@ -307,6 +307,28 @@ import ZnodeTree
         #expect(await recorder.read(after: .zero) == nil)
     }
 
+    @Test func `the oldest files make room for a snapshot, but only if it then fits`() async throws
+    {
+        let recorder = try Recorder(windowBytes: 1_000, segmentBytes: 2_000)
+        recorder.write(200)
+        recorder.history.sync(through: recorder.last)
+        recorder.disk.freeBytes = 1_000
+        let history = recorder.history
+        #expect(!history.makeRoom(for: 900, spare: 100, now: .zero))
+        #expect(!history.makeRoom(for: 10_000_000, spare: 100, now: .zero))
+        #expect(history.floor == .zero)
+        func size() throws -> Int {
+            try recorder.disk.names(in: "/data/history")
+                .map { try recorder.disk.open("/data/history/\($0)", .read).size() }.reduce(0, +)
+        }
+        let before = try size()
+        #expect(history.makeRoom(for: 5_000, spare: 1_000, now: .zero))
+        #expect((5_000..<9_000).contains(before - (try size())))
+        let floor = history.floor
+        #expect(floor > .zero)
+        #expect(await recorder.read(after: floor) == recorder.expected(after: floor))
+    }
+
     @Test func `a disk that does not keep up costs the oldest part, not the memory`()
         async throws
     {

@@ -263,7 +263,7 @@ final class NodeStorage {
         let (directory, log) = (directory, log)
         snapshots.queue.async { [snapshots] in
             // The node leaves now, and comes back when there is room.
-            if reception.lacksSpace { snapshots.removeAllOldFiles() }
+            if reception.lacksSpace { snapshots.removeAllOldFiles(forLeadersState: true) }
             log.perform(
                 { open throws(StorageError) in
                     guard let writer = try reception.finish() else { return }

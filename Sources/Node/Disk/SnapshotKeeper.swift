@@ -69,7 +69,7 @@ final class SnapshotKeeper: Sendable {
     }
 
     /// Without a new snapshot, the log cannot become shorter. So if a snapshot does not fit, older
-    /// snapshots are removed. Logs that other servers still need are removed last.
+    /// snapshots are removed, then the logs that other servers still need, and then old history.
     private func writeMakingRoom(
         _ view: DataTree, _ ends: EpochEnds, awaited: Zxid?
     ) throws(StorageError) {
@@ -81,14 +81,42 @@ final class SnapshotKeeper: Sendable {
                 return false
             }
         }
-        if try fits() { return }
+        // An attempt that fails takes all free space from the log for a moment.
+        var seemsToFit: Bool {
+            askDisk { room throws(StorageError) in try room.fits(snapshotOf: view.snapshotBytes) }
+                ?? true
+        }
+        if seemsToFit, try fits() { return }
         removeCopies()
         if awaited != nil {
             keepOneSnapshot(awaited: awaited)
-            if try fits() { return }
+            if seemsToFit, try fits() { return }
         }
         keepOneSnapshot(awaited: nil)
-        try write(view, ends)
+        do throws(StorageError) {
+            try write(view, ends)
+        } catch  where error.isLackOfSpace {
+            guard try shortenHistory(toFit: view) else { throw error }
+            try write(view, ends)
+        }
+    }
+
+    /// The last way to make room for a snapshot, unless purging is off.
+    ///
+    /// - Returns: Whether history was removed.
+    private func shortenHistory(toFit view: DataTree) throws(StorageError) -> Bool {
+        let bytes = view.snapshotBytes
+        // A short log is no reason to give up history.
+        guard retention.interval != nil,
+            try directory.logBytes(through: view.lastApplied) >= bytes / 4
+        else {
+            return false
+        }
+        // The log and the history grow while the snapshot is written.
+        let spare = bytes / 8 + (directory.room?.marginBytes ?? 0)
+        guard history.makeRoom(for: bytes, spare: spare, now: WallClock.now) else { return false }
+        logger.warning("removed the history up to \(history.floor) to make room for a snapshot")
+        return true
     }
 
     private func write(_ view: DataTree, _ ends: EpochEnds) throws(StorageError) {
@@ -167,23 +195,23 @@ final class SnapshotKeeper: Sendable {
     /// own old files must not keep it out.
     func prepareComeback(logAfterSnapshot bytes: Int) {
         removeCopies()
-        removeAllOldFiles()
+        removeAllOldFiles(forLeadersState: false)
         history.purge(now: WallClock.now)
         directory.room?.noteLogAfterSnapshot(bytes: bytes)
     }
 
     /// Removes the files of earlier repairs. Unless purging is off, also removes all snapshots except
     /// the newest. Called on `queue` when the node leaves the ensemble because its disk is full.
-    func removeAllOldFiles() {
+    func removeAllOldFiles(forLeadersState: Bool) {
         do throws(StorageError) {
-            try directory.removeEarlierCopies()
+            try directory.removeEarlierCopies(forLeadersState: forLeadersState)
         } catch {
             logger.error("the files that repairs have set aside cannot be removed: \(error)")
         }
         keepOneSnapshot(awaited: nil)
     }
 
-    /// The last way to make room: keeps only the newest intact snapshot, unless purging is off.
+    /// Keeps only the newest intact snapshot, unless purging is off.
     private func keepOneSnapshot(awaited: Zxid?) {
         guard retention.interval != nil else { return }
         let policy = retention.withoutPast(keeping: 1)

@@ -54,9 +54,13 @@ extension DataDirectory {
     /// Like `removeCopies`, but also during a repair that cannot continue without more room.
     /// The newest damaged files stay, because they may belong to this repair.
     ///
+    /// - Parameter forLeadersState: Whether a leader's state did not fit. Then damaged snapshots go
+    ///   too: they are as large as this state, and the leader has their content.
     /// - Throws: `.disk`.
-    package func removeEarlierCopies() throws(StorageError) {
-        try disk.removeCopies(in: folders) { $0 != .receivedState }
+    package func removeEarlierCopies(forLeadersState: Bool) throws(StorageError) {
+        try disk.removeCopies(in: folders) { cause in
+            cause != .receivedState && !(forLeadersState && cause == .damagedSnapshot)
+        }
     }
 }
 

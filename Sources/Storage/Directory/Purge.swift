@@ -224,6 +224,13 @@ extension DataDirectory {
         return try disk.size(of: logPath + "/" + FileNames.log(newest))
     }
 
+    /// The size of the logs that begin at or before this transaction.
+    ///
+    /// - Throws: `.disk`.
+    package func logBytes(through zxid: Zxid) throws(StorageError) -> Int {
+        try files(with: []).filter { $0.zxid <= zxid }.map(\.sizeBytes).reduce(0, +)
+    }
+
     private func folder(of kind: Purge.Kind) -> String { kind == .log ? logPath : snapshotPath }
 }
 

@@ -72,19 +72,26 @@ package final class DiskRoom: Sendable {
         return true
     }
 
+    /// Whether the disk of the snapshots has this much free space.
+    ///
+    /// - Throws: `.disk`.
+    package func fits(snapshotOf bytes: Int) throws(StorageError) -> Bool {
+        try disk.freeBytes(in: reserves[0].folder) >= bytes
+    }
+
     /// Called after each attempt to write a snapshot, when its temporary file is gone.
     ///
     /// - Throws: `.disk`.
     package func noteSnapshot(lackedSpace: Bool) throws(StorageError) {
         let tooLittle = lackedSpace && reserves.count > 1 ? try free(reserves[0]) : nil
-        wantedForSnapshot.withLock { $0 = tooLittle.map { max(0, $0) + snapshotMargin } }
+        wantedForSnapshot.withLock { $0 = tooLittle.map { max(0, $0) + marginBytes } }
     }
 
     /// Called while the node can write no snapshot. If a snapshot would free much of the log's disk,
     /// that snapshot counts as missing.
     package func noteLogAfterSnapshot(bytes: Int) {
         guard reserves.count > 1, bytes > reserves[1].leastBytes else { return }
-        wantedForSnapshot.withLock { $0 = $0 ?? snapshotMargin }
+        wantedForSnapshot.withLock { $0 = $0 ?? marginBytes }
     }
 
     /// Whether a snapshot is missing, and its disk has more room now than at the last attempt.
@@ -96,8 +103,9 @@ package final class DiskRoom: Sendable {
         return try free(reserves[0]) >= wanted
     }
 
-    /// How much more room makes another attempt to write a snapshot worthwhile.
-    private var snapshotMargin: Int { 2 * reserves[0].leastBytes }
+    /// The free space that ends a lack of room. This much more room also makes another attempt to
+    /// write a snapshot worthwhile.
+    package var marginBytes: Int { 2 * reserves[0].leastBytes }
 
     /// The space that would be free if the reserve had its full size.
     private func free(_ reserve: DiskReserve) throws(StorageError) -> Int {

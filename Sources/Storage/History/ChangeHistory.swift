@@ -44,7 +44,7 @@ package final class ChangeHistory: Sendable {
     let cache = Mutex<(path: String, content: HistorySegment.Content)?>(nil)
     let disk: any Disk
     private let windowLimit: Int
-    private let retention: RetentionPolicy
+    let retention: RetentionPolicy
     let logger: Logger
 
     /// A copy of the lists in `files`, for readers on other threads.
@@ -358,40 +358,5 @@ package final class ChangeHistory: Sendable {
                 writingFailed(error)
             }
         }
-    }
-
-    /// Removes the oldest files if the history is older or larger than the policy allows.
-    package func purge(now: Duration) {
-        writer.sync { removeOld(now: now) }
-    }
-
-    private func removeOld(now: Duration) {
-        files.bytesSincePurge = 0
-        do throws(StorageError) {
-            let base = state.withLock { $0.base }
-            let expired = try files.expire(retention, now: now, before: base)
-            let floor = files.floor
-            // The floor is raised before the files are removed, so that no reader looks for them
-            // any more.
-            state.withLock { state in
-                if let floor, floor > state.filesFloor {
-                    state.filesFloor = floor
-                    state.hasHole = false
-                }
-            }
-            publish()
-            try files.remove(expired)
-        } catch {
-            logger.error("old history cannot be removed: \(error)")
-        }
-    }
-
-    /// Purges the history if it has grown much since the last purge. Purges normally follow a
-    /// snapshot, but the history may grow much faster than the log.
-    private func purgeIfGrown() throws(StorageError) {
-        guard files.bytesSincePurge > retention.historyBytes / 8,
-            let newest = files.segments.last
-        else { return }
-        removeOld(now: try disk.modificationTime(of: newest.path))
     }
 }

@@ -2,26 +2,22 @@ import Jute
 
 extension HistoryFiles {
     /// Takes the oldest files out of the history, as long as the oldest file is too old or lost, or
-    /// the whole history is too large. Always keeps the file that grows and the file before it.
+    /// the whole history is too large.
     ///
     /// - Parameters:
     ///   - policy: How much to keep.
     ///   - now: Time since 1970.
-    ///   - base: The history after this zxid is in memory. It stays on the disk too, because other
-    ///     members may request it.
+    ///   - base: The history after this zxid is in memory.
     /// - Returns: Paths of the files that no longer belong to the history. The caller removes these
     ///   files from the disk when no reader can find them any more.
     /// - Throws: `.disk`.
     func expire(
         _ policy: RetentionPolicy, now: Duration, before base: Zxid
     ) throws(StorageError) -> [String] {
-        var files = (older?.segments ?? []) + segments
-        var sizes = try files.map { segment throws(StorageError) in
-            try size(ifPresent: segment.path) + size(ifPresent: segment.indexPath)
-        }
+        var files = allSegments
+        var sizes = try sizes()
         var total = sizes.reduce(0, +)
-        // At least one file is kept, even if `segments` is empty after a failed restart.
-        while files.count > max(1, min(2, segments.count)), files[1].base <= base {
+        for _ in 0..<removableCount(before: base) {
             // A lost file must not stop the removal of the others.
             if total <= policy.historyBytes, try disk.exists(files[0].path),
                 now - (try disk.modificationTime(of: files[0].path)) <= policy.historyTime
@@ -41,6 +37,37 @@ extension HistoryFiles {
         // The folder may also have unused files: if the history has two holes, the files before the
         // first hole are not used. The result includes them.
         return try paths(but: files)
+    }
+
+    /// How large the history may be, so that the disk has room for another file.
+    ///
+    /// - Parameters:
+    ///   - bytes: The size of that file.
+    ///   - spare: How much more should be free, if possible.
+    ///   - base: The history after this zxid is in memory.
+    /// - Returns: Nil if the disk has this room, or if the file would not fit anyway.
+    /// - Throws: `.disk`.
+    func limit(toFit bytes: Int, spare: Int, before base: Zxid) throws(StorageError) -> Int? {
+        let (free, sizes) = (try disk.freeBytes(in: folder), try sizes())
+        let removable = sizes.prefix(removableCount(before: base)).reduce(0, +)
+        guard removable > 0, free < bytes + spare, free + removable >= bytes else { return nil }
+        return sizes.reduce(0, +) - (bytes + spare - free)
+    }
+
+    private var allSegments: [HistorySegment] { (older?.segments ?? []) + segments }
+
+    /// How many of the oldest files may go. The file that grows and the file before it stay. So does
+    /// the history after `base`, because other members may request it.
+    private func removableCount(before base: Zxid) -> Int {
+        // At least one file is kept, even if `segments` is empty after a failed restart.
+        let kept = max(1, min(2, segments.count))
+        return allSegments.dropFirst().dropLast(kept - 1).prefix { $0.base <= base }.count
+    }
+
+    private func sizes() throws(StorageError) -> [Int] {
+        try allSegments.map { segment throws(StorageError) in
+            try size(ifPresent: segment.path) + size(ifPresent: segment.indexPath)
+        }
     }
 
     private func size(ifPresent path: String) throws(StorageError) -> Int {

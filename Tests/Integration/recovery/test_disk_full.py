@@ -434,6 +434,49 @@ def test_a_damaged_snapshot_makes_room_for_writes(make_ensemble):
         member.start().wait_ready().http.get(znode("/new")).expect(200)
 
 
+def test_old_history_makes_room_for_a_snapshot(make_ensemble):
+    """Otherwise the log would take the room that another program frees later."""
+    with alone(make_ensemble, "512m") as member:
+        body = bytes(1_000_000)
+
+        def overwrite(times):
+            for number in range(times):
+                path = znode(f"/{number % 60}")
+                eventually(lambda path=path: member.http.put(path, body).status < 300, "a write")
+
+        overwrite(200)
+        eventually(lambda: member.http.post("/v1/snapshots").status < 300, "a snapshot")
+        overwrite(16)
+        for file in member.snapshot_files()[:-1] + member.log_files()[:-1]:
+            file.unlink()
+        member.http.put(znode("/last-write")).expect(201)
+        eventually(
+            lambda: b"/last-write" in max(member.data.glob("*history/events.*")).read_bytes(),
+            "the history is written",
+        )
+        member.disk.fill(leaving=8 << 20)
+        eventually(lambda: member.http.post("/v1/snapshots").status < 300, "the snapshot fits")
+        assert "removed the history up to" in member.process.output()
+        member.http.get(znode("/0")).expect(200)
+
+
+def test_damaged_snapshots_make_room_for_a_leaders_state(small):
+    leader, (node, _) = small.leader(), small.followers()
+    for number in range(8):
+        leader.http.put(znode(f"/{number}"), bytes(1_000_000)).expect(201)
+    small.wait_equal()
+    eventually(lambda: node.http.post("/v1/snapshots").status < 300, "a snapshot")
+    node.kill()
+    for file in node.snapshot_files():
+        flip(file, file.stat().st_size // 2, 0)
+    for file in node.log_files():
+        file.unlink()
+    shutil.rmtree(node.data / "aviary-history")
+    node.disk.fill(leaving=6 << 20)
+    assert node.start().wait_ready(60).synchronizations()[-1] == "SNAP"
+    assert "the leader's state cannot be written" in node.process.output()
+
+
 def test_a_disk_that_is_full_of_long_paths_can_be_emptied(make_ensemble):
     """Each request creates 2 MB of paths, and their deletes need as much room again."""
     with alone(make_ensemble, "200m") as member:
