@@ -43,6 +43,8 @@ struct Network {
     /// The last notification from each server to each other server. A new connection begins with
     /// this notification, even if it is old.
     var lastNotifications: [Link: Notification] = [:]
+    /// When the last notification on each link arrives, after the faults have ended.
+    var lastVoteArrivals: [Link: Int64] = [:]
 
     /// Whether the links in both directions are open. A connection needs both.
     func joins(_ one: PeerID, _ other: PeerID) -> Bool {
@@ -79,7 +81,13 @@ extension NodeSimulation {
         guard !network.blocked.contains(link) else { return }
         let node = self[link.to]
         let life = node.life
-        after(latency(link)) {
+        var arrival = now + latency(link)
+        // A vote overtakes another only if a connection is replaced, which is a fault.
+        if !isChaotic {
+            arrival = max(arrival, network.lastVoteArrivals[link] ?? 0)
+            network.lastVoteArrivals[link] = arrival
+        }
+        after(arrival - now) {
             node.tell(life, .notification(notification, from: link.from))
         }
     }
