@@ -104,6 +104,26 @@ import Testing
         #expect(applied.tree.nodeCount == 3_004)
     }
 
+    @Test func `compaction keeps up with large values while it passes over tiny dead blocks`() {
+        var applied = AppliedTree()
+        let big = String(repeating: "v", count: 1_000_000)
+        for number in 0..<8 { applied.create(ZnodePath("/big\(number)"), big) }
+        applied.create("/x")
+        // Each of these znodes keeps a chunk in use whose other blocks are dead.
+        func pin(_ names: Range<Int>, after writes: Int, of length: Int) {
+            let data = [UInt8](repeating: 1, count: length)
+            for name in names {
+                for _ in 0..<writes { applied.apply(.setData(path: "/x", data: data, version: 1)) }
+                applied.create(ZnodePath("/pin\(name)"))
+            }
+        }
+        pin(0..<20, after: 4_000, of: 0)
+        pin(20..<220, after: 4, of: 16_360)
+        let memory = applied.tree.memory
+        #expect(memory.payloadBytes < memory.payloadLiveBytes * 3 / 2)
+        #expect(applied.tree.digest == applied.tree.recomputedDigest())
+    }
+
     @Test func `a write beside a copy of the tree begins no new chunk`() {
         var applied = AppliedTree()
         applied.create("/first", "v")

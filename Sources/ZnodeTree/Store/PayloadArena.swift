@@ -16,7 +16,7 @@ struct PayloadArena: Sendable {
 
     private static let chunkSize = 1 << 16
     /// A block of at least this size has its own chunk.
-    private static let dedicatedSize = 1 << 14
+    static let dedicatedSize = 1 << 14
     private static let pageSize = 4_096
     private static let headerSize = 8
     private static let unit = 8
@@ -102,21 +102,19 @@ struct PayloadArena: Sendable {
         capacityBytes - liveBytes > capacityBytes / 4 + 4 * Self.chunkSize
     }
 
-    /// The next block of a chunk that has unused memory; nil at the end of this chunk. The caller
+    /// The next block of a chunk that has unused memory; nil if there is no such chunk. The caller
     /// moves the block if its owner still refers to it.
-    mutating func nextToMove() -> (reference: UInt32, owner: UInt32)? {
-        if victim == nil {
+    mutating func nextToMove() -> (reference: UInt32, owner: UInt32, size: Int)? {
+        if victim.map({ victimOffset >= Int(entries[$0].used) }) ?? true {
             victim = nextVictim()
             victimOffset = 0
         }
-        guard let index = victim, victimOffset < Int(entries[index].used) else {
-            victim = nil
-            return nil
-        }
+        guard let index = victim else { return nil }
         let reference = UInt32(index) << Self.offsetBits | UInt32(victimOffset / Self.unit)
         let start = UnsafeRawPointer(entries[index].chunk.base + victimOffset)
-        victimOffset += Int(start.load(as: UInt32.self))
-        return (reference, start.load(fromByteOffset: 4, as: UInt32.self))
+        let size = Int(start.load(as: UInt32.self))
+        victimOffset += size
+        return (reference, start.load(fromByteOffset: 4, as: UInt32.self), size)
     }
 
     private static func size(ofBlockWith length: Int) -> Int {

@@ -157,7 +157,7 @@ struct ZnodeStore: Sendable {
         nodeCount += 1
         dataBytes += data?.count ?? 0
         pathBytes += path.count
-        compactSome()
+        compactSome(afterChanging: record.payloadLength)
         return number
     }
 
@@ -184,7 +184,7 @@ struct ZnodeStore: Sendable {
             payloads.free(old.payload, length: old.payloadLength)
         }
         dataBytes += (data?.count ?? 0) - Int(max(0, old.dataLength))
-        compactSome()
+        compactSome(afterChanging: max(length, old.payloadLength))
     }
 
     /// Removes a znode. It must not have children or be in the list of a session.
@@ -201,7 +201,7 @@ struct ZnodeStore: Sendable {
         firstFree = number
         nodeCount -= 1
         dataBytes -= Int(max(0, record.dataLength))
-        compactSome()
+        compactSome(afterChanging: record.payloadLength)
     }
 
     /// Whether a path is below `/zookeeper`. The digest does not include the znodes there.
@@ -252,13 +252,15 @@ struct ZnodeStore: Sendable {
         return number
     }
 
-    /// Moves a few blocks out of a chunk that is partly unused, so that the whole chunk can be
-    /// freed later. Each change moves only a few blocks, so no change takes long.
-    private mutating func compactSome() {
-        guard payloads.isSparse else { return }
-        var moved = 0
-        for _ in 0..<64 where moved < 16 << 10 {
-            guard let block = payloads.nextToMove() else { return }
+    /// Moves some blocks out of chunks that are partly unused, so that these chunks can be freed.
+    ///
+    /// A change can leave twice its length unused: the old block, and the end of a chunk that the
+    /// new block did not fit in. At least an eighth of a chunk that is compacted is unused. So
+    /// passing over 16 times the length keeps up with any changes, and no change takes long.
+    private mutating func compactSome(afterChanging length: Int) {
+        var rest = 16 * min(length + 128, PayloadArena.dedicatedSize)
+        while rest > 0, payloads.isSparse, let block = payloads.nextToMove() {
+            rest -= block.size
             let record = self[block.owner]
             guard record.flags.contains(.inUse), record.payload == block.reference,
                 record.payloadLength > 0
@@ -268,7 +270,6 @@ struct ZnodeStore: Sendable {
                 from: payloads.bytes(at: block.reference), byteCount: record.payloadLength)
             self[block.owner].payload = copy.reference
             payloads.free(block.reference, length: record.payloadLength)
-            moved += record.payloadLength
         }
     }
 }
