@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import Node
 import PeerTransport
+import Storage
 import Synchronization
 import TLS
 import Zab
@@ -30,6 +31,8 @@ final class ClientLoop: ReplicaCompanion {
     /// When the history last allowed writes.
     private var wroteAt: Milliseconds = 0
     private var warnings: [ClientService.Trouble: Throttle] = [:]
+    /// Memory is scarce if the process uses more than this.
+    private let scarceBytes = PosixDisk().memoryBytes / 4 * 3
 
     private static let slice = TimeAmount.milliseconds(5)
 
@@ -104,6 +107,7 @@ final class ClientLoop: ReplicaCompanion {
 
     private func tick() {
         service.tick(now: thread.now)
+        service.limitWatches { PosixDisk().residentBytes > scarceBytes }
         thread.wake()
         var counts = ClientPortCounts()
         (counts.connections, counts.watches) = (service.connectionCount, service.watchCount)

@@ -227,6 +227,21 @@ private func addWatch(_ path: ZnodePath) -> [UInt8] {
         #expect(lone.service.memoryBytes > 6 * write.count)
     }
 
+    @Test func `scarce memory closes the connections with the most watches`() {
+        var options = ClientOptions()
+        options.memoryBytes = 1_600_000
+        let lone = LoneService(options)
+        let clients = [300, 600, 10].map { count in
+            let client = lone.connect()
+            for number in 0..<count { lone.send(addWatch(ZnodePath("/\(number)")), on: client) }
+            return client
+        }
+        lone.service.limitWatches { false }
+        #expect(clients.map(\.isClosed) == [false, false, false])
+        lone.service.limitWatches { true }
+        #expect(clients.map(\.isClosed) == [false, true, false])
+    }
+
     @Test func `a list of children must fit into an eighth of the memory`() throws {
         var options = ClientOptions()
         options.memoryBytes = 80_000
