@@ -141,7 +141,9 @@ extension Peer {
         }
         state.namesInVotes[sender] = notification.ensemble
         let belongs = belongs(notification, from: sender)
-        if belongs {
+        // A member of this ensemble may vote for a stranger that it has not met. It changes its vote
+        // only if it learns that this server hears it.
+        if belongs || notification.ensemble.map({ $0 == state.ensembleID }) == true {
             state.reachability.receive(notification, from: sender, now: state.now)
         }
         if belongs, hasGivenUp(sender, notification) {

@@ -185,6 +185,15 @@ import Testing
         #expect(server.peer.logicalClock == 1, "nor does its round")
     }
 
+    /// Otherwise the voter would never find a better candidate that a quorum can reach.
+    @Test func `a voter that votes for a stranger learns that it is heard`() {
+        var server = server()
+        server.hear(.looking, for: 3, from: 3, 8)
+        server.hear(.looking, for: 3, at: zxid(9, 8), epoch: 9, from: 2, 7)
+        let repeated = sent(server.pass(500))
+        #expect(repeated.last?.leader == 1 && repeated.last?.standing?.reachable == [1, 2])
+    }
+
     @Test func `votes without a name count`() {
         var server = server()
         server.hear(.looking, for: 2, at: zxid(9, 8), epoch: 9, from: 2)
