@@ -229,9 +229,9 @@ private func addWatch(_ path: ZnodePath) -> [UInt8] {
 
     @Test func `scarce memory closes the connections with the most watches`() {
         var options = ClientOptions()
-        options.memoryBytes = 1_600_000
+        options.memoryBytes = 160_000
         let lone = LoneService(options)
-        let clients = [300, 600, 10].map { count in
+        let clients = [30, 60, 1].map { count in
             let client = lone.connect()
             for number in 0..<count { lone.send(addWatch(ZnodePath("/\(number)")), on: client) }
             return client

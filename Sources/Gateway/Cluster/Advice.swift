@@ -119,7 +119,8 @@ extension Alarm {
             case .noSpace:
                 (
                     true, "has no room on its disk or in its memory, and refuses new data.",
-                    "Delete znodes, or give it more room. Reads and deletes still work."
+                    "Delete znodes, give it more room, or move its folder aviary-detached away. "
+                        + "Reads and deletes still work."
                 )
             case .diskFailed:
                 (

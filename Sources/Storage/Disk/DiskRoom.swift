@@ -59,15 +59,16 @@ package final class DiskRoom: Sendable {
         return isLow
     }
 
-    /// Whether each disk would still have enough free space (see `update`) after a file of this
-    /// size was written to it.
+    /// Whether each disk would still have enough free space (see `update`) after a snapshot of this
+    /// size was written.
     ///
     /// - Parameter bytes: The size.
     /// - Returns: False if one of the disks has too little space.
     /// - Throws: `.disk`.
     package func hasRoom(for bytes: Int) throws(StorageError) -> Bool {
         for reserve in reserves {
-            if try free(reserve) < 2 * reserve.leastBytes + bytes { return false }
+            let snapshotBytes = reserve === reserves[0] ? bytes : 0
+            if try free(reserve) < 2 * reserve.leastBytes + snapshotBytes { return false }
         }
         return true
     }

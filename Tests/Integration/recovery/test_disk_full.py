@@ -618,10 +618,13 @@ def test_a_full_disk_keeps_its_logs_while_the_other_disk_is_missing(make_ensembl
 
 @pytest.mark.timing
 def test_old_snapshots_make_room_for_a_leaders_state(make_ensemble):
-    """If the state arrives slowly, the node already makes room before a write fails."""
-    ensemble = make_ensemble(settings=SETTINGS, start=False)
+    """If the state arrives slowly, the node already makes room before a write fails.
+
+    The state would not fit on the disk of the log, which must not matter.
+    """
+    ensemble = make_ensemble(settings={**SETTINGS, "dataLogDir": "logs"}, start=False)
     node = ensemble[1]
-    disk = disks.SmallDisk(node.data, "200m")
+    disk, logs = disks.SmallDisk(node.data, "200m"), disks.SmallDisk(node.folder / "logs", "40m")
     try:
         (node.data / "myid").write_text("1\n")
         leader = ensemble.start().wait_ready().leader()
@@ -644,3 +647,4 @@ def test_old_snapshots_make_room_for_a_leaders_state(make_ensemble):
     finally:
         ensemble.kill()
         disk.unmount()
+        logs.unmount()
