@@ -19,6 +19,8 @@ extension ChangeHistory {
     /// - Returns: Whether the history has become shorter.
     package func makeRoom(for bytes: Int, spare: Int, now: Duration) -> Bool {
         writer.sync {
+            // Otherwise the unwritten part would take the room again.
+            write()
             var policy = retention
             do throws(StorageError) {
                 let base = state.withLock { $0.base }

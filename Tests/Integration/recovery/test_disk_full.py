@@ -477,6 +477,24 @@ def test_damaged_snapshots_make_room_for_a_leaders_state(small):
     assert "the leader's state cannot be written" in node.process.output()
 
 
+def test_a_start_replaces_an_overlong_log_although_there_is_no_leader(make_ensemble):
+    ensemble = make_ensemble()
+    node = ensemble[1]
+    for _ in range(3):
+        node.http.put(znode("/large"), bytes(1_000_000)).expect(200, 201)
+    ensemble.wait_equal()
+    for member in ensemble:
+        member.stop()
+    before = node.snapshot_files()
+    node.configure({"snapSizeLimitInKb": 500})
+    node.start()
+    eventually(lambda: node.snapshot_files()[-1] not in before, "there is a new snapshot")
+    for member in ensemble:
+        if member is not node:
+            member.start()
+    ensemble.wait_ready().wait_equal()
+
+
 def test_a_disk_that_is_full_of_long_paths_can_be_emptied(make_ensemble):
     """Each request creates 2 MB of paths, and their deletes need as much room again."""
     with alone(make_ensemble, "200m") as member:
