@@ -193,7 +193,10 @@ struct EpochFiles {
         if let current, let before = copies.map(\.current).max(), current > before,
             accepted ?? .min <= copies.map(\.accepted).max() ?? .min
         {
-            return "the file currentEpoch has \(current), but its copies have \(before)"
+            return """
+                the file currentEpoch has \(current), but its copies have \(before); \
+                if you delete this file, the copies are used
+                """
         }
         if let promised = highestAccepted, lastZxid.epoch > promised {
             return """
