@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 #include <jemalloc/jemalloc.h>
 
@@ -30,6 +31,17 @@ static inline int CJemallocReturnUnusedMemory(void) {
         if (code != 0) return code;
     }
     return mallctl("background_thread", NULL, NULL, &yes, sizeof yes);
+}
+
+// The unused memory between small allocations, which cannot be given back. 0 if it is not known.
+static inline size_t CJemallocFragmentedBytes(void) {
+    uint64_t epoch = 1;
+    size_t active = 0, allocated = 0, size = sizeof(size_t);
+    // Writing the epoch updates the statistics.
+    if (mallctl("epoch", NULL, NULL, &epoch, sizeof epoch) != 0
+        || mallctl("stats.active", &active, &size, NULL, 0) != 0
+        || mallctl("stats.allocated", &allocated, &size, NULL, 0) != 0) return 0;
+    return active > allocated ? active - allocated : 0;
 }
 
 #endif

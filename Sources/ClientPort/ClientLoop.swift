@@ -4,7 +4,6 @@ import Logging
 import NIOCore
 import Node
 import PeerTransport
-import Storage
 import Synchronization
 import TLS
 import Zab
@@ -31,8 +30,6 @@ final class ClientLoop: ReplicaCompanion {
     /// When the history last allowed writes.
     private var wroteAt: Milliseconds = 0
     private var warnings: [ClientService.Trouble: Throttle] = [:]
-    /// Memory is scarce if the process uses more than this.
-    private let scarceBytes = PosixDisk().memoryBytes / 4 * 3
 
     private static let slice = TimeAmount.milliseconds(5)
 
@@ -107,7 +104,7 @@ final class ClientLoop: ReplicaCompanion {
 
     private func tick() {
         service.tick(now: thread.now)
-        service.limitWatches { PosixDisk().residentBytes > scarceBytes }
+        service.limitWatches(if: port.settings.isMemoryFragmented)
         thread.wake()
         var counts = ClientPortCounts()
         (counts.connections, counts.watches) = (service.connectionCount, service.watchCount)

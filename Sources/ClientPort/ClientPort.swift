@@ -22,6 +22,8 @@ package final class ClientPort: Sendable {
         /// Aviary's version.
         package var version = ""
         package var options = ClientOptions()
+        /// Whether so much memory is unused between small allocations that watches must go.
+        package var isMemoryFragmented: @Sendable () -> Bool = { false }
 
         package init() {}
     }

@@ -53,14 +53,16 @@ extension ClientService {
         restore(earlier.recursive, .recursive) { _ in nil }
     }
 
-    /// Lets the watches use only a sixteenth of `options.memoryBytes` if memory is scarce. One watch
-    /// can keep a whole slab of the allocator in use, which is far more than it counts. Called twice
-    /// a second.
+    /// Closes the connections with the most watches if the memory is fragmented. Called twice a
+    /// second.
     ///
-    /// - Parameter isMemoryScarce: Called only if the answer matters.
-    package func limitWatches(if isMemoryScarce: () -> Bool) {
-        var excess = connections.values.reduce(0) { $0 + $1.watchBytes } - options.memoryBytes / 16
-        guard excess > 0, isMemoryScarce() else { return }
+    /// One watch can keep whole slabs of the allocator in use, which is over a hundred times what it
+    /// counts. So only a 256th of `options.memoryBytes` is left for watches.
+    ///
+    /// - Parameter isMemoryFragmented: Called only if the answer matters.
+    package func limitWatches(if isMemoryFragmented: () -> Bool) {
+        var excess = connections.values.reduce(0) { $0 + $1.watchBytes } - options.memoryBytes / 256
+        guard excess > 0, isMemoryFragmented() else { return }
         for connection in allConnections.sorted(by: { $0.watchBytes > $1.watchBytes })
         where excess > 0 {
             excess -= connection.watchBytes

@@ -29,7 +29,7 @@ package final class ClientService {
         case tooManyFromAddress =
             "there are too many connections from this address (maxClientCnxns)"
         case memory = "its requests, replies and watches need the most memory (clients.memory.max)"
-        case watches = "the node's memory is nearly used up, and it has the most watches"
+        case watches = "the node's memory is fragmented, and it has the most watches"
         case replies = "the znodes or ACLs of its waiting reads have become much larger"
         case malformed = "it has sent a malformed or too large packet, or an unknown word"
         case ahead = "it has seen a later transaction than this node has"

@@ -7,6 +7,9 @@ enum Allocator {
     /// The version of jemalloc; "none" if the process uses another allocator.
     static var version: String { CJemallocVersion().map { String(cString: $0) } ?? "none" }
 
+    /// The unused memory between small allocations, which cannot be returned to the system.
+    static var fragmentedBytes: Int { CJemallocFragmentedBytes() }
+
     /// Makes jemalloc return unused memory to the system after one second.
     ///
     /// Does nothing if MALLOC_CONF is set, because the operator has then configured the allocator.

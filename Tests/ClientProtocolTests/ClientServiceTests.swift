@@ -227,9 +227,9 @@ private func addWatch(_ path: ZnodePath) -> [UInt8] {
         #expect(lone.service.memoryBytes > 6 * write.count)
     }
 
-    @Test func `scarce memory closes the connections with the most watches`() {
+    @Test func `fragmented memory closes the connections with the most watches`() {
         var options = ClientOptions()
-        options.memoryBytes = 160_000
+        options.memoryBytes = 2_560_000
         let lone = LoneService(options)
         let clients = [30, 60, 1].map { count in
             let client = lone.connect()

@@ -121,6 +121,8 @@ extension ClientPort.Settings {
         unifiesPorts = clients.unifiesPorts
         words = Set(clients.words + ["srvr"] + (clients.allowsReadOnly ? ["isro"] : []))
         version = Aviary.version
+        let memoryBytes = PosixDisk().memoryBytes
+        isMemoryFragmented = { Allocator.fragmentedBytes > memoryBytes / 4 }
 
         options = clients.options
         options.memoryBytes = clients.memoryBytes
