@@ -1,4 +1,5 @@
 import ClientProtocol
+import Glibc
 import NIOCore
 import Node
 
@@ -21,6 +22,10 @@ final class ClientSocket: ChannelDuplexHandler {
         self.loop = loop
         // `echo stat | nc` closes its direction before it reads the answer.
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
+        // Without these limits, a client can make the kernel keep megabytes for its connection.
+        try channel.syncOptions?.setOption(
+            .tcpOption(.init(rawValue: TCP_NOTSENT_LOWAT)), value: 64 << 10)
+        try channel.syncOptions?.setOption(.socketOption(.so_rcvbuf), value: 128 << 10)
         try channel.pipeline.syncOperations.addHandler(self)
     }
 

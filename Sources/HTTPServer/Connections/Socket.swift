@@ -35,6 +35,10 @@ func listen(on address: String, port: Int) throws(HTTPServerError) -> (socket: I
             continue
         }
         setOption(socket, SOL_SOCKET, SO_REUSEADDR)
+        // Connections inherit these limits. Without them, a client can make the kernel keep
+        // megabytes for each connection, which count toward the memory of a container.
+        setOption(socket, Int32(IPPROTO_TCP), TCP_NOTSENT_LOWAT, 64 << 10)
+        setOption(socket, SOL_SOCKET, SO_RCVBUF, 128 << 10)
         // The queue for new clients is as long as the system allows. When the queue is full, the
         // system drops the packets of further clients. Their requests then arrive many seconds
         // later, or never.

@@ -389,6 +389,26 @@ def test_a_slow_reader_is_disconnected_and_a_steady_one_is_not(make_ensemble, se
     assert slow < steady == LARGE
 
 
+def test_a_client_that_reads_nothing_cannot_fill_the_buffers_of_the_kernel(make_ensemble):
+    (node,) = make_ensemble(ALONE)
+    node.http.put(znode("/value"), bytes(12_000)).expect(201)
+    put = b"PUT /v1/znodes/large HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n" % LARGE
+    get = b"GET /v1/znodes/value HTTP/1.1\r\nHost: localhost\r\n\r\n"
+    with socket.create_connection(("127.0.0.1", node.seat.http)) as connection:
+        # Large requests make the kernel enlarge a receive buffer that has no limit.
+        for _ in range(8):
+            connection.sendall(put + bytes(LARGE))
+            answer(connection).expect(200, 201)
+        connection.settimeout(1)
+        with pytest.raises(TimeoutError):
+            while True:
+                connection.sendall(get * 1_000)
+        ports = [f"{port:04X}" for port in (node.seat.http, connection.getsockname()[1])]
+        rows = map(str.split, Path("/proc/net/tcp").read_text().splitlines())
+        (queues,) = (row[4] for row in rows if [row[1][-4:], row[2][-4:]] == ports)
+        assert max(int(size, 16) for size in queues.split(":")) <= 512 << 10, queues
+
+
 def test_the_connections_of_one_address_are_limited(make_ensemble, send):
     node = make_ensemble(ALONE, {"http.connections.perAddress": 5})[1]
     held = [send(node, f"GET {HELD}", source="127.0.0.2") for _ in range(5)]
