@@ -180,7 +180,7 @@ extension Replica {
         let state = dueState ?? (served.view(), peer.state.history.ends)
         guard peer.state.history.durable >= state.tree.lastApplied else { return dueState = state }
         restartSnapshots()
-        environment.saveSnapshot(of: state.tree, state.ends)
+        environment.saveSnapshot(of: withMembersOfDisk(state.tree), state.ends)
     }
 
     /// Begins to count the transactions for the next snapshot. Called when a snapshot with all of
@@ -275,7 +275,7 @@ extension Replica {
 
     private func serveStaged() {
         guard var state = staged.take() else { return }
-        receivedBytes = nil
+        (receivedBytes, stateAtStart) = (nil, nil)
         setConfig(in: &state)
         let zxid = state.lastApplied
         let isSame = served.read { $0.lastApplied == zxid && $0.digest == state.digest }

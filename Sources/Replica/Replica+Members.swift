@@ -39,6 +39,18 @@ extension Replica {
         tree.setConfig(
             text: peer.state.ensemble.configText, mzxid: version, mtime: environment.wallClock)
     }
+
+    /// Undoes `setConfig` for a snapshot, if no leader has accepted this state yet. The disk may belong
+    /// to another ensemble, which would take this node's members for its own.
+    func withMembersOfDisk(_ tree: DataTree) -> DataTree {
+        guard !status.isSynchronized, let (zxid, members) = stateAtStart, zxid == tree.lastApplied
+        else { return tree }
+        var tree = tree
+        tree.setConfig(
+            text: members?.text ?? [], mzxid: members?.version ?? .zero,
+            mtime: environment.wallClock)
+        return tree
+    }
 }
 
 extension Operation {

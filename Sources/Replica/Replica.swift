@@ -70,6 +70,8 @@ package final class Replica {
     /// How many bytes of the leader's state have arrived. Nil again when the state is served or
     /// discarded.
     package internal(set) var receivedBytes: Int?
+    /// The state that this node has started from; nil once a leader's state has replaced it.
+    var stateAtStart: (zxid: Zxid, members: Membership?)?
 
     // Writes of this node: those in `pending` were sent and have no answer yet, and those in
     // `parked` cannot be sent yet.
@@ -163,6 +165,7 @@ package final class Replica {
         snapshots = SnapshotSchedule(options.snapshots, since: sinceSnapshot)
         snapshots.draw(znodes: served.read { $0.nodeCount }, using: &self.random)
         if case .mayHaveLost = peer.state.integrity { isDistrusted = true }
+        stateAtStart = served.read { ($0.lastApplied, Membership(in: $0)) }
         served.write { setConfig(in: &$0) }
         learnLineage()
         learnLoggedLineage()
