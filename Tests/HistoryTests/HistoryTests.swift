@@ -326,6 +326,8 @@ import ZnodeTree
         #expect((5_000..<9_000).contains(before - (try size())))
         let floor = history.floor
         #expect(floor > .zero)
+        try recorder.restart(from: .zero)
+        #expect(recorder.history.floor == floor, "a start does not write it again from the log")
         #expect(await recorder.read(after: floor) == recorder.expected(after: floor))
     }
 

@@ -49,7 +49,7 @@ import ZnodeTree
         storage.log.perform({ [disk] _ in disk.failsNextSync = true }, then: { _ in done.signal() })
         done.wait()
         storage.installReceived(
-            digest: nil, EpochEnds([EpochEnd(last: received, beginning: 0)]),
+            bytes: 0, digest: nil, EpochEnds([EpochEnd(last: received, beginning: 0)]),
             losesTransactions: false
         ) { result in
             #expect(throws: StorageError.self) { try result.get() }

@@ -247,13 +247,14 @@ final class NodeStorage {
     /// transaction after this state.
     ///
     /// - Parameters:
+    ///   - bytes: The size of the state.
     ///   - digest: The digest of the state; nil if the state is not exact.
     ///   - ends: The last transaction of each epoch in the history of the state.
     ///   - losesTransactions: Whether the replaced data have committed transactions that the
     ///     received state does not contain.
     ///   - complete: Called on another thread.
     func installReceived(
-        digest: SnapshotDigest?, _ ends: EpochEnds, losesTransactions: Bool,
+        bytes: Int, digest: SnapshotDigest?, _ ends: EpochEnds, losesTransactions: Bool,
         then complete: @escaping @Sendable (Result<Void, StorageError>) -> Void
     ) {
         guard let reception = reception.take() else { return }
@@ -263,7 +264,10 @@ final class NodeStorage {
         let (directory, log) = (directory, log)
         snapshots.queue.async { [snapshots] in
             // The node leaves now, and comes back when there is room.
-            if reception.lacksSpace { snapshots.removeAllOldFiles(forLeadersState: true) }
+            if reception.lacksSpace {
+                snapshots.removeAllOldFiles(forLeadersState: true)
+                snapshots.shortenHistory(toFit: bytes)
+            }
             log.perform(
                 { open throws(StorageError) in
                     guard let writer = try reception.finish() else { return }

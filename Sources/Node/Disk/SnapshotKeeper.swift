@@ -96,22 +96,21 @@ final class SnapshotKeeper: Sendable {
         do throws(StorageError) {
             try write(view, ends)
         } catch  where error.isLackOfSpace {
-            guard try shortenHistory(toFit: view) else { throw error }
+            // A short log is no reason to give up history.
+            guard try directory.logBytes(through: view.lastApplied) >= view.snapshotBytes / 4,
+                shortenHistory(toFit: view.snapshotBytes)
+            else { throw error }
             try write(view, ends)
         }
     }
 
-    /// The last way to make room for a snapshot, unless purging is off.
+    /// The last way to make room for a snapshot or a leader's state, unless purging is off. Called
+    /// on `queue`.
     ///
     /// - Returns: Whether history was removed.
-    private func shortenHistory(toFit view: DataTree) throws(StorageError) -> Bool {
-        let bytes = view.snapshotBytes
-        // A short log is no reason to give up history.
-        guard retention.interval != nil,
-            try directory.logBytes(through: view.lastApplied) >= bytes / 4
-        else {
-            return false
-        }
+    @discardableResult
+    func shortenHistory(toFit bytes: Int) -> Bool {
+        guard retention.interval != nil else { return false }
         // The log and the history grow while the snapshot is written.
         let spare = bytes / 8 + (directory.room?.marginBytes ?? 0)
         guard history.makeRoom(for: bytes, spare: spare, now: WallClock.now) else { return false }

@@ -26,15 +26,6 @@ extension NodeLoop {
         }
     }
 
-    /// Called at the start. If snapshots have been slow or have failed, the log may have taken the
-    /// room for a leader's state. So the snapshot that replaces this log is written first.
-    func shortenOverlongLog() {
-        guard let replica, let limit = settings.replica.snapshots.bytes,
-            replica.bytesSinceSnapshot > 2 * limit
-        else { return }
-        batch { replica, _ in makeRoom(replica) }
-    }
-
     /// The newest log can be purged only when a transaction has begun the next one. Clients may
     /// never send one, because their writes are refused. So the node sends an empty write.
     private func endNewestLog() {

@@ -387,8 +387,9 @@ extension NodeLoop: ReplicaEnvironment {
         _ zxid: Zxid, digest: UInt64?, _ ends: EpochEnds, losesTransactions: Bool
     ) {
         if hasLeft { return }
+        let bytes = replica?.receivedBytes ?? 0
         storage.installReceived(
-            digest: digest.map { SnapshotDigest(zxid: zxid, digest: $0) }, ends,
+            bytes: bytes, digest: digest.map { SnapshotDigest(zxid: zxid, digest: $0) }, ends,
             losesTransactions: losesTransactions
         ) { [shared] result in
             shared.post { loop, replica in
@@ -396,8 +397,7 @@ extension NodeLoop: ReplicaEnvironment {
                 case .success: replica.step(.snapshotInstalled, now: loop.now)
                 case .failure(let error):
                     loop.storageFailed(
-                        error, "the leader's state cannot be written",
-                        needing: replica.receivedBytes ?? 0)
+                        error, "the leader's state cannot be written", needing: bytes)
                 }
             }
         }

@@ -418,7 +418,6 @@ final class NodeLoop {
         let begin = { [self] in
             whenBound(.success(()))
             step(.start(heldFor: initialHold))
-            shortenOverlongLog()
         }
         guard let election else { return begin() }
         let fail = { (error: BindError) in

@@ -90,7 +90,9 @@ package final class ChangeHistory: Sendable {
         self.files = files
         listing = Mutex(Listing(files))
         var state = State()
-        if let floor = files.floor, floor <= snapshot, files.last >= snapshot {
+        // The log can fill a hole after the snapshot. But history that was removed to make room must
+        // not come back.
+        if let floor = files.floor, floor <= snapshot || !files.hasHole, files.last >= snapshot {
             state = State(
                 base: files.last, last: files.last, visible: snapshot, filesFloor: floor,
                 written: files.last, hasHole: files.hasHole)

@@ -477,22 +477,17 @@ def test_damaged_snapshots_make_room_for_a_leaders_state(small):
     assert "the leader's state cannot be written" in node.process.output()
 
 
-def test_a_start_replaces_an_overlong_log_although_there_is_no_leader(make_ensemble):
-    ensemble = make_ensemble()
-    node = ensemble[1]
-    for _ in range(3):
-        node.http.put(znode("/large"), bytes(1_000_000)).expect(200, 201)
-    ensemble.wait_equal()
-    for member in ensemble:
+def test_a_snapshot_without_a_leader_keeps_the_members_of_the_disk(small):
+    """The disk might belong to another ensemble, which would take the members for its own."""
+    node = small.leader()
+    small.wait_equal()
+    for member in small:
         member.stop()
     before = node.snapshot_files()
-    node.configure({"snapSizeLimitInKb": 500})
+    node.disk.fill(leaving=1 << 20)
     node.start()
     eventually(lambda: node.snapshot_files()[-1] not in before, "there is a new snapshot")
-    for member in ensemble:
-        if member is not node:
-            member.start()
-    ensemble.wait_ready().wait_equal()
+    assert b"server.1=" not in node.snapshot_files()[-1].read_bytes()
 
 
 def test_a_disk_that_is_full_of_long_paths_can_be_emptied(make_ensemble):
