@@ -190,7 +190,12 @@ import Testing
             try client.send("GET /endless HTTP/1.1\r\nHost: x\r\n\r\n")
             #expect(try client.head()?.status == 200)
             let stream = handler.streams[0]
-            try eventually { stream.drained > 1_000 }
+            // The kernel's buffers are full when the stream makes no more progress.
+            try eventually {
+                let before = stream.drained
+                usleep(100_000)
+                return before > 1 && stream.drained == before
+            }
             let time = ContinuousClock().measure { server.stop() }
             #expect(time < .seconds(10))
             #expect(!stream.write("late"))
