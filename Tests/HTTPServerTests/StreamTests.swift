@@ -6,6 +6,15 @@ import Testing
     private static let open = "GET /stream HTTP/1.1\r\nHost: x\r\n\r\n"
     private static let get = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
 
+    /// Waits until the kernel's buffers are full. Only a time without progress shows this.
+    private func waitUntilStalled(_ stream: TestStream) throws {
+        try eventually {
+            let before = stream.drained
+            usleep(200_000)
+            return before > 1 && stream.drained == before
+        }
+    }
+
     /// A client whose stream has begun.
     private func streaming(
         _ server: HTTPServer, _ handler: TestHandler
@@ -111,14 +120,7 @@ import Testing
             try client.send("GET /endless HTTP/1.1\r\nHost: x\r\n\r\n")
             #expect(try client.head()?.status == 200)
             let stream = handler.streams[0]
-            // The buffers of both systems fill up, then nothing is asked for any more.
-            var last = 0
-            try eventually {
-                let now = stream.drained
-                defer { last = now }
-                usleep(200_000)
-                return now == last
-            }
+            try waitUntilStalled(stream)
             #expect(stream.closed == 0)
             let pieces = stream.drained
             // It goes on as soon as there is room, and nothing is missing.
@@ -190,12 +192,7 @@ import Testing
             try client.send("GET /endless HTTP/1.1\r\nHost: x\r\n\r\n")
             #expect(try client.head()?.status == 200)
             let stream = handler.streams[0]
-            // The kernel's buffers are full when the stream makes no more progress.
-            try eventually {
-                let before = stream.drained
-                usleep(100_000)
-                return before > 1 && stream.drained == before
-            }
+            try waitUntilStalled(stream)
             let time = ContinuousClock().measure { server.stop() }
             #expect(time < .seconds(10))
             #expect(!stream.write("late"))
