@@ -20,6 +20,8 @@ package struct NodeSettings: Sendable {
     package var timing = Timing()
     package var retention = RetentionPolicy()
     package var replica = Replica.Options()
+    /// How much log may arrive while a snapshot is written. See `NodeStorage.isSnapshotBehind`.
+    package private(set) var logBytesDuringSnapshot = Int.max
     /// Nil for a node that stands alone.
     package var election: ElectionTransport.Configuration?
     package var quorumListenAddress: PeerAddress?
@@ -63,6 +65,7 @@ package struct NodeSettings: Sendable {
     package mutating func fit(diskOf totalBytes: Int, memoryOf memoryBytes: Int) {
         directory.reserveBytes = min(directory.reserveBytes, max(1 << 20, totalBytes / 16))
         retention.historyBytes = min(retention.historyBytes, totalBytes / 4)
+        logBytesDuringSnapshot = min(logBytesDuringSnapshot, max(2 << 20, totalBytes / 8))
         let snapshots = replica.snapshots.bytes ?? .max
         replica.snapshots.bytes = min(
             snapshots, max(1 << 20, min(totalBytes / 16, memoryBytes / 8)))

@@ -123,14 +123,14 @@ def faults(tmp_path_factory):
 def make_faulty_ensemble(make_ensemble, faults):
     """Three members, whose disks and clocks obey the files `sync` and `clock` in their folders."""
 
-    def make(settings):
+    def make(settings, start=True):
         ensemble = make_ensemble(settings=settings, start=False)
         for member in ensemble:
             environment = member.process._env
             environment["LD_PRELOAD"] = str(faults)
             environment["TEST_FAULT_SYNC"] = str(member.folder / "sync")
             environment["TEST_FAULT_CLOCK"] = str(member.folder / "clock")
-        return ensemble.start().wait_ready()
+        return ensemble.start().wait_ready() if start else ensemble
 
     return make
 

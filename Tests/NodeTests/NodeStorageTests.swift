@@ -13,12 +13,17 @@ import ZnodeTree
     private let disk = MemoryDisk()
     private let logger = Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
 
-    private func open() throws(StorageError) -> OpenedNode {
-        disk.restart()
+    private var settings: NodeSettings {
         var directory = DataDirectory.Configuration(dataDirectory: "data")
         directory.preallocationBytes = 0
-        let settings = NodeSettings(
+        var settings = NodeSettings(
             id: 1, ensemble: Ensemble(quorum: .majority(voters: [1, 2, 3])), directory: directory)
+        settings.fit(diskOf: 16 << 20, memoryOf: .max)
+        return settings
+    }
+
+    private func open() throws(StorageError) -> OpenedNode {
+        disk.restart()
         return try OpenedNode.open(settings, on: disk, now: 0, logger: logger) {
             start, committed, identity throws(StorageError) in
             ChangeHistory(
@@ -27,21 +32,46 @@ import ZnodeTree
         }
     }
 
-    @Test func `a leader's state that cannot be installed does not commit the old log`() throws {
+    private func openStorage() throws -> NodeStorage {
         var opened = try open()
         try opened.epochs.setAccepted(1)
         try opened.epochs.setCurrent(1)
         guard let log = opened.log.take(), let history = opened.history else {
             preconditionFailure("both were asked for")
         }
-        let storage = NodeStorage(
+        return NodeStorage(
             directory: opened.directory, log: LogWriter(log, slowSync: .seconds(1)) { _ in },
-            epochs: opened.epochs, history: history, retention: RetentionPolicy(), logger: logger)
-        let zxid = Zxid(epoch: 1, counter: 1)
-        let txn = Txn.setData(path: .root, data: [1], version: 1)
+            epochs: opened.epochs, history: history, settings: settings, logger: logger)
+    }
+
+    private func proposal(_ zxid: Zxid, data: [UInt8]) -> Proposal {
+        let txn = Txn.setData(path: .root, data: data, version: 1)
         let header = TxnHeader(session: .none, cxid: 0, zxid: zxid, time: 0, type: txn.type)
         let record = TxnRecord(header: header, txn: txn, digest: nil)
-        storage.append(Proposal(zxid: zxid, payload: record.payload), generation: 0)
+        return Proposal(zxid: zxid, payload: record.payload)
+    }
+
+    @Test func `a node is behind if its log grows much while a snapshot is written`() throws {
+        let storage = try openStorage()
+        defer { storage.stop() }
+        storage.snapshots.queue.suspend()
+        storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
+        for counter: UInt32 in 1...3 {
+            #expect(!storage.isBehind && storage.hasCaughtUp && !storage.isTooSlowToLead)
+            let data = [UInt8](repeating: 0, count: 800_000)
+            storage.append(proposal(Zxid(epoch: 1, counter: counter), data: data), generation: 0)
+        }
+        #expect(storage.isBehind && !storage.hasCaughtUp && storage.isTooSlowToLead)
+
+        storage.snapshots.queue.resume()
+        storage.snapshots.queue.sync {}
+        #expect(!storage.isBehind && storage.hasCaughtUp && !storage.isTooSlowToLead)
+    }
+
+    @Test func `a leader's state that cannot be installed does not commit the old log`() throws {
+        let storage = try openStorage()
+        let zxid = Zxid(epoch: 1, counter: 1)
+        storage.append(proposal(zxid, data: [1]), generation: 0)
         storage.flushAppends()
 
         let (received, done) = (Zxid(epoch: 2, counter: 7), DispatchSemaphore(value: 0))

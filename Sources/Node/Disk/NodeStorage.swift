@@ -31,16 +31,20 @@ final class NodeStorage {
     private var receivedBytes = 0
     /// The sum of `appendedBytes` and `receivedBytes` when `isBehind` last computed the backlog.
     private var lookedAt = 0
+    /// `appendedBytes` when the newest snapshot began.
+    private var appendedBeforeSnapshot = 0
+    private let logBytesDuringSnapshot: Int
 
     init(
         directory: DataDirectory, log: LogWriter, epochs: EpochStore, history: ChangeHistory,
-        retention: RetentionPolicy, logger: Logger
+        settings: NodeSettings, logger: Logger
     ) {
         self.directory = directory
         self.history = history
         self.log = log
         self.epochs = epochs
-        snapshots = SnapshotKeeper(directory, history, retention, logger)
+        snapshots = SnapshotKeeper(directory, history, settings.retention, logger)
+        logBytesDuringSnapshot = settings.logBytesDuringSnapshot
         self.logger = logger
     }
 
@@ -117,9 +121,18 @@ final class NodeStorage {
         appendedBytes - log.counters.bytes + (reception?.waiting.load(ordering: .relaxed) ?? 0)
     }
 
-    /// Whether too many bytes wait to be written. If so, the node should stop reading from the
-    /// leader for some time. To save time, most calls return false without computing the backlog.
+    /// Whether the log has grown too much while a snapshot is still being written. Only a snapshot
+    /// lets the node remove logs. So if the log took the room for the snapshot, the disk would stay
+    /// full.
+    private var isSnapshotBehind: Bool {
+        appendedBytes - appendedBeforeSnapshot > logBytesDuringSnapshot && snapshots.isWriting
+    }
+
+    /// Whether too many bytes wait to be written, or the snapshot is too slow for the log. If so,
+    /// the node should stop reading from the leader for some time. To save time, most calls return
+    /// false without computing the backlog.
     var isBehind: Bool {
+        if isSnapshotBehind { return true }
         let come = appendedBytes + receivedBytes
         guard come - lookedAt > NodeStorage.mostBacklog / 8 else { return false }
         lookedAt = come
@@ -129,11 +142,12 @@ final class NodeStorage {
     /// Whether the node can read from the leader again after `isBehind` was true. The node does not
     /// wait until the whole backlog is written, because the leader disconnects a node that reads
     /// nothing for too long.
-    var hasCaughtUp: Bool { backlogBytes < NodeStorage.mostBacklog / 4 * 3 }
+    var hasCaughtUp: Bool { backlogBytes < NodeStorage.mostBacklog / 4 * 3 && !isSnapshotBehind }
 
     /// Whether a leader's disk is so slow that another server should lead. The other servers do not
-    /// wait for the leader's disk, so the leader's backlog would fill its memory.
-    var isTooSlowToLead: Bool { backlogBytes > 4 * NodeStorage.mostBacklog }
+    /// wait for the leader's disk, so the leader's backlog would fill its memory, or its log
+    /// would fill its disk.
+    var isTooSlowToLead: Bool { backlogBytes > 4 * NodeStorage.mostBacklog || isSnapshotBehind }
 
     private static let mostBacklog = 32 << 20
 
@@ -211,6 +225,7 @@ final class NodeStorage {
     ///     keeps them.
     func saveSnapshot(of view: DataTree, _ ends: EpochEnds, awaited: Zxid?) {
         log.roll()
+        appendedBeforeSnapshot = appendedBytes
         // An open reader would keep the disk space of its log file after the file is purged.
         readingQueue.async { [readers] in readers.removeAll() }
         snapshots.save(view, ends, awaited: awaited, then: snapshotCompletion.take())

@@ -82,15 +82,18 @@ final class SnapshotKeeper: Sendable {
             }
         }
         // An attempt that fails takes all free space from the log for a moment.
-        var seemsToFit: Bool {
-            askDisk { room throws(StorageError) in try room.fits(snapshotOf: view.snapshotBytes) }
-                ?? true
+        func seemsToFit(spare: Int) -> Bool {
+            askDisk { room throws(StorageError) in
+                try room.fits(snapshotOf: view.snapshotBytes + spare)
+            } ?? true
         }
-        if seemsToFit, try fits() { return }
+        // The log and the history grow meanwhile, and writes must not be refused for that.
+        let spare = view.snapshotBytes / 2 + (directory.room?.marginBytes ?? 0) / 2
+        if seemsToFit(spare: spare), try fits() { return }
         removeCopies()
         if awaited != nil {
             keepOneSnapshot(awaited: awaited)
-            if seemsToFit, try fits() { return }
+            if seemsToFit(spare: 0), try fits() { return }
         }
         keepOneSnapshot(awaited: nil)
         do throws(StorageError) {

@@ -105,7 +105,7 @@ extension NodeLoop {
     }
 
     /// Stops reading from the leader until enough of the received data are on the disk. Otherwise
-    /// these data would fill the memory.
+    /// these data would fill the memory, or the log would fill the disk.
     private func pauseLeader() {
         guard let connection = leaderConnection else { return }
         connection.pauseReading()

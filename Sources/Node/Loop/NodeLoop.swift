@@ -115,7 +115,7 @@ final class NodeLoop {
         served = ServedTree(opened.tree)
         storage = NodeStorage(
             directory: opened.directory, log: log, epochs: opened.epochs, history: history,
-            retention: retention, logger: logger)
+            settings: settings, logger: logger)
         let desk = RecoveryDesk(
             opened.directory, dataDirectory: directory.dataDirectory,
             firstMembers: settings.firstMembers, on: disk, logger: logger)

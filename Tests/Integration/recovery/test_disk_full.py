@@ -3,7 +3,7 @@
 import os
 import shutil
 import time
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 import pytest
 from harness import CANNOT
@@ -352,6 +352,49 @@ def test_a_node_does_not_fill_a_small_disk_with_its_own_past(make_ensemble):
                 20,
             )
         eventually(lambda: "no-space" not in alarms(member), "the alarm ends", 20)
+
+
+def test_old_snapshots_go_before_a_new_one_fills_the_disk(make_ensemble):
+    """The new snapshot would fit, but writes would then be refused until the next purge."""
+    with alone(make_ensemble, "256m", {**SETTINGS, "disk.reserve": "8MiB"}) as member:
+        for number in range(20):
+            member.http.put(znode(f"/{number}"), bytes(1_000_000)).expect(201)
+        for _ in range(2):
+            member.http.put(znode("/small")).expect(200, 201)
+            eventually(lambda: member.http.post("/v1/snapshots").status < 300, "a snapshot")
+        member.http.put(znode("/small")).expect(200)
+        member.disk.fill(leaving=36 << 20)
+        start = len(member.process.output())
+        member.http.post("/v1/snapshots").expect(201)
+        eventually(lambda: "wrote snapshot" in member.process.output()[start:], "it is logged")
+        assert "purged" in member.process.output()[start:].partition("wrote snapshot")[0]
+
+
+def test_the_log_leaves_room_for_a_slow_snapshot(make_faulty_ensemble):
+    """The other two members take writes faster than this follower writes its snapshots."""
+    ensemble = make_faulty_ensemble({}, start=False)
+    node, body = ensemble[1], bytes(1_000_000)
+    disk = disks.SmallDisk(node.data, "512m")
+    try:
+        (node.data / "myid").write_text("1\n")
+        ensemble.start().wait_ready()
+        if ensemble.leader() is node:
+            node.http.post("/v1/cluster/leadership", {"to": 3}).expect(200)
+        leader = ensemble.wait_ready().leader()
+        for number in range(85):
+            leader.http.put(znode(f"/{number}"), body).expect(201)
+        ensemble.wait_equal()
+        (node.folder / "sync").write_text("300")
+        for number in range(500):
+            leader.http.put(znode(f"/{number % 85}"), body).expect(200)
+            with suppress(FileNotFoundError):  # A purge may remove a log meanwhile.
+                assert max(log.stat().st_blocks * 512 for log in node.log_files()) < 128 << 20
+            time.sleep(0.02)  # This sets the rate. At full speed, the leader drops the follower.
+        (node.folder / "sync").write_text("0")
+        eventually_grows(node, "/back")
+    finally:
+        ensemble.kill()
+        disk.unmount()
 
 
 @pytest.mark.parametrize("log_disk", ["is full of logs", "is full of other files"])
