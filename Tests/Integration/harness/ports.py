@@ -1,8 +1,9 @@
-"""Free ports on loopback."""
+"""Ports and connections on loopback."""
 
 import os
 import random
 import socket
+from pathlib import Path
 
 # Below the range from which the system takes the ports of outgoing connections, so that nobody
 # can take one between this check and its use.
@@ -26,3 +27,11 @@ def free_port():
                 continue
             return port
     raise RuntimeError("no free port is left")
+
+
+def queued_at_server(connection):
+    """The bytes in the kernel's queues at the other end of a connection: to send, and to read."""
+    ports = [f"{end[1]:04X}" for end in (connection.getpeername(), connection.getsockname())]
+    lines = "".join(table.read_text() for table in Path("/proc/net").glob("tcp*")).splitlines()
+    (queues,) = (row[4] for row in map(str.split, lines) if [row[1][-4:], row[2][-4:]] == ports)
+    return [int(size, 16) for size in queues.split(":")]

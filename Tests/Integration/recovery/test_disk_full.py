@@ -520,6 +520,30 @@ def test_damaged_snapshots_make_room_for_a_leaders_state(small):
     assert "the leader's state cannot be written" in node.process.output()
 
 
+def test_old_history_makes_room_for_a_leaders_state(make_ensemble):
+    ensemble = make_ensemble(settings=SETTINGS, start=False)
+    node, body = ensemble[1], bytes(1_000_000)
+    disk = disks.SmallDisk(node.data, "512m")
+    try:
+        (node.data / "myid").write_text("1\n")
+        ensemble.start().wait_ready()
+        for _ in range(100):
+            node.http.put(znode("/same"), body).expect(200, 201)
+        node.stop()
+        leader = ensemble.leader()
+        for number in range(30):
+            leader.http.put(znode(f"/{number}"), body).expect(201)
+        # With fewer snapshots and no old logs, only the history can make room.
+        for file in node.snapshot_files()[:-1] + node.log_files()[:-2]:
+            file.unlink()
+        disk.fill(leaving=4 << 20)
+        assert node.start().wait_ready(60).synchronizations()[-1] == "SNAP"
+        assert "removed the history up to" in node.process.output()
+    finally:
+        ensemble.kill()
+        disk.unmount()
+
+
 def test_a_snapshot_without_a_leader_keeps_the_members_of_the_disk(small):
     """The disk might belong to another ensemble, which would take the members for its own."""
     node = small.leader()

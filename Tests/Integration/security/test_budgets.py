@@ -15,6 +15,7 @@ import pytest
 from harness.access import bearer, client_from, token_of, write_tokens
 from harness.client import Answer, znode
 from harness.events import Stream, events, wait_held
+from harness.ports import queued_at_server
 from harness.waiting import eventually
 
 ALONE = ("aviary",)
@@ -403,10 +404,7 @@ def test_a_client_that_reads_nothing_cannot_fill_the_buffers_of_the_kernel(make_
         with pytest.raises(TimeoutError):
             while True:
                 connection.sendall(get * 1_000)
-        ports = [f"{port:04X}" for port in (node.seat.http, connection.getsockname()[1])]
-        rows = map(str.split, Path("/proc/net/tcp").read_text().splitlines())
-        (queues,) = (row[4] for row in rows if [row[1][-4:], row[2][-4:]] == ports)
-        assert max(int(size, 16) for size in queues.split(":")) <= 512 << 10, queues
+        assert max(queued_at_server(connection)) <= 512 << 10
 
 
 def test_the_connections_of_one_address_are_limited(make_ensemble, send):

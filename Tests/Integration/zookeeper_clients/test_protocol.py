@@ -11,7 +11,7 @@ import time
 import pytest
 from harness import CANNOT
 from harness.client import znode
-from harness.ports import free_port
+from harness.ports import free_port, queued_at_server
 from harness.tls import REFUSED, Authority
 from harness.waiting import eventually
 from harness.wire import *  # noqa: F403
@@ -377,6 +377,17 @@ class TestLimits:
         node.connect().ok(PING)
         assert _resident_bytes(node) - before < 30 << 20
         assert all(len(client.reply().body[0]) == 1_000_000 for _ in range(500))
+
+    def test_a_client_that_reads_nothing_cannot_fill_the_buffers_of_the_kernel(self, make_served):
+        client = make_served(ALONE)[1].connect()
+        # Large requests make the kernel enlarge a receive buffer that has no limit.
+        for number in range(8):
+            client.create(f"/{number}", bytes(1_000_000))
+        client.socket.settimeout(1)
+        with pytest.raises(TimeoutError):
+            while True:
+                client.socket.sendall(client.request(GET_DATA, "/0", False) * 1_000)
+        assert max(queued_at_server(client.socket)) <= 512 << 10
 
     def test_a_reply_that_is_nearly_read_needs_only_the_memory_of_its_rest(self, make_served):
         node = make_served(ALONE)[1]
