@@ -22,6 +22,8 @@ package struct NodeSettings: Sendable {
     package var replica = Replica.Options()
     /// How much log may arrive while a snapshot is written. See `NodeStorage.isSnapshotBehind`.
     package private(set) var logBytesDuringSnapshot = Int.max
+    /// Measures the unused memory between small allocations, which the allocator cannot return.
+    package var fragmentedBytes: @Sendable () -> Int = { 0 }
     /// Nil for a node that stands alone.
     package var election: ElectionTransport.Configuration?
     package var quorumListenAddress: PeerAddress?

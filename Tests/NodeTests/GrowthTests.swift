@@ -73,6 +73,14 @@ import Zab
         }
     }
 
+    @Test(arguments: [(1_600, false), (2_200, false), (2_201, true)])
+    func `fragmented memory above a quarter counts like the tree`(bytes: Int, isFull: Bool) {
+        var gate = SpaceGuard(1, of: .majority(voters: [1]), room: nil, memoryBytes: 6_400)
+        gate.fragmentedBytes = bytes
+        _ = gate.note(treeBytes: 1_000)
+        #expect(gate.isFullHere == isFull)
+    }
+
     /// The files of the kernel, and the memory that a process may use.
     private static let limits: [(files: [String: String], bytes: Int)] = [
         ([:], 8_000 << 10),

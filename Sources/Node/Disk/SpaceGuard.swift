@@ -19,6 +19,8 @@ package struct SpaceGuard {
     /// Whether the tree needs too much memory. Once this is true, it stays true until the tree is a
     /// sixteenth smaller than the limit.
     private(set) var isMemoryLow = false
+    /// The last measurement of `NodeSettings.fragmentedBytes`.
+    package var fragmentedBytes = 0
     /// Other members that report too little room.
     private var full: Set<PeerID> = []
     /// Whether this node has left the quorum because its disk is full.
@@ -45,13 +47,15 @@ package struct SpaceGuard {
     /// Whether this node itself has too little room.
     package var isFullHere: Bool { room?.isLow == true || hasLeft || isMemoryLow }
 
-    /// Stores how much memory the tree needs.
+    /// Stores how much memory the tree needs. Fragmented memory counts too, as far as it exceeds a
+    /// quarter of the memory, because a small ACL can keep a whole slab of the allocator in use.
     ///
     /// - Parameter treeBytes: `DataTree.liveBytes`.
     /// - Returns: Whether `isMemoryLow` has changed.
     package mutating func note(treeBytes: Int) -> Bool {
         let wasLow = isMemoryLow
-        isMemoryLow = treeBytes > (wasLow ? mostTreeBytes / 16 * 15 : mostTreeBytes)
+        let bytes = treeBytes + max(0, fragmentedBytes - mostTreeBytes)
+        isMemoryLow = bytes > (wasLow ? mostTreeBytes / 16 * 15 : mostTreeBytes)
         return isMemoryLow != wasLow
     }
 

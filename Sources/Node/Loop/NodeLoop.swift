@@ -61,6 +61,8 @@ final class NodeLoop {
     /// so all heartbeats until the next tick ask the learners for patience.
     private var isInLongWork = false
     private var nextPublication: Milliseconds = 0
+    /// Limits how often the allocator is asked, because it locks all its arenas to answer.
+    private var fragmentationChecks = Throttle()
     private(set) var hasServed = false
     private var leaderlessSince: Milliseconds?
     /// When the last message arrived from each server (in an election, or as an earlier leader),
@@ -213,6 +215,9 @@ final class NodeLoop {
         let (treeBytes, pathBytes) = served.read { ($0.liveBytes, $0.pathBytes) }
         // Until then, a leader's state may need the room.
         if replica?.status.isSynchronized == true { spaceGuard.note(pathBytes: pathBytes) }
+        if fragmentationChecks.isDue(after: .seconds(1)) {
+            spaceGuard.fragmentedBytes = settings.fragmentedBytes()
+        }
         guard spaceGuard.note(treeBytes: treeBytes) else { return }
         if spaceGuard.isMemoryLow {
             logger.error("the memory is nearly full: only reads and deletes are served")

@@ -49,6 +49,7 @@ extension NodeSettings {
         }
 
         retention = configuration.retention
+        fragmentedBytes = { Allocator.fragmentedBytes }
 
         let sessions = configuration.sessions
         replica.tickMs = Int32(clamping: configuration.timing.tick.milliseconds)

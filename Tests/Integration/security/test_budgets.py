@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import itertools
 import json
 import select
 import socket
@@ -12,9 +13,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from harness import CANNOT
 from harness.access import bearer, client_from, token_of, write_tokens
 from harness.client import Answer, znode
 from harness.events import Stream, events, wait_held
+from harness.faults import disks
 from harness.ports import queued_at_server
 from harness.waiting import eventually
 
@@ -611,3 +614,37 @@ def test_a_batch_of_events_ends_after_8_mib_of_values(make_ensemble):
     assert [event["zxid"] for event in first["events"]] == written[:9] and first["more"]
     rest = node.http.get(events("/a", include="value", since=first["next"])).expect(200).json
     assert [event["zxid"] for event in rest["events"]] == written[9:] and not rest["more"]
+
+
+@pytest.mark.skipif(disks.why_no_mounts() is not None, reason=f"{CANNOT} mount")
+def test_memory_between_small_acls_counts_like_the_tree(make_ensemble):
+    """Of every 31 ids of one size, one stays, and keeps its slab of the allocator in use."""
+    (node,) = ensemble = make_ensemble(ALONE, start=False)
+    meminfo = node.folder / "meminfo"
+    meminfo.write_text(f"MemTotal: {128 << 10} kB\n")
+    bind = f'mount --bind {meminfo} /proc/meminfo && exec "$@"'
+    node.process.command = ["unshare", "--mount", "sh", "-c", bind, "sh", *node.process.command]
+    ensemble.start().wait_ready()
+    numbers = itertools.count()
+
+    def create(size, count):
+        ids = [str(next(numbers)).ljust(size - 42, "x") for _ in range(count)]
+        acl = [{"scheme": "sasl", "id": id, "perms": ["read"]} for id in ids]
+        return {"op": "create", "path": f"/{next(numbers)}", "acl": acl}
+
+    def commit(operations):
+        return node.http.post("/v1/transactions", {"operations": operations})
+
+    for size in [896, 640, 448, 384, 320, 224, 192, 160, 112, 96]:
+        fillers = []
+        for _ in range(12):
+            groups = [[create(size, n) for n in (1, 15, 15)] for _ in range(16_000 // (size + 40))]
+            if commit([*itertools.chain(*groups)]).expect(200, 507).status == 200:
+                fillers += [filler["path"] for group in groups for filler in group[1:]]
+        if fillers:
+            commit([{"op": "delete", "path": path} for path in fillers]).expect(200)
+        eventually(lambda: commit([create(0, 1)]).status == 200, "there is room again")
+    # The tree alone would have room for 23 of these values.
+    for number in range(18):
+        node.http.put(znode(f"/value{number}"), bytes(1_000_000)).expect(201, 507)
+    eventually(lambda: node.http.put(znode("/more")).status == 507, "the memory is full")
