@@ -161,6 +161,42 @@ import Testing
         #expect(try directory.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day)) == [])
     }
 
+    /// Performs a TRUNC that sets the two newest snapshots aside, or a SNAP.
+    private static func synchronize(
+        _ directory: DataDirectory, _ state: RecoveredState, bySnapshot: Bool
+    ) throws(StorageError) {
+        var log = directory.openLog(after: state)
+        if bySnapshot { return try InstallTests.install(zxid(1, 2), directory, &log) }
+        let outcome = try directory.truncate(to: zxid(1, 5), &log)
+        #expect(outcome == .truncated(last: zxid(1, 5), reload: true))
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func `a purge that meets a TRUNC or SNAP keeps its files`(
+        bySnapshot: Bool, purgesFirst: Bool
+    ) throws {
+        let (member, _) = try PurgeTests.member()
+        member.disk.restart()
+        let before = try member.recover()
+        let (directory, state) = (before.directory, before.state)
+        let purge: @Sendable () throws -> Void = {
+            let policy = RetentionPolicy().withoutPast(keeping: 1)
+            let removed = try directory.purge(policy, now: .seconds(30 * PurgeTests.day))
+            #expect(removed == (purgesFirst ? ["snapshot.0"] : []))
+        }
+        let synchronize: @Sendable () throws -> Void = {
+            try PurgeTests.synchronize(directory, state, bySnapshot: bySnapshot)
+        }
+        let (first, second) = purgesFirst ? (purge, synchronize) : (synchronize, purge)
+        member.disk.afterNextDirectorySync { #expect(throws: Never.self, performing: second) }
+        try first()
+
+        member.disk.restart()
+        let found = try member.recover()
+        #expect(found.state.snapshot?.name.zxid == zxid(1, bySnapshot ? 2 : 4))
+        #expect(found.zxids == (bySnapshot ? [] : [zxid(1, 5)]))
+    }
+
     @Test func `nothing goes while a snapshot that is kept is damaged`() throws {
         let (member, directory) = try PurgeTests.member()
         member.disk.flip(bit: 0, at: 30, of: Member.folder + "/snapshot.100000006")

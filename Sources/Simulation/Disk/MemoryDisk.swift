@@ -8,6 +8,7 @@ package import Synchronization
 /// keeps a random part of everything else: some pages, parts of pages, and some names.
 package final class MemoryDisk: Disk {
     private let state = Mutex(MemoryVolume())
+    private let interruption = Mutex<(@Sendable () -> Void)?>(nil)
     /// Called before each write to a file, so that a test can do something in the meantime.
     package let beforeWrite = Mutex<(@Sendable () -> Void)?>(nil)
 
@@ -124,6 +125,12 @@ package final class MemoryDisk: Disk {
 
     package func syncDirectory(_ path: String) throws(StorageError) {
         try with { volume throws(StorageError) in try volume.syncDirectory(path) }
+        interruption.withLock { $0.take() }?()
+    }
+
+    /// Runs an action in the middle of an operation, as another thread could.
+    package func afterNextDirectorySync(_ action: @escaping @Sendable () -> Void) {
+        interruption.withLock { $0 = action }
     }
 
     package func lock(_ path: String) throws(StorageError) -> any DiskLock {

@@ -39,16 +39,14 @@ extension DataDirectory {
         return found.values.sorted { $0.number < $1.number }
     }
 
-    /// Frees disk space: deletes the files that automatic repairs have set aside. Does nothing as
-    /// long as a known loss is not repaired. Call this only on the thread that purges.
+    /// Frees disk space: deletes the files that automatic repairs have set aside, except those of
+    /// the newest TRUNC. Does nothing as long as a known loss is not repaired.
     ///
     /// - Throws: `.disk`.
     package func removeCopies() throws(StorageError) {
         // If a folder was missing, the loss is stored only together with the new identity.
         guard !lacksIdentity, try storedLoss() == nil else { return }
-        // The newest detachment of a TRUNC is kept, because the log thread may be moving files into
-        // it at this moment.
-        try disk.removeCopies(in: folders) { $0 == .truncation }
+        try removeCopies { $0 == .truncation }
     }
 
     /// Like `removeCopies`, but also during a repair that cannot continue without more room.
@@ -58,8 +56,14 @@ extension DataDirectory {
     ///   too: they are as large as this state, and the leader has their content.
     /// - Throws: `.disk`.
     package func removeEarlierCopies(forLeadersState: Bool) throws(StorageError) {
-        try disk.removeCopies(in: folders) { cause in
+        try removeCopies { cause in
             cause != .receivedState && !(forLeadersState && cause == .damagedSnapshot)
+        }
+    }
+
+    private func removeCopies(keepsNewest: (DetachmentCause) -> Bool) throws(StorageError) {
+        try cleanups.pass(with: cleanups.ticket) { () throws(StorageError) in
+            try disk.removeCopies(in: folders, keepsNewest: keepsNewest)
         }
     }
 }

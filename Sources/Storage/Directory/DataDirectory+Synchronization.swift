@@ -12,6 +12,8 @@ extension DataDirectory {
     package func truncate(
         to zxid: Zxid, _ log: inout TransactionLog
     ) throws(StorageError) -> TruncationOutcome {
+        cleanups.close()
+        defer { cleanups.open() }
         let all = try snapshots.names()
         var tainted: [SnapshotName] = []
         // Without a snapshot, the log is enough only if it begins with the first transaction.
@@ -48,6 +50,8 @@ extension DataDirectory {
         _ writer: consuming SnapshotWriter, digest: SnapshotDigest?,
         losesTransactions: Bool = false, _ log: inout TransactionLog
     ) throws(StorageError) {
+        cleanups.close()
+        defer { cleanups.open() }
         let zxid = writer.zxid
         try replaceIdentity()
         try log.roll()

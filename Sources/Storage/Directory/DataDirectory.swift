@@ -72,6 +72,7 @@ package final class DataDirectory: Sendable {
     let nextIdentity = Mutex<StorageIdentity?>(nil)
     /// Whether Aviary has used the directory before.
     package let isOurs: Bool
+    let cleanups = CleanupGate()
     private let locks: Mutex<[any DiskLock]>
 
     /// Opens a data directory, and creates it if it is missing.

@@ -112,7 +112,7 @@ package struct Purge: Sendable {
 
 extension DataDirectory {
     /// Removes old logs and snapshots. Only one thread may call this at a time. Another thread may
-    /// write the log at the same time.
+    /// write the log at the same time. A TRUNC or SNAP ends the purge early.
     ///
     /// - Parameters:
     ///   - policy: How much to keep.
@@ -124,8 +124,7 @@ extension DataDirectory {
     package func purge(
         _ policy: RetentionPolicy, awaited: Zxid? = nil, now: Duration
     ) throws(StorageError) -> [String] {
-        if try isInstalling() { return [] }
-        // The folder is listed only once, because an installation may begin meanwhile.
+        guard let ticket = try cleanupTicket() else { return [] }
         let all = try snapshots.names()
         let complete = try readableAndComplete(among: all)
         let files = try files(with: complete)
@@ -137,17 +136,24 @@ extension DataDirectory {
         let incomplete = all.filter {
             $0.zxid < oldestKept?.zxid ?? .zero && !complete.contains($0)
         }
-        for name in incomplete { try disk.remove(snapshots.path(of: name)) }
-        for file in removable {
-            let folder = folder(of: file.kind)
-            try disk.remove(folder + "/" + file.fileName)
-            try disk.syncDirectory(folder)
-            if file.kind == .log {
-                try disk.removeIfPresent(folder + "/" + FileNames.sidecar(file.zxid))
+        func remove(_ name: String, in folder: String) throws(StorageError) -> Bool {
+            try cleanups.pass(with: ticket) { () throws(StorageError) in
+                try disk.removeIfPresent(folder + "/" + name)
             }
         }
+        var removed: [String] = []
+        for name in incomplete where try remove(name.fileName, in: snapshotPath) {
+            removed.append(name.fileName)
+        }
+        for file in removable {
+            let folder = folder(of: file.kind)
+            guard try remove(file.fileName, in: folder) else { break }
+            removed.append(file.fileName)
+            try disk.syncDirectory(folder)
+            if file.kind == .log { _ = try remove(FileNames.sidecar(file.zxid), in: folder) }
+        }
         try disk.syncDirectory(logPath)
-        return incomplete.map(\.fileName) + removable.map(\.fileName)
+        return removed
     }
 
     /// These snapshots, and all logs that a purge may consider.
@@ -172,25 +178,26 @@ extension DataDirectory {
     /// - Returns: The name of the emptied file, or nil.
     /// - Throws: `.disk`.
     package func emptyDamagedSnapshot() throws(StorageError) -> String? {
+        guard let ticket = try cleanupTicket() else { return nil }
         var filled: [SnapshotName] = []
         for name in try snapshots.names() where try disk.size(of: snapshots.path(of: name)) > 0 {
             filled.append(name)
         }
-        guard filled.count > 1, try !isInstalling() else { return nil }
-        let newest = filled[0]
-        // The file is opened first, because a leader's state may get the same name meanwhile.
-        let file = try disk.open(snapshots.path(of: newest), .update)
-        if try isIntact(newest) { return nil }
+        guard filled.count > 1, let newest = filled.first, try !isIntact(newest) else { return nil }
         for older in filled.dropFirst() where try isIntact(older) {
-            try file.resize(to: 0)
-            return newest.fileName
+            let isEmptied = try cleanups.pass(with: ticket) { () throws(StorageError) in
+                try disk.open(snapshots.path(of: newest), .update).resize(to: 0)
+            }
+            return isEmptied ? newest.fileName : nil
         }
         return nil
     }
 
-    /// Until an installation is finished, the newest snapshot may be one that it replaces.
-    private func isInstalling() throws(StorageError) -> Bool {
-        try disk.exists(snapshotPath + "/" + FileNames.install)
+    /// Nil during a TRUNC or SNAP. Also nil after an installation that has failed, because the
+    /// newest snapshot may be one that it replaces.
+    private func cleanupTicket() throws(StorageError) -> CleanupGate.Ticket? {
+        let ticket = cleanups.ticket
+        return try disk.exists(snapshotPath + "/" + FileNames.install) ? nil : ticket
     }
 
     private func readableAndComplete(
