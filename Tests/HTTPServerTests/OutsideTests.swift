@@ -300,6 +300,20 @@ struct OutsideTests {
         }
     }
 
+    @Test func `a client that stopped sending at once gets a large answer whole`() throws {
+        try withServer { server, handler in
+            let client = try Client(port: server.port)
+            try client.send("DELETE /park HTTP/1.1\r\nHost: x\r\n\r\n")
+            client.finishSending()
+            try eventually { handler.gone == 1 }
+            let body = [UInt8](repeating: 1, count: 12 << 20)
+            #expect(handler.releaseAll(with: HTTPResponse(status: 200, body: body)) == 1)
+            #expect(try client.response()?.body.count == body.count)
+            #expect(try client.isClosed())
+            try eventually { server.statistics.connections == 0 }
+        }
+    }
+
     @Test func `the limit counts those outside`() throws {
         try withServer({ $0.connectionLimit = 10 }) { server, handler in
             let clients = try parked(10, server, handler)

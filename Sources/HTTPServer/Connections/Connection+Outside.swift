@@ -20,7 +20,12 @@ internal import Synchronization
 extension Connection {
     /// Takes a suspended connection out of libmicrohttpd, if this is possible now.
     func leave() {
-        guard let handle, mayLeave, let own = duplicate(socket) else { return }
+        if mayLeave { moveOut() }
+    }
+
+    /// Like `leave`, but the caller must make sure that no later request is lost.
+    func moveOut() {
+        guard let handle, let own = duplicate(socket) else { return }
         let left = socket
         loop.hangups.remove(self)
         // Other threads use `socket` only while they hold this lock, so they never use the dead

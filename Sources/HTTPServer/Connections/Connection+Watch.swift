@@ -62,14 +62,17 @@ extension Connection {
         // The receiver of the body caused this pause, not the client. So the time limit starts
         // again.
         if case .forwarding = stage { progress.lastByteAt = loop.now }
+        // If the client has closed only its sending side, libmicrohttpd would close the connection
+        // after the resume, without an answer.
+        let isHalfClosed = hasPeerFinished && !isBroken
+        if isHalfClosed, case .handling = stage, !loop.hasTLS, !loop.isStopping { moveOut() }
         guard let handle else { return resumeOutside() }
         loop.suspended -= 1
-        if hasPeerFinished, !isBroken { answerHalfClosed() }
+        if isHalfClosed { answerHalfClosed() }
         handle.resume()
     }
 
-    /// Answers a client that has closed only its sending side. libmicrohttpd would close the
-    /// connection after the resume, without an answer.
+    /// Answers on a connection that cannot leave libmicrohttpd. A large answer may be cut.
     private func answerHalfClosed() {
         guard case .handling = stage, let response = exchange.withLock({ $0.resumed() }) else {
             return

@@ -234,8 +234,8 @@ func sendAtOnce(_ socket: Int32) {
 /// Sends as many bytes as possible without waiting, then ends the connection in both directions.
 func sendAndShutDown(_ socket: Int32, _ bytes: [UInt8], through tls: TLSSession?) {
     if !bytes.isEmpty {
-        // Make the send buffer large enough for all bytes, if the system allows it. The kernel
-        // sends the buffer even after the shutdown.
+        // The kernel sends its buffer even after the shutdown. Make the buffer large enough, so that
+        // only the limit for unsent bytes applies.
         setOption(socket, SOL_SOCKET, SO_SNDBUF, Int32(clamping: bytes.count + 65_536))
         if let tls {
             if bytes.withUnsafeBytes(tls.send) { tls.finish() }
