@@ -20,8 +20,9 @@ package struct NodeSettings: Sendable {
     package var timing = Timing()
     package var retention = RetentionPolicy()
     package var replica = Replica.Options()
-    /// How much log may arrive while a snapshot is written. See `NodeStorage.isSnapshotBehind`.
-    package private(set) var logBytesDuringSnapshot = Int.max
+    /// The size from which the log after a snapshot threatens the room for the next one. See
+    /// `NodeStorage.isLogLong`.
+    package private(set) var longLogBytes = Int.max
     /// Measures the unused memory between small allocations, which the allocator cannot return.
     package var fragmentedBytes: @Sendable () -> Int = { 0 }
     /// Nil for a node that stands alone.
@@ -67,7 +68,7 @@ package struct NodeSettings: Sendable {
     package mutating func fit(diskOf totalBytes: Int, memoryOf memoryBytes: Int) {
         directory.reserveBytes = min(directory.reserveBytes, max(1 << 20, totalBytes / 16))
         retention.historyBytes = min(retention.historyBytes, totalBytes / 4)
-        logBytesDuringSnapshot = min(logBytesDuringSnapshot, max(2 << 20, totalBytes / 8))
+        longLogBytes = min(longLogBytes, max(4 << 20, totalBytes / 4))
         let snapshots = replica.snapshots.bytes ?? .max
         replica.snapshots.bytes = min(
             snapshots, max(1 << 20, min(totalBytes / 16, memoryBytes / 8)))

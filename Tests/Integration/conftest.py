@@ -121,7 +121,7 @@ def faults(tmp_path_factory):
 
 @pytest.fixture
 def make_faulty_ensemble(make_ensemble, faults):
-    """Three members, whose disks and clocks obey the files `sync` and `clock` in their folders."""
+    """Three members, which obey the files `sync`, `snapshot` and `clock` in their folders."""
 
     def make(settings, start=True):
         ensemble = make_ensemble(settings=settings, start=False)
@@ -129,6 +129,7 @@ def make_faulty_ensemble(make_ensemble, faults):
             environment = member.process._env
             environment["LD_PRELOAD"] = str(faults)
             environment["TEST_FAULT_SYNC"] = str(member.folder / "sync")
+            environment["TEST_FAULT_SNAPSHOT"] = str(member.folder / "snapshot")
             environment["TEST_FAULT_CLOCK"] = str(member.folder / "clock")
         return ensemble.start().wait_ready() if start else ensemble
 

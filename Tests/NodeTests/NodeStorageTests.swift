@@ -32,7 +32,7 @@ import ZnodeTree
         }
     }
 
-    private func openStorage() throws -> NodeStorage {
+    private func openStorage(logBytes: Int = 0) throws -> NodeStorage {
         var opened = try open()
         try opened.epochs.setAccepted(1)
         try opened.epochs.setCurrent(1)
@@ -41,7 +41,8 @@ import ZnodeTree
         }
         return NodeStorage(
             directory: opened.directory, log: LogWriter(log, slowSync: .seconds(1)) { _ in },
-            epochs: opened.epochs, history: history, settings: settings, logger: logger)
+            epochs: opened.epochs, history: history, logBytes: logBytes, settings: settings,
+            logger: logger)
     }
 
     private func proposal(_ zxid: Zxid, data: [UInt8]) -> Proposal {
@@ -57,15 +58,31 @@ import ZnodeTree
         storage.snapshots.queue.suspend()
         storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
         for counter: UInt32 in 1...3 {
-            #expect(!storage.isBehind && storage.hasCaughtUp && !storage.isTooSlowToLead)
+            #expect(!storage.isBehind && storage.hasCaughtUp)
             let data = [UInt8](repeating: 0, count: 800_000)
             storage.append(proposal(Zxid(epoch: 1, counter: counter), data: data), generation: 0)
         }
-        #expect(storage.isBehind && !storage.hasCaughtUp && storage.isTooSlowToLead)
+        #expect(storage.isBehind && !storage.hasCaughtUp)
 
         storage.snapshots.queue.resume()
         storage.snapshots.queue.sync {}
-        #expect(!storage.isBehind && storage.hasCaughtUp && !storage.isTooSlowToLead)
+        #expect(!storage.isBehind && storage.hasCaughtUp)
+    }
+
+    @Test func `a log stays long until a snapshot succeeds, also after a start`() throws {
+        let storage = try openStorage(logBytes: 5 << 20)
+        defer { storage.stop() }
+        #expect(storage.isLogLong)
+        for fails in [true, false] {
+            storage.snapshots.queue.suspend()
+            storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
+            let done = DispatchSemaphore(value: 0)
+            storage.log.perform({ [disk] _ in disk.failsNextWrite = fails }) { _ in done.signal() }
+            done.wait()
+            storage.snapshots.queue.resume()
+            storage.snapshots.queue.sync {}
+            #expect(storage.isLogLong == fails)
+        }
     }
 
     @Test func `a leader's state that cannot be installed does not commit the old log`() throws {

@@ -33,18 +33,22 @@ final class NodeStorage {
     private var lookedAt = 0
     /// `appendedBytes` when the newest snapshot began.
     private var appendedBeforeSnapshot = 0
-    private let logBytesDuringSnapshot: Int
+    /// `appendedBytes` when the newest log file began.
+    private var appendedBeforeFile = 0
+    private let longLogBytes: Int
 
+    /// `logBytes` is the size of the transactions that the start has found after its snapshot.
     init(
         directory: DataDirectory, log: LogWriter, epochs: EpochStore, history: ChangeHistory,
-        settings: NodeSettings, logger: Logger
+        logBytes: Int, settings: NodeSettings, logger: Logger
     ) {
         self.directory = directory
         self.history = history
         self.log = log
         self.epochs = epochs
         snapshots = SnapshotKeeper(directory, history, settings.retention, logger)
-        logBytesDuringSnapshot = settings.logBytesDuringSnapshot
+        longLogBytes = settings.longLogBytes
+        snapshots.savedPosition = -logBytes
         self.logger = logger
     }
 
@@ -55,6 +59,13 @@ final class NodeStorage {
         unsentGeneration = generation
         unsent.append(proposal)
         appendedBytes += proposal.payload.count
+        // A snapshot often lacks the last transactions of a file, so that the whole file must stay.
+        if appendedBytes - appendedBeforeFile > longLogBytes / 4 { beginLogFile() }
+    }
+
+    private func beginLogFile() {
+        log.roll()
+        appendedBeforeFile = appendedBytes
     }
 
     /// Whether the batch is one small transaction. If so, the replica's thread should write the
@@ -121,11 +132,15 @@ final class NodeStorage {
         appendedBytes - log.counters.bytes + (reception?.waiting.load(ordering: .relaxed) ?? 0)
     }
 
-    /// Whether the log has grown too much while a snapshot is still being written. Only a snapshot
-    /// lets the node remove logs. So if the log took the room for the snapshot, the disk would stay
-    /// full.
+    /// Whether the log after the newest saved snapshot is long, because snapshots are slow or fail.
+    /// Only a snapshot lets the node remove logs. So if the log took the room for the next snapshot,
+    /// the disk would stay full.
+    var isLogLong: Bool { appendedBytes - snapshots.savedPosition > longLogBytes }
+
+    /// Whether half of a long log has arrived during the snapshot that is still being written. A
+    /// follower must then slow down, because the others go on even if its disk is full.
     private var isSnapshotBehind: Bool {
-        appendedBytes - appendedBeforeSnapshot > logBytesDuringSnapshot && snapshots.isWriting
+        appendedBytes - appendedBeforeSnapshot > longLogBytes / 2 && snapshots.isWriting
     }
 
     /// Whether too many bytes wait to be written, or the snapshot is too slow for the log. If so,
@@ -145,9 +160,8 @@ final class NodeStorage {
     var hasCaughtUp: Bool { backlogBytes < NodeStorage.mostBacklog / 4 * 3 && !isSnapshotBehind }
 
     /// Whether a leader's disk is so slow that another server should lead. The other servers do not
-    /// wait for the leader's disk, so the leader's backlog would fill its memory, or its log
-    /// would fill its disk.
-    var isTooSlowToLead: Bool { backlogBytes > 4 * NodeStorage.mostBacklog || isSnapshotBehind }
+    /// wait for the leader's disk, so the leader's backlog would fill its memory.
+    var isTooSlowToLead: Bool { backlogBytes > 4 * NodeStorage.mostBacklog }
 
     private static let mostBacklog = 32 << 20
 
@@ -224,11 +238,12 @@ final class NodeStorage {
     ///   - awaited: Transactions after this one must still be sent to other servers, so the log
     ///     keeps them.
     func saveSnapshot(of view: DataTree, _ ends: EpochEnds, awaited: Zxid?) {
-        log.roll()
+        beginLogFile()
         appendedBeforeSnapshot = appendedBytes
         // An open reader would keep the disk space of its log file after the file is purged.
         readingQueue.async { [readers] in readers.removeAll() }
-        snapshots.save(view, ends, awaited: awaited, then: snapshotCompletion.take())
+        snapshots.save(
+            view, ends, at: appendedBytes, awaited: awaited, then: snapshotCompletion.take())
     }
 
     // MARK: A leader's state
@@ -276,8 +291,9 @@ final class NodeStorage {
         // Remove the readers, because they still have the replaced files open.
         readingQueue.async { [readers] in readers.removeAll() }
         flushAppends()
-        let (directory, log) = (directory, log)
+        let (directory, log, position) = (directory, log, appendedBytes)
         snapshots.queue.async { [snapshots] in
+            snapshots.savedPosition = position
             // The node leaves now, and comes back when there is room.
             if reception.lacksSpace {
                 snapshots.removeAllOldFiles(forLeadersState: true)

@@ -12,6 +12,7 @@ final class SnapshotKeeper: Sendable {
     private struct State {
         var isWriting = false
         var lastSaved: Zxid?
+        var savedPosition = 0
         var purges = Throttle()
         var damagedViews = 0
     }
@@ -38,11 +39,17 @@ final class SnapshotKeeper: Sendable {
     var isWriting: Bool { state.withLock { $0.isWriting } }
     /// The zxid of the newest snapshot that this process has written.
     var lastSaved: Zxid? { state.withLock { $0.lastSaved } }
+    /// How many bytes this process had appended to the log when the newest saved snapshot began.
+    var savedPosition: Int {
+        get { state.withLock { $0.savedPosition } }
+        set { state.withLock { $0.savedPosition = newValue } }
+    }
     /// See `NodeStatus.damagedViews`.
     var damagedViews: Int { state.withLock { $0.damagedViews } }
 
     func save(
-        _ view: DataTree, _ ends: EpochEnds, awaited: Zxid?, then complete: SnapshotCompletion?
+        _ view: DataTree, _ ends: EpochEnds, at position: Int, awaited: Zxid?,
+        then complete: SnapshotCompletion?
     ) {
         state.withLock { $0.isWriting = true }
         queue.async { [self] in
@@ -51,6 +58,7 @@ final class SnapshotKeeper: Sendable {
             do throws(StorageError) {
                 try writeMakingRoom(view, ends, awaited: awaited)
                 outcome = .saved(view.lastApplied)
+                savedPosition = position
             } catch {
                 // Nothing is lost: the log still has all transactions, and the next snapshot may
                 // succeed.

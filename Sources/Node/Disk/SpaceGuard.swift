@@ -25,7 +25,10 @@ package struct SpaceGuard {
     private var full: Set<PeerID> = []
     /// Whether this node has left the quorum because its disk is full.
     var hasLeft = false {
-        didSet { note(pathBytes: 0) }
+        didSet {
+            note(pathBytes: 0)
+            note(overdueSnapshotBytes: 0)
+        }
     }
 
     /// - Parameters:
@@ -62,6 +65,12 @@ package struct SpaceGuard {
     /// See `DiskRoom.reserve`. A node that has left does not wait for this room, because it can
     /// delete nothing until it is back.
     func note(pathBytes: Int) { room?.reserve(forDeleting: hasLeft ? 0 : pathBytes) }
+
+    /// Makes the disk count as full before a long log takes the room for the next snapshot. A node
+    /// that has left does not wait for this room, because it can make more room when it is back.
+    ///
+    /// - Parameter bytes: The size of a snapshot; 0 unless `NodeStorage.isLogLong` is true.
+    func note(overdueSnapshotBytes bytes: Int) { room?.keepFree(forSnapshot: hasLeft ? 0 : bytes) }
 
     /// Stores which other members report too little room.
     package mutating func note(full: Set<PeerID>) { self.full = full.subtracting([id]) }

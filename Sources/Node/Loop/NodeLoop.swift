@@ -117,7 +117,7 @@ final class NodeLoop {
         served = ServedTree(opened.tree)
         storage = NodeStorage(
             directory: opened.directory, log: log, epochs: opened.epochs, history: history,
-            settings: settings, logger: logger)
+            logBytes: opened.sinceSnapshot.bytes, settings: settings, logger: logger)
         let desk = RecoveryDesk(
             opened.directory, dataDirectory: directory.dataDirectory,
             firstMembers: settings.firstMembers, on: disk, logger: logger)
@@ -215,6 +215,8 @@ final class NodeLoop {
         let (treeBytes, pathBytes) = served.read { ($0.liveBytes, $0.pathBytes) }
         // Until then, a leader's state may need the room.
         if replica?.status.isSynchronized == true { spaceGuard.note(pathBytes: pathBytes) }
+        spaceGuard.note(
+            overdueSnapshotBytes: storage.isLogLong ? served.read { $0.snapshotBytes } : 0)
         if fragmentationChecks.isDue(after: .seconds(1)) {
             spaceGuard.fragmentedBytes = settings.fragmentedBytes()
         }

@@ -12,6 +12,8 @@ package final class DiskRoom: Sendable {
     private let low = Atomic(false)
     /// What the log's reserve needs for deletes; nil until the tree is known.
     private let deleteBytes = Mutex<Int?>(nil)
+    /// See `keepFree`.
+    private let keptFree = Atomic(0)
     /// If a snapshot is missing: how much free space its disk needs before the node tries one.
     private let wantedForSnapshot = Mutex<Int?>(nil)
 
@@ -34,6 +36,9 @@ package final class DiskRoom: Sendable {
         deleteBytes.withLock { $0 = ((2 * pathBytes) >> 20) << 20 }
     }
 
+    /// From the next `update` on, this much of the snapshots' disk does not count as free space.
+    package func keepFree(forSnapshot bytes: Int) { keptFree.store(bytes, ordering: .relaxed) }
+
     /// Checks the free space.
     ///
     /// There is too little space if the free space is smaller than the configured reserve. The
@@ -48,8 +53,8 @@ package final class DiskRoom: Sendable {
         var isLow = false
         if let bytes = deleteBytes.withLock({ $0 }) { try reserves.last?.resize(extraBytes: bytes) }
         for reserve in reserves {
-            let free = try free(reserve)
-            if free < (wasLow ? 2 : 1) * reserve.leastBytes {
+            let kept = reserve === reserves[0] ? keptFree.load(ordering: .relaxed) : 0
+            if try free(reserve) - kept < (wasLow ? 2 : 1) * reserve.leastBytes {
                 isLow = true
             } else if !reserve.isWhole, try !reserve.fill() {
                 isLow = true

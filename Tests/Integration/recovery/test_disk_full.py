@@ -3,7 +3,7 @@
 import os
 import shutil
 import time
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
 import pytest
 from harness import CANNOT
@@ -370,8 +370,33 @@ def test_old_snapshots_go_before_a_new_one_fills_the_disk(make_ensemble):
         assert "purged" in member.process.output()[start:].partition("wrote snapshot")[0]
 
 
+def test_a_long_log_stops_writes_while_no_snapshot_fits(make_ensemble):
+    """Otherwise the log could take the whole disk, and no snapshot would ever fit again."""
+    with alone(make_ensemble, "400m", {**SETTINGS, "history.retention.bytes": "8MiB"}) as member:
+        body = bytes(1_000_000)
+
+        def write(number):
+            return member.http.put(znode(f"/{number}"), body).expect(200, 201, 507).status < 300
+
+        for number in range(124):
+            eventually(lambda number=number: write(number), "a write")
+        eventually(lambda: member.http.post("/v1/snapshots").status < 300, "a snapshot")
+        eventually(lambda: write(0), "the next log begins")
+        for file in member.snapshot_files()[:-1] + member.log_files()[:-1]:
+            file.unlink()
+        member.disk.fill(leaving=114 << 20)
+        # A snapshot that fails takes the free space for a moment, so single refusals mean nothing.
+        refusals = 0
+        while refusals < 20:
+            refusals = 0 if write(0) else refusals + 1
+            time.sleep(0.05)
+        eventually(lambda: member.disk.free > 4 << 20, "the log has left room", 5)
+        member.disk.clear()
+        eventually_grows(member, "/again")
+
+
 def test_the_log_leaves_room_for_a_slow_snapshot(make_faulty_ensemble):
-    """The other two members take writes faster than this follower writes its snapshots."""
+    """The other two members go on while the snapshot of this follower hangs."""
     ensemble = make_faulty_ensemble({}, start=False)
     node, body = ensemble[1], bytes(1_000_000)
     disk = disks.SmallDisk(node.data, "512m")
@@ -381,16 +406,12 @@ def test_the_log_leaves_room_for_a_slow_snapshot(make_faulty_ensemble):
         if ensemble.leader() is node:
             node.http.post("/v1/cluster/leadership", {"to": 3}).expect(200)
         leader = ensemble.wait_ready().leader()
-        for number in range(85):
-            leader.http.put(znode(f"/{number}"), body).expect(201)
-        ensemble.wait_equal()
-        (node.folder / "sync").write_text("300")
-        for number in range(500):
-            leader.http.put(znode(f"/{number % 85}"), body).expect(200)
-            with suppress(FileNotFoundError):  # A purge may remove a log meanwhile.
-                assert max(log.stat().st_blocks * 512 for log in node.log_files()) < 128 << 20
-            time.sleep(0.02)  # This sets the rate. At full speed, the leader drops the follower.
-        (node.folder / "sync").write_text("0")
+        (node.folder / "snapshot").write_text("1")
+        for _ in range(250):
+            leader.http.put(znode("/same"), body).expect(200, 201)
+        # The snapshot is due after at most 32 MiB, and 64 MiB may follow.
+        assert sum(log.stat().st_blocks * 512 for log in node.log_files()) < 150 << 20
+        (node.folder / "snapshot").write_text("0")
         eventually_grows(node, "/back")
     finally:
         ensemble.kill()

@@ -1,10 +1,13 @@
 /* Loaded in front of the C library: faults of disk and clock that a test switches on by writing a
    number into a file. TEST_FAULT_SYNC: milliseconds that every fsync and fdatasync takes longer,
-   or -1 for failing with EIO. TEST_FAULT_CLOCK: milliseconds by which the wall clock is ahead. */
+   or -1 for failing with EIO. TEST_FAULT_CLOCK: milliseconds by which the wall clock is ahead.
+   TEST_FAULT_SNAPSHOT: 1 for as long as the syncs of snapshots should hang. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -22,7 +25,14 @@ static long number(const char *variable) {
     return atol(text);
 }
 
+static int is_snapshot(int file) {
+    char link[32], path[4096] = {0};
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/snapshot.") != NULL;
+}
+
 static int slow_sync(long call, int file) {
+    while (number("TEST_FAULT_SNAPSHOT") && is_snapshot(file)) usleep(10000);
     long delay = number("TEST_FAULT_SYNC");
     if (delay < 0) {
         errno = EIO;
