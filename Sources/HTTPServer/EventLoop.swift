@@ -58,6 +58,8 @@ final class EventLoop: @unchecked Sendable {
     /// Whether libmicrohttpd must run at the end of this inspection, although it does not ask for
     /// it. It must close descriptors that refer to `deadSocket`, or continue connections with TLS.
     var mustRun = false
+    /// How many descriptors refer to `deadSocket`, until libmicrohttpd's next turn closes them.
+    private var deadDescriptors = 0
     /// Connections whose answers our code has sent without libmicrohttpd. They are given back to
     /// the library in the next turn of the loop.
     var returning: [Connection] = []
@@ -250,8 +252,16 @@ final class EventLoop: @unchecked Sendable {
     /// - Returns: False if the system has refused the change.
     func replaceByDeadSocket(_ descriptor: Int32) -> Bool {
         let isReplaced = CMicroHTTPDReplaceDescriptor(descriptor, deadSocket) == descriptor
-        if isReplaced { mustRun = true }
-        return isReplaced
+        guard isReplaced else { return false }
+        mustRun = true
+        deadDescriptors += 1
+        return true
+    }
+
+    /// Whether another connection may leave libmicrohttpd before its next turn. Until this turn, the
+    /// connection has two descriptors.
+    var hasSpareDescriptor: Bool {
+        deadDescriptors < HTTPServer.leavingDescriptors / configuration.loops
     }
 
     /// Closes a connection that our code serves without libmicrohttpd.
@@ -379,6 +389,7 @@ extension EventLoop {
     private func turn(_ daemon: Daemon) {
         idleTurns += 1
         daemon.run()
+        deadDescriptors = 0
         closedSessions.removeAll()
         if handedOver.isEmpty { return }
         let lost = handedOver.values

@@ -29,6 +29,8 @@ package final class HTTPServer: Sendable {
     /// How many descriptors are reserved for the log, the connections to other members and the rest
     /// of the process.
     private static let otherDescriptors = 1_000
+    /// The part of `otherDescriptors` for connections that are leaving libmicrohttpd.
+    static let leavingDescriptors = 512
 
     /// The version of libmicrohttpd that is loaded.
     package static var libraryVersion: String { Daemon.libraryVersion }

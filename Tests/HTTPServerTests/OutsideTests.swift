@@ -314,6 +314,20 @@ struct OutsideTests {
         }
     }
 
+    @Test func `clients that stopped sending leave in groups, and all get their answers`() throws {
+        try withServer({ $0.loops = 16 }) { server, handler in
+            let clients = try (0..<700).map { _ in try Client(port: server.port) }
+            for client in clients {
+                try client.send(OutsideTests.park)
+                client.finishSending()
+            }
+            try eventually { handler.gone == clients.count }
+            #expect(handler.release(flush: false) == clients.count)
+            server.flush()
+            for client in clients { #expect(try client.response()?.text == "released") }
+        }
+    }
+
     @Test func `the limit counts those outside`() throws {
         try withServer({ $0.connectionLimit = 10 }) { server, handler in
             let clients = try parked(10, server, handler)

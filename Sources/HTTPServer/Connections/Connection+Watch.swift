@@ -57,15 +57,18 @@ extension Connection {
     /// Continues a suspended connection. Called when there is an answer, more of a stream, or room
     /// for more of the request's body.
     func resume() {
+        // If the client has closed only its sending side, libmicrohttpd would close the connection
+        // after the resume, without an answer.
+        let isHalfClosed = hasPeerFinished && !isBroken
+        if isHalfClosed, case .handling = stage, !isOutside, !loop.hasTLS, !loop.isStopping {
+            guard loop.hasSpareDescriptor else { return resumeLater(flush: true) }
+            moveOut()
+        }
         isSuspended = false
         if isSettled { loop.move(self, toSettled: false) }
         // The receiver of the body caused this pause, not the client. So the time limit starts
         // again.
         if case .forwarding = stage { progress.lastByteAt = loop.now }
-        // If the client has closed only its sending side, libmicrohttpd would close the connection
-        // after the resume, without an answer.
-        let isHalfClosed = hasPeerFinished && !isBroken
-        if isHalfClosed, case .handling = stage, !loop.hasTLS, !loop.isStopping { moveOut() }
         guard let handle else { return resumeOutside() }
         loop.suspended -= 1
         if isHalfClosed { answerHalfClosed() }
@@ -130,7 +133,7 @@ extension Connection {
         if isSuspended {
             if !isWatched {
                 if !hasPeerFinished, hasClientClosed { hungUp(isBroken: false) }
-            } else if wasSuspended {
+            } else if wasSuspended, loop.hasSpareDescriptor {
                 // A client can end TLS without closing its socket.
                 if loop.hasTLS { loop.hangups.awaitBytes(self) } else if !isOutside { leave() }
                 loop.move(self, toSettled: true)
