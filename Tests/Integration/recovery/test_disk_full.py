@@ -429,7 +429,8 @@ def test_a_node_with_two_disks_comes_back_when_snapshots_fit_again(make_ensemble
         assert leader is not victim
         victim.http.put(znode("/large"), "x" * 500_000).expect(201)
         data.fill()
-        assert victim.http.post("/v1/snapshots").status >= 500
+        # The answer is 409 while the node itself tries a snapshot, to make room.
+        eventually(lambda: victim.http.post("/v1/snapshots").status >= 500, "a snapshot fails")
         if log_disk == "is full of other files":
             logs.fill()
         for _ in range(120):
