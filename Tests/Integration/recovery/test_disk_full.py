@@ -3,6 +3,7 @@
 import os
 import shutil
 import time
+from collections import deque
 from contextlib import contextmanager
 
 import pytest
@@ -386,10 +387,13 @@ def test_a_long_log_stops_writes_while_no_snapshot_fits(make_ensemble):
             file.unlink()
         member.disk.fill(leaving=114 << 20)
         # A snapshot that fails takes the free space for a moment, so single refusals mean nothing.
-        refusals = 0
-        while refusals < 20:
-            refusals = 0 if write(0) else refusals + 1
-            time.sleep(0.05)
+        accepted = deque([True], maxlen=20)
+
+        def is_refusing():
+            accepted.append(write(0))
+            return not any(accepted)
+
+        eventually(is_refusing, "20 writes in a row are refused", 60, pause=0.05)
         eventually(lambda: member.disk.free > 4 << 20, "the log has left room", 5)
         member.disk.clear()
         eventually_grows(member, "/again")
