@@ -2,12 +2,12 @@ import Dispatch
 import Jute
 import Logging
 import Simulation
-import Storage
 import Testing
 import Zab
 import ZnodeTree
 
 @testable import Node
+@testable import Storage
 
 @Suite struct NodeStorageTests {
     private let disk = MemoryDisk()
@@ -83,6 +83,31 @@ import ZnodeTree
             storage.snapshots.queue.sync {}
             #expect(storage.isLogLong == fails)
         }
+    }
+
+    @Test func `a damaged snapshot makes room once a leader's state is installed`() throws {
+        let storage = try openStorage()
+        defer { storage.stop() }
+        let directory = storage.directory
+        try disk.write([1], as: "snapshot.7", in: directory.snapshotPath)
+        try disk.setAside(["snapshot.7"], of: directory.snapshotPath, because: .damagedSnapshot)
+        try directory.noteLoss(.unknown)
+        func keepsCopy() throws -> Bool {
+            storage.snapshots.queue.sync { storage.snapshots.prepareComeback(logAfterSnapshot: 0) }
+            return try directory.detachments().contains { $0.cause == .damagedSnapshot }
+        }
+        #expect(try keepsCopy())
+
+        let (received, done) = (Zxid(epoch: 2, counter: 7), DispatchSemaphore(value: 0))
+        storage.beginReceiving(received)
+        storage.receive(SnapshotFormat.end)
+        storage.installReceived(
+            bytes: 0, digest: nil, EpochEnds([EpochEnd(last: received, beginning: 0)]),
+            losesTransactions: false
+        ) { _ in done.signal() }
+        done.wait()
+        #expect(try directory.storedLoss() != nil)
+        #expect(try !keepsCopy())
     }
 
     @Test func `a leader's state that cannot be installed does not commit the old log`() throws {

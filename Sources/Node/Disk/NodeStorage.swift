@@ -309,6 +309,7 @@ final class NodeStorage {
                     // Only now: after a failure, this zxid would mark the old log as committed. It
                     // can be lower than before, if the received state ends before the replaced one.
                     log.setCommitted(zxid)
+                    snapshots.installedLeadersState()
                 }, then: complete)
         }
     }

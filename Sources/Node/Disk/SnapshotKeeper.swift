@@ -13,6 +13,7 @@ final class SnapshotKeeper: Sendable {
         var isWriting = false
         var lastSaved: Zxid?
         var savedPosition = 0
+        var hasLeadersState = false
         var purges = Throttle()
         var damagedViews = 0
     }
@@ -46,6 +47,9 @@ final class SnapshotKeeper: Sendable {
     }
     /// See `NodeStatus.damagedViews`.
     var damagedViews: Int { state.withLock { $0.damagedViews } }
+
+    /// Called when a leader's state has replaced the data on the disk.
+    func installedLeadersState() { state.withLock { $0.hasLeadersState = true } }
 
     func save(
         _ view: DataTree, _ ends: EpochEnds, at position: Int, awaited: Zxid?,
@@ -189,7 +193,7 @@ final class SnapshotKeeper: Sendable {
     /// Removes the files that automatic repairs have set aside. Called on `queue`.
     func removeCopies() {
         do throws(StorageError) {
-            try directory.removeCopies()
+            try directory.removeCopies(hasLeadersState: state.withLock { $0.hasLeadersState })
         } catch {
             logger.error("the files that repairs have set aside cannot be removed: \(error)")
         }

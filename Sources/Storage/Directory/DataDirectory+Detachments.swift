@@ -42,10 +42,12 @@ extension DataDirectory {
     /// Frees disk space: deletes the files that automatic repairs have set aside, except those of
     /// the newest TRUNC. Does nothing as long as a known loss is not repaired.
     ///
+    /// - Parameter hasLeadersState: Whether a leader's state was installed since the start. This
+    ///   counts as the repair, because the transactions after it may need the room.
     /// - Throws: `.disk`.
-    package func removeCopies() throws(StorageError) {
+    package func removeCopies(hasLeadersState: Bool = false) throws(StorageError) {
         // If a folder was missing, the loss is stored only together with the new identity.
-        guard !lacksIdentity, try storedLoss() == nil else { return }
+        guard !lacksIdentity, try storedLoss() == nil || hasLeadersState else { return }
         try removeCopies { $0 == .truncation }
     }
 
