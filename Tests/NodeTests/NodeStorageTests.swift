@@ -69,6 +69,16 @@ import ZnodeTree
         #expect(!storage.isBehind && storage.hasCaughtUp)
     }
 
+    @Test func `a log file ends after a sixteenth of the disk, even within one batch`() throws {
+        let storage = try openStorage()
+        for counter: UInt32 in 1...5 {
+            let data = [UInt8](repeating: 0, count: 600_000)
+            storage.append(proposal(Zxid(epoch: 1, counter: counter), data: data), generation: 0)
+        }
+        storage.stop()
+        #expect(try disk.logs(in: storage.directory.logPath).count == 3)
+    }
+
     @Test func `a log stays long until a snapshot succeeds, also after a start`() throws {
         let storage = try openStorage(logBytes: 5 << 20)
         defer { storage.stop() }

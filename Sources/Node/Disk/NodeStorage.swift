@@ -60,7 +60,10 @@ final class NodeStorage {
         unsent.append(proposal)
         appendedBytes += proposal.payload.count
         // A snapshot often lacks the last transactions of a file, so that the whole file must stay.
-        if appendedBytes - appendedBeforeFile > longLogBytes / 4 { beginLogFile() }
+        if appendedBytes - appendedBeforeFile > longLogBytes / 4 {
+            flushAppends()
+            beginLogFile()
+        }
     }
 
     private func beginLogFile() {
