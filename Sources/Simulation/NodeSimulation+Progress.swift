@@ -98,8 +98,11 @@ extension NodeSimulation {
 
     func letAllComeBack() throws(BrokenPromise) {
         note("all come back")
+        let hadWrongDigests = nodes.contains(where: \.hasWrongDigests)
         try demandProgress(of: Set(ids))
         try demandRepair()
+        // The repair may have begun at the end of `demandProgress`, and must finish too.
+        if hadWrongDigests { try demandProgress(of: Set(ids)) }
         // With a short history in memory, a SNAP can follow a handover, and hide an outcome.
         if memberChanges != nil, faults.recentTransactions > 1_000, random.oneIn(2) {
             try demandSmoothChanges()
@@ -123,7 +126,6 @@ extension NodeSimulation {
             guard now < limit else { throw BrokenPromise("\(wrong.id) keeps its wrong state") }
             try run(for: 500)
         }
-        try demandProgress(of: Set(ids))
     }
 
     /// Requires that the node with the disk of another ensemble is held. It learns from the votes
