@@ -69,6 +69,22 @@ import ZnodeTree
         #expect(!storage.isBehind && storage.hasCaughtUp)
     }
 
+    @Test func `after a start with a long log, a node is behind during its first snapshot`() throws
+    {
+        let storage = try openStorage(logBytes: 5 << 20)
+        defer { storage.stop() }
+        for isFirst in [true, false] {
+            storage.snapshots.savedPosition = -(5 << 20)
+            storage.snapshots.queue.suspend()
+            storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
+            // If it waited for each snapshot that fails, a node with a full disk could not delete.
+            #expect(storage.isBehind == isFirst)
+            storage.snapshots.queue.resume()
+            storage.snapshots.queue.sync {}
+            #expect(storage.hasCaughtUp)
+        }
+    }
+
     @Test func `a log file ends after a sixteenth of the disk, even within one batch`() throws {
         let storage = try openStorage()
         for counter: UInt32 in 1...5 {

@@ -31,8 +31,9 @@ final class NodeStorage {
     private var receivedBytes = 0
     /// The sum of `appendedBytes` and `receivedBytes` when `isBehind` last computed the backlog.
     private var lookedAt = 0
-    /// `appendedBytes` when the newest snapshot began.
-    private var appendedBeforeSnapshot = 0
+    /// A follower pauses if `appendedBytes` exceeds this while a snapshot is being written. Nil
+    /// before the first snapshot.
+    private var limitDuringSnapshot: Int?
     /// `appendedBytes` when the newest log file began.
     private var appendedBeforeFile = 0
     private let longLogBytes: Int
@@ -140,10 +141,10 @@ final class NodeStorage {
     /// the disk would stay full.
     var isLogLong: Bool { appendedBytes - snapshots.savedPosition > longLogBytes }
 
-    /// Whether half of a long log has arrived during the snapshot that is still being written. A
-    /// follower must then slow down, because the others go on even if its disk is full.
+    /// Whether the log must wait for the snapshot that is still being written. A follower must then
+    /// slow down, because the others go on even if its disk is full.
     private var isSnapshotBehind: Bool {
-        appendedBytes - appendedBeforeSnapshot > longLogBytes / 2 && snapshots.isWriting
+        appendedBytes > limitDuringSnapshot ?? .max && snapshots.isWriting
     }
 
     /// Whether too many bytes wait to be written, or the snapshot is too slow for the log. If so,
@@ -242,7 +243,10 @@ final class NodeStorage {
     ///     keeps them.
     func saveSnapshot(of view: DataTree, _ ends: EpochEnds, awaited: Zxid?) {
         beginLogFile()
-        appendedBeforeSnapshot = appendedBytes
+        // A long log before the first snapshot means that earlier processes did not finish theirs.
+        // If each of them added to the log, a series of crashes would fill the disk.
+        let isOverdue = limitDuringSnapshot == nil && isLogLong
+        limitDuringSnapshot = isOverdue ? -1 : appendedBytes + longLogBytes / 2
         // An open reader would keep the disk space of its log file after the file is purged.
         readingQueue.async { [readers] in readers.removeAll() }
         snapshots.save(

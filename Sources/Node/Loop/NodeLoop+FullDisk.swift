@@ -7,6 +7,14 @@ import ZnodeTree
 
 /// How a node frees its disk of its own old files.
 extension NodeLoop {
+    /// Called at the start. If the log is long, begins a snapshot before a leader adds to the log.
+    func shortenLongLog() {
+        guard storage.isLogLong else { return }
+        batch { replica, _ in
+            if replica.peer.state.integrity == .trusted { replica.requestSnapshot() }
+        }
+    }
+
     /// Called every few seconds while the disk is nearly full.
     func makeRoom(_ replica: Replica) {
         // If a disk is missing or wrong, the two folders do not belong together. A snapshot in one

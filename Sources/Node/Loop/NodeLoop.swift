@@ -425,6 +425,7 @@ final class NodeLoop {
         let begin = { [self] in
             whenBound(.success(()))
             step(.start(heldFor: initialHold))
+            shortenLongLog()
         }
         guard let election else { return begin() }
         let fail = { (error: BindError) in
