@@ -7,6 +7,12 @@ import ZnodeTree
 
 /// How a node frees its disk of its own old files.
 extension NodeLoop {
+    /// While the log is long, the size of a snapshot does not count as free space.
+    func keepRoomForSnapshot() {
+        spaceGuard.note(
+            overdueSnapshotBytes: storage.isLogLong ? served.read { $0.snapshotBytes } : 0)
+    }
+
     /// Called at the start. If the log is long, begins a snapshot before a leader adds to the log.
     func shortenLongLog() {
         guard storage.isLogLong else { return }

@@ -215,8 +215,7 @@ final class NodeLoop {
         let (treeBytes, pathBytes) = served.read { ($0.liveBytes, $0.pathBytes) }
         // Until then, a leader's state may need the room.
         if replica?.status.isSynchronized == true { spaceGuard.note(pathBytes: pathBytes) }
-        spaceGuard.note(
-            overdueSnapshotBytes: storage.isLogLong ? served.read { $0.snapshotBytes } : 0)
+        keepRoomForSnapshot()
         if fragmentationChecks.isDue(after: .seconds(1)) {
             spaceGuard.fragmentedBytes = settings.fragmentedBytes()
         }
@@ -421,6 +420,8 @@ final class NodeLoop {
 
     func start(_ whenBound: @escaping @Sendable (Result<Void, NodeError>) -> Void) {
         connectTransports()
+        // Otherwise each start would accept writes for a moment, even if the log is too long.
+        keepRoomForSnapshot()
         roomWatch?.start()
         let begin = { [self] in
             whenBound(.success(()))

@@ -395,6 +395,13 @@ def test_a_long_log_stops_writes_while_no_snapshot_fits(make_ensemble):
 
         eventually(is_refusing, "20 writes in a row are refused", 60, pause=0.05)
         eventually(lambda: member.disk.free > 4 << 20, "the log has left room", 5)
+        # Otherwise a series of crashes would fill the disk.
+        member.kill()
+        member.start()
+        status = eventually(
+            lambda: {member.http.put(znode("/0"), body).status} & {200, 507}, "an answer", pause=0
+        )
+        assert status == {507}
         member.disk.clear()
         eventually_grows(member, "/again")
 
