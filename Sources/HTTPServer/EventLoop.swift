@@ -184,7 +184,12 @@ final class EventLoop: @unchecked Sendable {
         }
         counters.connections.add(1, ordering: .relaxed)
         let connection = Connection(handle, loop: self)
-        admission.admit(connection, makeRoom: makeRoomOrAsk)?.shutDown()
+        if let replaced = admission.admit(connection, makeRoom: makeRoomOrAsk) {
+            replaced.shutDown()
+            // If it is suspended, a busy loop would notice its end only after up to a second.
+            replaced.hungUp(isBroken: true)
+        }
+        if isKeptForFiles(handle.socket) { connection.shutDown() }
         active.insert(connection)
         if let session = handle.session, let profile = configuration.tls {
             connection.use(TLSSession(session, profile, members: configuration.memberTLS))

@@ -30,7 +30,7 @@ package final class HTTPServer: Sendable {
     /// of the process.
     private static let otherDescriptors = 1_000
     /// The part of `otherDescriptors` for connections that are leaving libmicrohttpd.
-    static let leavingDescriptors = 512
+    static let leavingDescriptors = 256
 
     /// The version of libmicrohttpd that is loaded.
     package static var libraryVersion: String { Daemon.libraryVersion }

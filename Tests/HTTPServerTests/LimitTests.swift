@@ -1,3 +1,4 @@
+import Dispatch
 import Glibc
 import Synchronization
 import Testing
@@ -270,6 +271,41 @@ import Testing
             let next = try Client(port: server.port)
             try next.send(get)
             #expect(try next.response()?.status == 200)
+        }
+    }
+
+    @Test func `a busy loop ends a waiting surplus connection as soon as it is replaced`() throws {
+        try withServer({ ($0.connectionLimit, $0.loops) = (1, 1) }) { server, handler in
+            let (port, ended) = (server.port, DispatchSemaphore(value: 0))
+            let isOver = Atomic(false)
+            DispatchQueue(label: "pipeline").async {
+                defer { ended.signal() }
+                #expect(throws: Never.self) {
+                    let client = try Client(port: port)
+                    let requests = String(
+                        repeating: "GET / HTTP/1.1\r\nHost: x\r\n\r\n", count: 200)
+                    try client.send(requests)
+                    while !isOver.load(ordering: .relaxed) {
+                        try client.send(requests)
+                        for _ in 0..<200 { _ = try client.response() }
+                    }
+                }
+            }
+            defer {
+                isOver.store(true, ordering: .relaxed)
+                ended.wait()
+            }
+            try eventually { server.statistics.requests > 0 }
+            var clients: [Client] = []
+            for count in 1...100 {
+                clients.append(try Client(port: port))
+                try clients[count - 1].send(
+                    "GET /park HTTP/1.1\r\nHost: x\r\nX-Essential: 1\r\n\r\n")
+                try eventually { handler.parkedCount == count }
+                // There is room for 64 surplus connections.
+                #expect(handler.gone == max(0, count - 64))
+            }
+            handler.release()
         }
     }
 

@@ -146,7 +146,7 @@ final class TestHandler: HTTPHandler {
     func onlyReads(_ head: HTTPRequestHead) -> Bool { false }
 
     func isEssential(_ head: HTTPRequestHead) -> Bool {
-        head.rawPath.elementsEqual("/essential".utf8)
+        head.rawPath.elementsEqual("/essential".utf8) || head.headers["x-essential"] != nil
     }
 
     func certificateRefused(from address: String, reason: String) {}

@@ -178,10 +178,18 @@ func socketIdentity(_ socket: Int32) -> UInt64? {
     return cookie
 }
 
-/// Another descriptor for the same socket; nil if the system allows no more descriptors.
+/// Whether a descriptor is one of the last 128 that the process may have. The system always gives
+/// out the lowest free number. So if no client keeps one of these, the process can always open its
+/// files. `ListeningSocket` follows the same rule for the other ports.
+func isKeptForFiles(_ descriptor: Int32) -> Bool { descriptor >= getdtablesize() - 128 }
+
+/// Another descriptor for the same socket; nil if there is none to spare.
 func duplicate(_ socket: Int32) -> Int32? {
     let copy = fcntl(socket, F_DUPFD_CLOEXEC, 0)
-    return copy < 0 ? nil : copy
+    guard copy >= 0 else { return nil }
+    guard isKeptForFiles(copy) else { return copy }
+    close(copy)
+    return nil
 }
 
 /// Milliseconds since the peer's system last sent data or an acknowledgement, such as one for a

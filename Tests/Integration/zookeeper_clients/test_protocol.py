@@ -436,6 +436,20 @@ class TestLimits:
                 most = max(most, len(os.listdir(descriptors)))
         assert most - before < 100
 
+    @pytest.mark.parametrize("port", ["http", "client"])
+    def test_connections_leave_descriptors_for_the_disk(self, make_served, port):
+        """The low limit stands for any way to get more connections than the node has planned for."""
+        node = make_served(ALONE, {"maxClientCnxns": 0})[1]
+        client = node.connect()
+        address = ("127.0.0.1", node.seat.http) if port == "http" else client.socket.getpeername()
+        with node.client() as administrator, contextlib.ExitStack() as stack:
+            administrator.get("/livez").expect(200)
+            resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (300, 300))
+            flood = [stack.enter_context(socket.create_connection(address, 5)) for _ in range(400)]
+            assert flood[-1].recv(1) == b""
+            administrator.post("/v1/snapshots").expect(200, 201)
+            client.create("/in-the-next-log")
+
     def test_a_watcher_that_never_reads_is_closed(self, make_served):
         node = make_served(ALONE, {"clients.memory.max": "8MiB"})[1]
         watcher, writer = node.connect(), node.connect()
