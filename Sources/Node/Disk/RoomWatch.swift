@@ -48,8 +48,9 @@ final class RoomWatch: Sendable {
         self.makeRoom = makeRoom
     }
 
+    /// Returns after the first check, so that the node's first write already sees its result.
     func start() {
-        queue.async { self.lookAgainAndAgain() }
+        queue.sync { lookAgainAndAgain() }
     }
 
     private func lookAgainAndAgain() {
