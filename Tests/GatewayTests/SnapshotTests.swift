@@ -1,8 +1,10 @@
+import Dispatch
 import Gateway
 import GatewayTesting
 import HTTPServer
 import JSON
 import Jute
+import Node
 import Testing
 
 @Suite struct SnapshotResourceTests {
@@ -52,5 +54,16 @@ import Testing
     @Test func `one snapshot at a time`() async throws {
         let gateway = Gateway(ScriptedNode())
         #expect(await gateway.send(.post, "/v1/snapshots").code == "snapshot-running")
+    }
+
+    @Test func `downloads count before their open files wait in a queue`() async throws {
+        try await LoneGateway.run { lone in
+            let target = try #require(await lone.send(.post, "/v1/snapshots").headers["Location"])
+            let isOver = DispatchSemaphore(value: 0)
+            lone.node.waits.perform { _ = isOver.wait(timeout: .now() + 30) }
+            let downloads = (0..<33).map { _ in lone.begin(target) }
+            isOver.signal()
+            #expect(downloads.count { $0.direct?.code == "busy" } == 1)
+        }
     }
 }

@@ -47,16 +47,19 @@ extension Gateway {
     func readSnapshot(_ call: Call) throws(Problem) -> HTTPResponse? {
         guard case .snapshot(let zxid) = call.match.target else { throw Problem(.noSnapshot) }
         let condition = try ReadCondition(headers: call.headers)
+        // Take the slot first, because the open file may wait in a queue.
+        let slot = try DownloadSlot(self)
         whenRead(call, { () throws(StorageError) in try self.snapshots.open(zxid) }) {
             found throws(Problem) in
             guard let (entry, file) = found else { throw Problem(.noSnapshot) }
-            return try self.download(entry, file, condition, call)
+            return try self.download(entry, file, in: slot, condition, call)
         }
         return nil
     }
 
     private func download(
-        _ entry: CatalogEntry, _ file: any DiskFile, _ condition: ReadCondition, _ call: Call
+        _ entry: CatalogEntry, _ file: any DiskFile, in slot: DownloadSlot,
+        _ condition: ReadCondition, _ call: Call
     ) throws(Problem) -> HTTPResponse {
         let tag = EntityTag(opaque: Array(entry.sha256.hexadecimal.utf8))
         if let known = try known(tag, condition, call, zxid: servedZxid) { return known }
@@ -71,7 +74,7 @@ extension Gateway {
         headers.add("Repr-Digest", "sha-256=:\(Base64.encode(entry.sha256.bytes)):")
         return HTTPResponse(
             status: 200, headers: headers,
-            stream: HTTPBodyStream(file, sizeBytes: entry.sizeBytes, in: try DownloadSlot(self)))
+            stream: HTTPBodyStream(file, sizeBytes: entry.sizeBytes, in: slot))
     }
 
     /// Reads files on a separate queue, then answers.
