@@ -32,7 +32,7 @@ import ZnodeTree
         }
     }
 
-    private func openStorage(logBytes: Int = 0) throws -> NodeStorage {
+    private func openStorage(logBytes: Int = 0, transactions: Int = 0) throws -> NodeStorage {
         var opened = try open()
         try opened.epochs.setAccepted(1)
         try opened.epochs.setCurrent(1)
@@ -41,7 +41,8 @@ import ZnodeTree
         }
         return NodeStorage(
             directory: opened.directory, log: LogWriter(log, slowSync: .seconds(1)) { _ in },
-            epochs: opened.epochs, history: history, logBytes: logBytes, settings: settings,
+            epochs: opened.epochs, history: history, found: (transactions, logBytes),
+            settings: settings,
             logger: logger)
     }
 
@@ -83,6 +84,20 @@ import ZnodeTree
             storage.snapshots.queue.sync {}
             #expect(storage.hasCaughtUp)
         }
+    }
+
+    @Test func `small transactions count with the space that they need on the disk`() throws {
+        // A log is long at 4 MiB. These payloads have less than 2 MiB.
+        let found = try openStorage(logBytes: 40_000 * 47, transactions: 40_000)
+        #expect(found.isLogLong)
+        found.stop()
+
+        let storage = try openStorage()
+        defer { storage.stop() }
+        for counter: UInt32 in 1...40_000 {
+            storage.append(proposal(Zxid(epoch: 1, counter: counter), data: [1]), generation: 0)
+        }
+        #expect(storage.isLogLong)
     }
 
     @Test func `a log file ends after a sixteenth of the disk, even within one batch`() throws {

@@ -31,17 +31,20 @@ final class NodeStorage {
     private var receivedBytes = 0
     /// The sum of `appendedBytes` and `receivedBytes` when `isBehind` last computed the backlog.
     private var lookedAt = 0
-    /// A follower pauses if `appendedBytes` exceeds this while a snapshot is being written. Nil
+    /// Like `appendedBytes`, but as space on the disk. For small transactions, this is up to three
+    /// times as much.
+    private var position = 0
+    /// A follower pauses if `position` exceeds this while a snapshot is being written. Nil
     /// before the first snapshot.
     private var limitDuringSnapshot: Int?
-    /// `appendedBytes` when the newest log file began.
-    private var appendedBeforeFile = 0
+    /// `position` when the newest log file began.
+    private var positionOfFile = 0
     private let longLogBytes: Int
 
-    /// `logBytes` is the size of the transactions that the start has found after its snapshot.
+    /// `found` is the part of the log that the start has found after its snapshot.
     init(
         directory: DataDirectory, log: LogWriter, epochs: EpochStore, history: ChangeHistory,
-        logBytes: Int, settings: NodeSettings, logger: Logger
+        found: (transactions: Int, bytes: Int), settings: NodeSettings, logger: Logger
     ) {
         self.directory = directory
         self.history = history
@@ -49,7 +52,7 @@ final class NodeStorage {
         self.epochs = epochs
         snapshots = SnapshotKeeper(directory, history, settings.retention, logger)
         longLogBytes = settings.longLogBytes
-        snapshots.savedPosition = -logBytes
+        snapshots.savedPosition = -found.bytes - found.transactions * LogFormat.diskOverhead
         self.logger = logger
     }
 
@@ -60,8 +63,9 @@ final class NodeStorage {
         unsentGeneration = generation
         unsent.append(proposal)
         appendedBytes += proposal.payload.count
+        position += proposal.payload.count + LogFormat.diskOverhead
         // A snapshot often lacks the last transactions of a file, so that the whole file must stay.
-        if appendedBytes - appendedBeforeFile > longLogBytes / 4 {
+        if position - positionOfFile > longLogBytes / 4 {
             flushAppends()
             beginLogFile()
         }
@@ -69,7 +73,7 @@ final class NodeStorage {
 
     private func beginLogFile() {
         log.roll()
-        appendedBeforeFile = appendedBytes
+        positionOfFile = position
     }
 
     /// Whether the batch is one small transaction. If so, the replica's thread should write the
@@ -139,12 +143,12 @@ final class NodeStorage {
     /// Whether the log after the newest saved snapshot is long, because snapshots are slow or fail.
     /// Only a snapshot lets the node remove logs. So if the log took the room for the next snapshot,
     /// the disk would stay full.
-    var isLogLong: Bool { appendedBytes - snapshots.savedPosition > longLogBytes }
+    var isLogLong: Bool { position - snapshots.savedPosition > longLogBytes }
 
     /// Whether the log must wait for the snapshot that is still being written. A follower must then
     /// slow down, because the others go on even if its disk is full.
     private var isSnapshotBehind: Bool {
-        appendedBytes > limitDuringSnapshot ?? .max && snapshots.isWriting
+        position > limitDuringSnapshot ?? .max && snapshots.isWriting
     }
 
     /// Whether too many bytes wait to be written, or the snapshot is too slow for the log. If so,
@@ -246,11 +250,11 @@ final class NodeStorage {
         // A long log before the first snapshot means that earlier processes did not finish theirs.
         // If each of them added to the log, a series of crashes would fill the disk.
         let isOverdue = limitDuringSnapshot == nil && isLogLong
-        limitDuringSnapshot = isOverdue ? -1 : appendedBytes + longLogBytes / 2
+        limitDuringSnapshot = isOverdue ? -1 : position + longLogBytes / 2
         // An open reader would keep the disk space of its log file after the file is purged.
         readingQueue.async { [readers] in readers.removeAll() }
         snapshots.save(
-            view, ends, at: appendedBytes, awaited: awaited, then: snapshotCompletion.take())
+            view, ends, at: position, awaited: awaited, then: snapshotCompletion.take())
     }
 
     // MARK: A leader's state
@@ -298,7 +302,7 @@ final class NodeStorage {
         // Remove the readers, because they still have the replaced files open.
         readingQueue.async { [readers] in readers.removeAll() }
         flushAppends()
-        let (directory, log, position) = (directory, log, appendedBytes)
+        let (directory, log, position) = (directory, log, position)
         snapshots.queue.async { [snapshots] in
             snapshots.savedPosition = position
             // The node leaves now, and comes back when there is room.

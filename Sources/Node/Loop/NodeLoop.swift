@@ -117,7 +117,8 @@ final class NodeLoop {
         served = ServedTree(opened.tree)
         storage = NodeStorage(
             directory: opened.directory, log: log, epochs: opened.epochs, history: history,
-            logBytes: opened.sinceSnapshot.bytes, settings: settings, logger: logger)
+            found: (opened.sinceSnapshot.transactions, opened.sinceSnapshot.bytes),
+            settings: settings, logger: logger)
         let desk = RecoveryDesk(
             opened.directory, dataDirectory: directory.dataDirectory,
             firstMembers: settings.firstMembers, on: disk, logger: logger)

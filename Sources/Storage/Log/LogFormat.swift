@@ -27,6 +27,9 @@ package enum LogFormat {
     package static let recordHeaderSize = 12
     /// The size of a record without its payload.
     package static let recordOverhead = recordHeaderSize + 1
+    /// The most disk space that a record needs besides its payload. In the sidecar, it has one slot
+    /// of its own, and one for its batch.
+    package static let diskOverhead = recordOverhead + 2 * Sidecar.slotSize
     package static let payloadSizes = TxnHeader.size...juteMaximumLength
 
     /// A file is extended if a write would leave at most this many bytes free at its end.
