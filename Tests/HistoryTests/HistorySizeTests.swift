@@ -68,14 +68,6 @@ import ZnodeTree
         #expect(await empty.read(after: .zero) == expected)
     }
 
-    @Test func `no events are skipped if a file cannot be opened for a moment`() async throws {
-        let recorder = try Recorder(windowBytes: 1)
-        recorder.write(10)
-        recorder.disk.failingOpens = 3
-        #expect(await recorder.read(after: .zero)?.count == 11)
-        #expect(recorder.disk.failingOpens == 0)
-    }
-
     @Test func `reading across the deletion of a large subtree takes little memory`()
         async throws
     {

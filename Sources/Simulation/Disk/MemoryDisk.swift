@@ -33,12 +33,6 @@ package final class MemoryDisk: Disk {
         set { state.withLock { $0.syncFailure = newValue } }
     }
 
-    /// How many of the next attempts to open a file fail, because too many files are open.
-    package var failingOpens: Int {
-        get { state.withLock { $0.failingOpens } }
-        set { state.withLock { $0.failingOpens = newValue } }
-    }
-
     /// Whether the next write to a file fails. If so, only the first half of its bytes is written.
     package var failsNextWrite: Bool {
         get { state.withLock { $0.failsNextWrite } }
@@ -116,11 +110,7 @@ package final class MemoryDisk: Disk {
         _ path: String, _ access: FileAccess
     ) throws(StorageError) -> any DiskFile {
         let (inode, start) = try with { volume throws(StorageError) in
-            if volume.failingOpens > 0 {
-                volume.failingOpens -= 1
-                throw .disk(DiskError(.other(number: 24, text: "Too many open files"), .open, path))
-            }
-            return (try volume.open(path, access), volume.start)
+            (try volume.open(path, access), volume.start)
         }
         return MemoryFile(self, inode: inode, start: start, path: path)
     }

@@ -21,7 +21,6 @@ struct MemoryVolume: Sendable {
     var freeBytes: Int?
     var syncsUntilFailure: Int?
     var failsNextWrite = false
-    var failingOpens = 0
     var syncFailure = DiskError.Reason.inputOutput
     /// The bytes that were allocated to each file, by inode. They are free again when the file
     /// becomes shorter.

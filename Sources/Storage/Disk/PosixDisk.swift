@@ -26,7 +26,11 @@ package final class PosixDisk: Disk {
     }
 
     package func names(in directory: String) throws(StorageError) -> [String] {
-        guard let stream = opendir(directory) else { throw lastError(.list, directory) }
+        let descriptor = try openDescriptor(directory, O_RDONLY | O_DIRECTORY, .list)
+        guard let stream = fdopendir(descriptor) else {
+            defer { close(descriptor) }
+            throw lastError(.list, directory)
+        }
         defer { closedir(stream) }
         var names: [String] = []
         while true {
@@ -138,10 +142,22 @@ package final class PosixDisk: Disk {
         return slash == path.startIndex ? "/" : String(path[..<slash])
     }
 
+    /// If no descriptor is free, waits for one, for up to five seconds. Such a failure changes
+    /// nothing on the disk and usually passes, but it could end the process or an event stream.
     private func openDescriptor(
         _ path: String, _ flags: Int32, _ operation: DiskError.Operation
     ) throws(StorageError) -> Int32 {
-        try uninterrupted(operation, path) { Glibc.open(path, flags | O_CLOEXEC, 0o600) }
+        try uninterrupted(operation, path) {
+            var retries = 500
+            while true {
+                let descriptor = Glibc.open(path, flags | O_CLOEXEC, 0o600)
+                guard descriptor < 0, errno == EMFILE || errno == ENFILE, retries > 0 else {
+                    return descriptor
+                }
+                retries -= 1
+                usleep(10_000)
+            }
+        }
     }
 }
 

@@ -43,20 +43,10 @@ extension ChangeHistory {
         after zxid: Zxid, hasLeft: @escaping @Sendable () -> Bool = { false },
         complete: @escaping @Sendable (Excerpt) -> Void
     ) {
-        @Sendable func read(retries: Int) {
-            if hasLeft() { return complete(.onDisk) }
-            if let found = readFiles(after: zxid, mayRetry: retries > 0) { return complete(found) }
-            feeder.asyncAfter(deadline: .now() + .milliseconds(100)) { read(retries: retries - 1) }
-        }
-        feeder.async { read(retries: ChangeHistory.mostRetries) }
+        feeder.async { complete(hasLeft() ? .onDisk : self.readFiles(after: zxid)) }
     }
 
-    /// A reader that gets `.gone` skips events. So after an error that may pass, such as too many
-    /// open files, the file is tried again for five seconds.
-    private static let mostRetries = 50
-
-    /// - Returns: Nil if the caller should try again.
-    private func readFiles(after zxid: Zxid, mayRetry: Bool) -> Excerpt? {
+    private func readFiles(after zxid: Zxid) -> Excerpt {
         let (floor, base, visible) = state.withLock { ($0.floor, $0.base, $0.visible) }
         if zxid < floor { return .gone(floor: floor) }
         guard let (segment, next) = listing.withLock({ $0.files(after: zxid) }) else {
@@ -74,7 +64,6 @@ extension ChangeHistory {
                 through: isAll
                     ? min(next?.base ?? content.last, visible) : found.last?.zxid ?? visible)
         } catch {
-            if mayRetry, !error.isLasting { return nil }
             return .gone(floor: lose(segment, next: next, error))
         }
     }

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import resource
 import shutil
 import socket
 import struct
@@ -315,6 +316,18 @@ def test_streams_that_leave_the_library_keep_one_descriptor_beside_an_idle_conne
         # there is one each second.
         time.sleep(4)
         eventually(lambda: len(descriptors()) < len(before) + 50, "the old ones are closed", 8)
+
+
+def test_a_node_outlives_a_moment_without_a_free_descriptor(node):
+    with send(node, message("GET", "/livez")) as connection:
+        assert connection.recv(4_096).startswith(b"HTTP/1.1 200")
+        limits = resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+        connection.sendall(message("POST", "/v1/snapshots").encode())
+        # This is the duration of the fault, not a wait.
+        time.sleep(1)
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, limits)
+        assert connection.recv(4_096).startswith(b"HTTP/1.1 201")
 
 
 def test_closed_streams_leave_no_work_in_the_queue(node):
