@@ -15,7 +15,8 @@ extension NodeLoop {
 
     /// Called at the start. If the log is long, begins a snapshot before a leader adds to the log.
     func shortenLongLog() {
-        guard storage.isLogLong else { return }
+        // The folder of a held node may belong to another ensemble.
+        guard storage.isLogLong, initialHold == nil else { return }
         batch { replica, _ in
             if replica.peer.state.integrity == .trusted { replica.requestSnapshot() }
         }

@@ -21,7 +21,7 @@ final class NodeLoop {
     let desk: RecoveryDesk
     let digests: DigestLog
     /// Why the node is held when it starts; nil if it is not held.
-    private let initialHold: Hold?
+    let initialHold: Hold?
     /// See `OpenedNode.hasOutdatedMembers`.
     var hasOutdatedMembers: Bool
     var spaceGuard: SpaceGuard
