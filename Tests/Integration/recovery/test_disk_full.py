@@ -406,10 +406,13 @@ def test_a_long_log_stops_writes_while_no_snapshot_fits(make_ensemble):
         eventually_grows(member, "/again")
 
 
-def test_crashes_during_snapshots_do_not_let_the_log_fill_the_disk(make_faulty_ensemble):
+@contextmanager
+def hanging_snapshots(make_faulty_ensemble, size):
+    """A follower with a small disk whose snapshots hang, and its leader. The follower must recover
+    when the block has ended."""
     ensemble = make_faulty_ensemble({}, start=False)
-    node, body = ensemble[1], bytes(1_000_000)
-    disk = disks.SmallDisk(node.data, "256m")
+    node = ensemble[1]
+    disk = disks.SmallDisk(node.data, size)
     try:
         (node.data / "myid").write_text("1\n")
         ensemble.start().wait_ready()
@@ -417,42 +420,37 @@ def test_crashes_during_snapshots_do_not_let_the_log_fill_the_disk(make_faulty_e
             node.http.post("/v1/cluster/leadership", {"to": 3}).expect(200)
         leader = ensemble.wait_ready().leader()
         (node.folder / "snapshot").write_text("1")
+        yield node, leader
+        (node.folder / "snapshot").write_text("0")
+        eventually_grows(node, "/back")
+    finally:
+        ensemble.kill()
+        disk.unmount()
+
+
+def log_bytes(node):
+    return sum(log.stat().st_blocks * 512 for log in node.log_files())
+
+
+def test_crashes_during_snapshots_do_not_let_the_log_fill_the_disk(make_faulty_ensemble):
+    with hanging_snapshots(make_faulty_ensemble, "256m") as (node, leader):
         # A log is long at 64 MiB. From then on, the node must not join before its snapshot is done.
         with pytest.raises(AssertionError, match="is ready"):
             for _ in range(8):
                 node.kill()
                 for _ in range(12):
-                    leader.http.put(znode("/same"), body).expect(200, 201)
+                    leader.http.put(znode("/same"), bytes(1_000_000)).expect(200, 201)
                 node.start().wait_ready(8)
-        assert 64 << 20 < sum(log.stat().st_blocks * 512 for log in node.log_files()) < 96 << 20
-        (node.folder / "snapshot").write_text("0")
-        eventually_grows(node, "/back")
-    finally:
-        ensemble.kill()
-        disk.unmount()
+        assert 64 << 20 < log_bytes(node) < 96 << 20
 
 
 def test_the_log_leaves_room_for_a_slow_snapshot(make_faulty_ensemble):
     """The other two members go on while the snapshot of this follower hangs."""
-    ensemble = make_faulty_ensemble({}, start=False)
-    node, body = ensemble[1], bytes(1_000_000)
-    disk = disks.SmallDisk(node.data, "512m")
-    try:
-        (node.data / "myid").write_text("1\n")
-        ensemble.start().wait_ready()
-        if ensemble.leader() is node:
-            node.http.post("/v1/cluster/leadership", {"to": 3}).expect(200)
-        leader = ensemble.wait_ready().leader()
-        (node.folder / "snapshot").write_text("1")
+    with hanging_snapshots(make_faulty_ensemble, "512m") as (node, leader):
         for _ in range(250):
-            leader.http.put(znode("/same"), body).expect(200, 201)
+            leader.http.put(znode("/same"), bytes(1_000_000)).expect(200, 201)
         # The snapshot is due after at most 32 MiB, and 64 MiB may follow.
-        assert sum(log.stat().st_blocks * 512 for log in node.log_files()) < 150 << 20
-        (node.folder / "snapshot").write_text("0")
-        eventually_grows(node, "/back")
-    finally:
-        ensemble.kill()
-        disk.unmount()
+        assert log_bytes(node) < 150 << 20
 
 
 @pytest.mark.parametrize("log_disk", ["is full of logs", "is full of other files"])
