@@ -132,14 +132,14 @@ package final class ListeningSocket {
     /// Whether a connection has one of the last 128 descriptors that the process may have. The system
     /// always gives out the lowest free number. So if no connection keeps one of these, the process
     /// can always open its files. `HTTPServer` follows the same rule.
-    private func hasDescriptorForFiles(_ channel: any Channel) throws -> Bool {
+    private func usesDescriptorKeptForFiles(_ channel: any Channel) throws -> Bool {
         try channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) {
             $0 >= getdtablesize() - 128
         } ?? false
     }
 
     private func admit(_ channel: any Channel) throws {
-        if try hasDescriptorForFiles(channel) {
+        if try usesDescriptorKeptForFiles(channel) {
             warn("refused a connection from \(channel.remoteName): too many open files")
             return channel.close(promise: nil)
         }

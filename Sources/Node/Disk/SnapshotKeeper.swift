@@ -40,7 +40,8 @@ final class SnapshotKeeper: Sendable {
     var isWriting: Bool { state.withLock { $0.isWriting } }
     /// The zxid of the newest snapshot that this process has written.
     var lastSaved: Zxid? { state.withLock { $0.lastSaved } }
-    /// How many bytes this process had appended to the log when the newest saved snapshot began.
+    /// `NodeStorage.position` when the newest saved snapshot began. Negative if that was before the
+    /// start of this process.
     var savedPosition: Int {
         get { state.withLock { $0.savedPosition } }
         set { state.withLock { $0.savedPosition = newValue } }
