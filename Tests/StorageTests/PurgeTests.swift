@@ -148,6 +148,17 @@ import Testing
         #expect(found.state.loss == nil)
     }
 
+    @Test func `sidecars count for the limit of the size`() throws {
+        let (member, directory) = try PurgeTests.member()
+        let names = try member.names().filter { $0.contains("log.") || $0.hasPrefix("snapshot.") }
+        let sizes = try names.map { try member.disk.content(of: Member.folder + "/" + $0)!.count }
+        var policy = RetentionPolicy()
+        policy.historyBytes = sizes.reduce(0, +)
+        #expect(try directory.purge(policy, now: .zero) == [])
+        policy.historyBytes -= 1
+        #expect(try directory.purge(policy, now: .zero) == ["snapshot.0"])
+    }
+
     @Test func `a log that others are waiting for stays`() throws {
         let (_, directory) = try PurgeTests.member()
         let removed = try directory.purge(

@@ -47,6 +47,7 @@ package struct Purge: Sendable {
         package var kind: Kind
         package var zxid: Zxid
         package var fileName: String
+        /// For a log, this includes its sidecar, which can be a third of all bytes.
         package var sizeBytes: Int
         /// When the file was last written, as time since 1970.
         package var modified: Duration
@@ -165,10 +166,18 @@ extension DataDirectory {
         }
         return try found.map { kind, zxid, name throws(StorageError) in
             let path = folder(of: kind) + "/" + name
+            let sidecarBytes = kind == .log ? try sidecarBytes(ofLog: zxid) : 0
             return Purge.File(
-                kind: kind, zxid: zxid, fileName: name, sizeBytes: try disk.size(of: path),
+                kind: kind, zxid: zxid, fileName: name,
+                sizeBytes: try disk.size(of: path) + sidecarBytes,
                 modified: try disk.modificationTime(of: path))
         }
+    }
+
+    /// 0 for a log without a sidecar, such as a log that ZooKeeper has written.
+    private func sidecarBytes(ofLog zxid: Zxid) throws(StorageError) -> Int {
+        let path = logPath + "/" + FileNames.sidecar(zxid)
+        return try disk.exists(path) ? disk.size(of: path) : 0
     }
 
     /// Empties the newest snapshot that has content, if it is damaged and an older one is intact. A
@@ -231,7 +240,7 @@ extension DataDirectory {
         return try disk.size(of: logPath + "/" + FileNames.log(newest))
     }
 
-    /// The size of the logs that begin at or before this transaction.
+    /// The size of the logs that begin at or before this transaction, with their sidecars.
     ///
     /// - Throws: `.disk`.
     package func logBytes(through zxid: Zxid) throws(StorageError) -> Int {
