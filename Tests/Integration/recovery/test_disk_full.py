@@ -406,6 +406,35 @@ def test_a_long_log_stops_writes_while_no_snapshot_fits(make_ensemble):
         eventually_grows(member, "/again")
 
 
+def test_a_held_node_does_not_replace_a_long_log_by_a_snapshot(make_ensemble, tmp_path):
+    """Its folder belongs to another ensemble, whose owner may want it back as it is."""
+    ensemble = make_ensemble(settings={**SETTINGS, "cluster.id": "blue"})
+    node = ensemble[1]
+    for _ in range(12):
+        node.http.put(znode("/same"), bytes(1_000_000)).expect(200, 201)
+    ensemble.wait_equal()
+    ensemble.stop()
+    shutil.copytree(node.data, tmp_path / "copy")
+    # On this disk, a log is long at 10 MiB.
+    disk = disks.SmallDisk(node.data, "40m")
+    try:
+        shutil.copytree(tmp_path / "copy", node.data, dirs_exist_ok=True)
+        before = node.snapshot_files()
+        node.configure({"cluster.id": "green"})
+        node.start()
+        eventually(lambda: node.http.get("/v1/recovery").json["state"] == "held", "it is held")
+        # The stop waits for a snapshot that has begun.
+        node.stop()
+        assert node.snapshot_files() == before
+
+        node.configure({"cluster.id": "blue"})
+        node.start()
+        eventually(lambda: node.snapshot_files() != before, "the log was long enough")
+    finally:
+        ensemble.kill()
+        disk.unmount()
+
+
 @contextmanager
 def hanging_snapshots(make_faulty_ensemble, size):
     """A follower with a small disk whose snapshots hang, and its leader. The follower must recover
