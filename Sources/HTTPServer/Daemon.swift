@@ -357,7 +357,9 @@ private func hideQuery(in target: UnsafeBufferPointer<UInt8>) {
 /// executable. A library that was linked with `-Bsymbolic` does not call this function, and sends
 /// its page.
 ///
-/// - Returns: `MHD_NO`, so that the library closes the connection.
+/// This function sends our answer and shuts the socket down. It then queues the page, which the
+/// library cannot send any more. It must not return `MHD_NO` instead: the library would free the
+/// connection's memory at once, and the parser of version 0.9.75 would go on using it.
 @_cdecl("MHD_queue_response")
 public func libraryRefuses(
     _ connection: OpaquePointer, _ status: UInt32, _ page: OpaquePointer
@@ -368,7 +370,7 @@ public func libraryRefuses(
             current.refuseAndEnd(HTTPRefusal(ofLibrary: Int(status)))
         }
     }
-    return MHD_Result.NO.rawValue
+    return queueInLibrary(connection, status, page)
 }
 
 private typealias QueueResponse = @convention(c) (OpaquePointer, UInt32, OpaquePointer) -> UInt32

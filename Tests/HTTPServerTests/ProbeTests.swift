@@ -1,3 +1,4 @@
+import Glibc
 import HTTPServer
 import Testing
 
@@ -244,6 +245,26 @@ import Testing
         }
     }
 
+    /// The library's list of parameters or cookies does not fit, so it refuses the request in the
+    /// middle of parsing it. The NUL hides the parameters from `hideQuery`.
+    @Test func `a head that uses up the library's memory ends only its connection`() throws {
+        try #require(fillFreedMemory(with: 0xA5))
+        defer { #expect(fillFreedMemory(with: 0)) }
+        try withServer { server, handler in
+            for count in [500, 1_000, 3_000, 15_000] {
+                let query = "GET /\0?\(String(repeating: "a&", count: count)) HTTP/1.1\r\n"
+                let cookies = "Cookie: \(String(repeating: "a;", count: count))\r\n"
+                for head in [query + "Host: x\r\n", ProbeTests.get + cookies] {
+                    let client = try Client(port: server.port)
+                    try client.send(head + "\r\n")
+                    #expect(try !client.rest().contains("<html>"))
+                }
+            }
+            #expect(handler.handledCount == 0)
+            try eventually { server.statistics.connections == 0 }
+        }
+    }
+
     @Test func `random bytes do no harm`() throws {
         try withServer { server, _ in
             var random = SystemRandomNumberGenerator()
@@ -262,4 +283,13 @@ import Testing
             #expect(try client.response()?.text == "ok")
         }
     }
+}
+
+/// Makes `free` overwrite memory, so that a later use of it ends the process. 0 turns this off.
+private func fillFreedMemory(with byte: Int32) -> Bool {
+    // Swift's Glibc module lacks `mallopt`.
+    typealias SetOption = @convention(c) (Int32, Int32) -> Int32
+    let perturb: Int32 = -6  // M_PERTURB
+    guard let function = dlsym(nil, "mallopt") else { return false }
+    return unsafeBitCast(function, to: SetOption.self)(perturb, byte) == 1
 }
