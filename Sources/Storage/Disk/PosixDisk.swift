@@ -39,7 +39,8 @@ package final class PosixDisk: Disk {
                 if errno != 0 { throw lastError(.list, directory) }
                 return names.sorted()
             }
-            let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
+            // An entry ends after its name. So `&` is needed: a copy would read beyond the entry.
+            let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
                 String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
             }
             if name != ".", name != ".." { names.append(name) }
