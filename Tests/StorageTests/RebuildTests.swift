@@ -1,7 +1,8 @@
 import Jute
 import Simulation
-import Storage
 import Testing
+
+@testable import Storage
 
 /// A person gives up what a member has: everything goes aside, nothing is lost, and the member
 /// counts only after it has got a leader's whole state.
@@ -54,6 +55,16 @@ import Testing
         #expect(kept.cause == .adoptedQuorum)
         #expect(kept.files.contains("log.100000001"))
         #expect(kept.files.contains("aviary.identity"))
+    }
+
+    /// That version could put the files of a detachment back.
+    @Test func `an order of an earlier version keeps the promises`() throws {
+        let (member, _) = try Self.member()
+        try member.disk.write(
+            values: ["from": "1", "number": "2"], as: FileNames.rebuild, in: Member.folder)
+        let next = try Self.restart(member)
+        #expect(try Recovered(next).state.loss == .unknown)
+        #expect(try next.epochs(lastZxid: .zero, afterLoss: true).accepted == 7)
     }
 
     @Test func `what is known to be committed outlives starts that write nothing`() throws {

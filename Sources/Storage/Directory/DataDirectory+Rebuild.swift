@@ -45,6 +45,8 @@ extension Disk {
             let number = text["number"].flatMap({ Int($0) })
         else { throw .damagedFile(path: path, problem: "it is damaged") }
         let isNew = from == "nothing"
+        // Earlier versions had further orders. They count as "quorum".
+        let keepsPromises = !isNew && from != "quorum-without-promises"
         if isNew {
             try write([], as: FileNames.empty, in: snapshotPath)
         } else {
@@ -57,7 +59,7 @@ extension Disk {
             let cause: DetachmentCause = isNew ? .unused : .adoptedQuorum
             let replaced = try names(in: folder).filter { name in
                 FileNames.isState(name) || name == FileNames.identity
-                    || (from != "quorum" && isPromise(name))
+                    || (!keepsPromises && isPromise(name))
             }
             try setAside(replaced, of: folder, because: cause, into: number)
         }
