@@ -387,6 +387,13 @@ extension NodeLoop: ReplicaEnvironment {
         _ zxid: Zxid, digest: UInt64?, _ ends: EpochEnds, losesTransactions: Bool
     ) {
         if hasLeft { return }
+        if losesTransactions {
+            logger.warning(
+                """
+                this node discards committed writes that the leader lacks; its old files will be in \
+                aviary-detached (docs/disks.md)
+                """)
+        }
         let bytes = replica?.receivedBytes ?? 0
         storage.installReceived(
             bytes: bytes, digest: digest.map { SnapshotDigest(zxid: zxid, digest: $0) }, ends,

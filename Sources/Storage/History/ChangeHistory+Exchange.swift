@@ -153,7 +153,7 @@ extension ChangeHistory {
             guard isOpen(hole), let isSame = try files.confirmOlder(with: bytes) else { return nil }
             if isSame { return true }
             logger.warning(
-                "removed history before \(hole.through): its transactions were never committed")
+                "removed history before \(hole.through): the others have other transactions")
             state.withLock { $0.revocations += 1 }
             return false
         }

@@ -88,7 +88,7 @@ def test_a_stop_and_a_kill_keep_the_history(make_ensemble):
 
 @pytest.mark.parametrize("more", [0, 30])
 def test_writes_that_a_quorum_has_lost_are_in_no_history(make_ensemble, more):
-    """Two members get older folders back: what only the third still has was never committed."""
+    """Two members get older folders back: what only the third still has is discarded."""
     ensemble = make_ensemble()
     one, two, alone = ensemble
     write(one, [f"before {number}" for number in range(20)])
@@ -116,6 +116,7 @@ def test_writes_that_a_quorum_has_lost_are_in_no_history(make_ensemble, more):
     ensemble.wait_equal()
     expected = values(one)
     assert not any(value.startswith("lost") for value in expected)
+    assert "discards committed writes" in alone.process.output()
     eventually(lambda: values(alone) == expected, "all tell the same")
     alone.stop()
     alone.start()
