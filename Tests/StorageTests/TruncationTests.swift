@@ -119,6 +119,20 @@ import Testing
                 == ["snapshot.100000005", "snapshot.100000008"])
     }
 
+    /// The replica's thread waits for a cut, and a snapshot can have gigabytes.
+    @Test func `a cut reads only the ends of the snapshots`() throws {
+        let (member, directory, state) = try TruncationTests.member()
+        try directory.snapshots.write(
+            zxid(1, 4), body: FakeBody.nodes(100, data: 10_000),
+            digest: SnapshotDigest(zxid: zxid(1, 4), digest: 1))
+        var log = directory.openLog(after: state)
+        let before = member.disk.bytesRead
+        #expect(
+            try directory.truncate(to: zxid(1, 6), &log)
+                == .truncated(last: zxid(1, 6), reload: false))
+        #expect((1..<500_000).contains(member.disk.bytesRead - before))
+    }
+
     @Test func `without a snapshot below the cut only the leader's can help`() throws {
         let (member, directory, state) = try TruncationTests.member()
         try directory.snapshots.write(exact: zxid(1, 8))

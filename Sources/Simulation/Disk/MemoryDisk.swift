@@ -55,6 +55,9 @@ package final class MemoryDisk: Disk {
     /// The number of writes, syncs and changes of names so far.
     package var changes: Int { state.withLock { $0.changes } }
 
+    /// The number of bytes that were read from files so far.
+    package var bytesRead: Int { state.withLock { $0.bytesRead } }
+
     /// The modification time of files that are written from now on.
     package var time: Duration {
         get { state.withLock { $0.time } }
@@ -187,7 +190,9 @@ private final class MemoryFile: DiskFile {
         into buffer: UnsafeMutableRawBufferPointer, at offset: Int
     ) throws(StorageError) -> Int {
         let bytes = try with(.read) { volume throws(StorageError) in
-            volume.files[inode].read(buffer.count, at: offset)
+            let bytes = volume.files[inode].read(buffer.count, at: offset)
+            volume.bytesRead += bytes.count
+            return bytes
         }
         buffer.copyBytes(from: bytes)
         return bytes.count

@@ -17,6 +17,7 @@ struct MemoryVolume: Sendable {
     /// The number of restarts. Files that were opened before the last restart are invalid.
     private(set) var start = 0
     private(set) var changes = 0
+    var bytesRead = 0
     var changesUntilPowerLoss: Int?
     var freeBytes: Int?
     var syncsUntilFailure: Int?

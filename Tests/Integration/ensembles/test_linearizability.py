@@ -15,7 +15,7 @@ from harness.client import znode
 from harness.linearizability import History, Undecided, unexplained
 from harness.rivals import REQUEST_TIMEOUT, Holder, Journal, Registrar, Writer
 
-SECONDS = float(os.environ.get("AVIARY_RIVALS_SECONDS", 100))
+SECONDS = float(os.environ.get("AVIARY_RIVALS_SECONDS", 120))
 
 # The clients begin anew, and all is compared, after so many.
 ROUND = 20

@@ -90,6 +90,35 @@ def test_a_member_without_its_snapshot_and_its_sidecar_gets_the_state(make_ensem
     check(ensemble, "/first")
 
 
+def test_a_member_that_is_behind_is_not_held_for_missing_sidecars(make_ensemble):
+    """It has more writes than may be lost. The others have overwritten and purged all of them."""
+    ensemble = make_ensemble(settings={"history.retention.bytes": "1KiB"}, start=False)
+    member, *others = ensemble
+    for other in others:
+        other.configure({"snapCount": 100})
+    ensemble.start().wait_ready()
+    for _ in range(1_100):
+        member.http.put(znode("/same"), "earlier").expect(200, 201)
+    member.kill()
+    for file in member.data.glob("version-2/aviary.log.*"):
+        file.unlink()
+    old_logs = [log for other in others for log in other.log_files()]
+
+    def are_old_logs_purged():
+        is_written = others[0].http.put(znode("/same"), "/same").status == 200
+        return is_written and not any(log.exists() for log in old_logs)
+
+    eventually(are_old_logs_purged, "the others have purged their logs", 60, pause=0)
+    # After a start, they no longer have these writes in memory either.
+    for other in others:
+        other.stop()
+    ensemble.start(2, 3).wait_ready()
+    member.start()
+    check(ensemble, "/same")
+    assert member.synchronizations()[-1] == "SNAP"
+    assert "discards committed writes" not in member.process.output()
+
+
 def test_whole_folders_that_are_swapped_are_what_they_say(make_ensemble):
     ensemble = make_ensemble()
     write(ensemble, "/ours")
