@@ -98,6 +98,7 @@ extension Peer {
             state.updateMembers { $0.truncate(after: last) }
             isCut = true
         case .truncated(_, reload: true):
+            // The log is cut, but memory cannot follow. No effect after this one is performed.
             state.perform(
                 .restart(reason: "the snapshot that the state comes from was cut off with the log"))
         case .needsSnapshot:

@@ -24,7 +24,7 @@ package struct SpaceGuard {
     /// Other members that report too little room.
     private var full: Set<PeerID> = []
     /// Whether this node has left the quorum because its disk is full.
-    var hasLeft = false {
+    var waitsForSpace = false {
         didSet {
             note(pathBytes: 0)
             note(overdueSnapshotBytes: 0)
@@ -48,7 +48,7 @@ package struct SpaceGuard {
     }
 
     /// Whether this node itself has too little room.
-    package var isFullHere: Bool { room?.isLow == true || hasLeft || isMemoryLow }
+    package var isFullHere: Bool { room?.isLow == true || waitsForSpace || isMemoryLow }
 
     /// Stores how much memory the tree needs. Fragmented memory counts too, as far as it exceeds a
     /// quarter of the memory, because a small ACL can keep a whole slab of the allocator in use.
@@ -64,13 +64,15 @@ package struct SpaceGuard {
 
     /// See `DiskRoom.reserve`. A node that has left does not wait for this room, because it can
     /// delete nothing until it is back.
-    func note(pathBytes: Int) { room?.reserve(forDeleting: hasLeft ? 0 : pathBytes) }
+    func note(pathBytes: Int) { room?.reserve(forDeleting: waitsForSpace ? 0 : pathBytes) }
 
     /// Makes the disk count as full before a long log takes the room for the next snapshot. A node
     /// that has left does not wait for this room, because it can make more room when it is back.
     ///
     /// - Parameter bytes: The size of a snapshot; 0 unless `NodeStorage.isLogLong` is true.
-    func note(overdueSnapshotBytes bytes: Int) { room?.keepFree(forSnapshot: hasLeft ? 0 : bytes) }
+    func note(overdueSnapshotBytes bytes: Int) {
+        room?.keepFree(forSnapshot: waitsForSpace ? 0 : bytes)
+    }
 
     /// Stores which other members report too little room.
     package mutating func note(full: Set<PeerID>) { self.full = full.subtracting([id]) }

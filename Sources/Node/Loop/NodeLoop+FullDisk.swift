@@ -30,7 +30,7 @@ extension NodeLoop {
             storage.directory.lacksIdentity && replica.peer.state.integrity != .trusted
         if hasDiskFailed || isMismatched { return }
         let snapshots = storage.snapshots
-        if spaceGuard.hasLeft {
+        if spaceGuard.waitsForSpace {
             let bytes = replica.bytesSinceSnapshot
             snapshots.queue.async { snapshots.prepareComeback(logAfterSnapshot: bytes) }
         } else if !hasLeft {

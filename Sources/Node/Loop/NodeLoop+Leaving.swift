@@ -37,7 +37,7 @@ extension NodeLoop {
         hasLeft = true
         if isLackOfSpace {
             guard wasHere else { return }
-            spaceGuard.hasLeft = true
+            spaceGuard.waitsForSpace = true
             logger.critical("\(reason): \(error): this node takes no part until there is room")
             roomWatch?.left(needing: bytes)
         } else {

@@ -72,7 +72,8 @@ final class NodeLoop {
     var heardFromLeader: Milliseconds?
     /// See `NodeStatus.silentLeaders`.
     var silentLeaders: [PeerID: ContinuousClock.Instant] = [:]
-    /// Whether the node has left the ensemble, see `storageFailed`.
+    /// Whether the node has left the ensemble, because its disk is full or has failed, or because it
+    /// restarts from its disk. `SpaceGuard.waitsForSpace` is true only for a full disk.
     var hasLeft = false
     /// Whether the node has left because its disk has failed. The process is then about to end.
     var hasDiskFailed = false
@@ -292,7 +293,7 @@ final class NodeLoop {
         guard let replica, !isStopping else { return complete(.unavailable(.stopping)) }
         // Perhaps the deadline has passed while the write was in a queue.
         if now >= deadline { return complete(.unavailable(.busy)) }
-        if spaceGuard.hasLeft || (refusesGrowth && write.grows(for: caller)) {
+        if spaceGuard.waitsForSpace || (refusesGrowth && write.grows(for: caller)) {
             return complete(.refused(.init(.noSpace)))
         }
         if hasLeft { return complete(.unavailable(.stopping)) }
@@ -388,7 +389,7 @@ final class NodeLoop {
                 logged: peer.state.history.lastLogged, durable: peer.state.history.durable,
                 acceptedEpoch: peer.state.acceptedEpoch, currentEpoch: peer.state.currentEpoch,
                 hasServed: hasServed,
-                isOutOfSpace: spaceGuard.isFullHere, waitsForSpace: spaceGuard.hasLeft,
+                isOutOfSpace: spaceGuard.isFullHere, waitsForSpace: spaceGuard.waitsForSpace,
                 hasDiskFailed: hasDiskFailed,
                 learners: hasLeft ? [] : peer.learners,
                 connected: hasLeft ? [] : election?.connectedPeers ?? [],

@@ -48,7 +48,7 @@ extension DataDirectory {
     package func removeCopies(hasLeadersState: Bool = false) throws(StorageError) {
         // If a folder was missing, the loss is stored only together with the new identity.
         guard !lacksIdentity, try storedLoss() == nil || hasLeadersState else { return }
-        try removeCopies { $0 == .truncation }
+        try removeCopies(keepsNewest: { $0 == .truncation })
     }
 
     /// Like `removeCopies`, but also during a repair that cannot continue without more room.
@@ -58,9 +58,9 @@ extension DataDirectory {
     ///   too: they are as large as this state, and the leader has their content.
     /// - Throws: `.disk`.
     package func removeEarlierCopies(forLeadersState: Bool) throws(StorageError) {
-        try removeCopies { cause in
+        try removeCopies(keepsNewest: { cause in
             cause != .receivedState && !(forLeadersState && cause == .damagedSnapshot)
-        }
+        })
     }
 
     private func removeCopies(keepsNewest: (DetachmentCause) -> Bool) throws(StorageError) {

@@ -2,7 +2,7 @@ import Synchronization
 
 // The folder of the snapshots and the folder of the logs have the same identity, which shows that
 // they belong together. If one folder has no identity, perhaps its disk is not mounted. In this
-// case, a starting node does not change the files, so nothing is lost if the disk is mounted later.
+// case, a starting node repairs no files, so nothing is lost if the disk is mounted later.
 // If a leader's state replaces the data while the disk is missing, both folders get a new identity.
 // The missing disk still has the old identity. So if it is mounted later, the next start notices
 // the difference.

@@ -27,8 +27,9 @@ extension DataDirectory {
     ///
     /// Removes incomplete records from the end of the log, and moves damaged files to
     /// `aviary-detached`. If data were lost, the method records this in `aviary.loss` before it
-    /// repairs anything. It changes nothing if the directory is open for reading only, or if
-    /// `openingLoss` is set. If a log is open for writing, call `roll` on it first.
+    /// repairs anything. It changes nothing if the directory is open for reading only. If
+    /// `openingLoss` is set, it only replaces lost sidecars with empty ones. If a log is open for
+    /// writing, call `roll` on it first.
     ///
     /// - Parameters:
     ///   - beginSnapshot: Called before each attempt to read a snapshot. It must discard what an

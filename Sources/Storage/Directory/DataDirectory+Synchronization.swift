@@ -6,7 +6,7 @@ extension DataDirectory {
     /// - Parameters:
     ///   - zxid: The last transaction to keep.
     ///   - log: The log. All records queued for it must have been written.
-    /// - Returns: Whether the log was truncated.
+    /// - Returns: Whether the log was cut, and if so, whether the state must be read again.
     /// - Throws: `.disk`, `.damagedLog`, `.dead`.
     /// - Source: docs/internals/files.md, "Cutting a log back".
     package func truncate(
@@ -88,7 +88,7 @@ extension Disk {
             try expectNoLog(in: logPath)
             let logs = try names(in: logPath).filter(FileNames.isLogOrSidecar)
             try setAside(logs, of: logPath, because: cause, into: number)
-            try removeCopies(in: [snapshotPath, logPath]) { _ in true }
+            try removeCopies(in: [snapshotPath, logPath], keepsNewest: { _ in true })
         }
         try remove(path)
         try syncDirectory(snapshotPath)

@@ -290,8 +290,7 @@ package final class DataDirectory: Sendable {
     /// Reads the epochs of this member.
     ///
     /// - Parameters:
-    ///   - lastZxid: The last transaction in the log or the snapshot; `.untrusted` if the tree is
-    ///     empty and the member must not vote.
+    ///   - lastZxid: The last transaction in the log or the snapshot.
     ///   - afterLoss: Whether to continue if Aviary has used the directory before, but the epochs
     ///     are lost or contradictory. True is allowed only for a member that does not count for a
     ///     quorum until it is synchronized.

@@ -24,8 +24,7 @@ package struct EpochStore: Sendable {
     /// - Parameters:
     ///   - disk: The disk of the directory.
     ///   - directory: The `version-2` folder of the snapshots.
-    ///   - lastZxid: The last transaction in the log or the snapshot; `.untrusted` if the member
-    ///     must not vote.
+    ///   - lastZxid: The last transaction in the log or the snapshot.
     ///   - mayBeMissing: Whether the folder may have no epochs, because it is new, or because a
     ///     version of ZooKeeper before 3.4 has written it.
     ///   - noteLoss: Called before lost epochs are replaced; nil if they must not be replaced.

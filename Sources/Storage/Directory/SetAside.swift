@@ -30,8 +30,8 @@ package enum DetachmentCause: String, CaseIterable, Codable, Sendable {
 /// Moves files into a numbered folder under `aviary-detached`, such as `0001`. The file
 /// `0001.about` beside this folder tells the reason.
 ///
-/// If automatic repairs have set files aside several times for the same cause, only the newest of
-/// these files are kept. Some files are kept until an administrator deletes them: files that were
+/// The files of earlier automatic repairs are deleted when a leader's state is installed, and when
+/// the disk is nearly full. Some files are kept until an administrator deletes them: files that were
 /// replaced because an administrator ordered it, and files with transactions that the quorum lacks.
 struct SetAside {
     private let disk: any Disk

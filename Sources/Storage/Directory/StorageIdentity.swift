@@ -5,7 +5,8 @@ package struct StorageIdentity: Equatable, Sendable {
     /// A random number for the history in this directory. Each member has its own number.
     package var history: UInt64
     package var node: PeerID
-    /// A random number, chosen when the data directory is first used.
+    /// A random number, chosen anew for each identity. So the identity after a loss differs from
+    /// the one on a disk that was missing.
     package var disk: UInt64
 
     package init(history: UInt64, node: PeerID, disk: UInt64) {
