@@ -53,7 +53,7 @@ extension Replica {
         preparer.reset()
         lastSwept = .zero
         canPropose = true
-        tracker = SessionTracker(tickMs: Int64(options.tickMs))
+        tracker = SessionTracker(tickMs: Int64(options.tickMs), leadingSince: now)
         closings = ClosingQueue(ephemeralsAtOnce: options.ephemeralsAtOnce)
         let (sessions, orphans) = served.read { ($0.sessions, $0.orphanedOwners) }
         let start = max(now, peer.state.lastLearnerLeavesAt)

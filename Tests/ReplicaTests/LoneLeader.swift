@@ -26,8 +26,9 @@ final class LoneLeader: ReplicaEnvironment {
     private(set) lazy var replica = Replica(
         peer: Peer(
             id: 1, ensemble: Ensemble(quorum: .majority(voters: [1])), timing: Timing(),
-            history: History(floor: .zero, proposals: log, lastCommitted: .zero), acceptedEpoch: 0,
-            currentEpoch: 0, now: 0),
+            history: History(floor: .zero, proposals: log, lastCommitted: .zero),
+            acceptedEpoch: log.last?.zxid.epoch ?? 0, currentEpoch: log.last?.zxid.epoch ?? 0,
+            now: 0),
         served: ServedTree(DataTree()), options: .init(), environment: self,
         random: SystemRandomNumberGenerator(), clock: 1)
 
@@ -67,6 +68,9 @@ final class LoneLeader: ReplicaEnvironment {
             replica.tick(now: now)
         }
     }
+
+    /// Lets time pass while the process does not run.
+    func pause(_ duration: Milliseconds) { now += duration }
 
     /// Commits all that is on its way, and what comes of it.
     func sync() {

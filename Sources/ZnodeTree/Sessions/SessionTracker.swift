@@ -26,13 +26,16 @@ package struct SessionTracker: Sendable {
     private var buckets: [Int64: Set<SessionID>] = [:]
     /// No session expires before this time.
     private var earliest = Int64.max
-    /// The time of the last call of `expired`.
+    /// The time of the last call of `expired`, or else when the server began to lead.
     private var lookedAt: Int64?
 
-    /// - Precondition: `tickMs` is more than 0.
-    package init(tickMs: Int64) {
+    /// - Parameters:
+    ///   - tickMs: The length of a tick; more than 0.
+    ///   - leadingSince: When the server began to lead. A pause after this time is noticed.
+    package init(tickMs: Int64, leadingSince: Int64? = nil) {
         precondition(tickMs > 0)
         self.tickMs = tickMs
+        lookedAt = leadingSince
     }
 
     package func contains(_ session: SessionID) -> Bool { tracked[session] != nil }
