@@ -298,7 +298,8 @@ package final class Gateway: HTTPHandler {
         metrics.count(nil, head.method, status: response.status, duration: nil)
         requestLog.add(head, requestID, refusedWith: problem.code)
         account(for: &response, problem.code, head, credentials)
-        return gate.allow(head.headers, response)
+        gate.allow(head.headers, to: &response)
+        return response
     }
 
     /// Sends the queued answers.
@@ -332,15 +333,12 @@ package final class Gateway: HTTPHandler {
 
     /// Counts an answer in the metrics and in the audit log, compresses it, and adds the header
     /// fields that depend only on the request.
-    private func finish(_ response: HTTPResponse, _ call: Call, problem: ProblemCode? = nil)
-        -> HTTPResponse
-    {
+    private func finish(_ response: inout HTTPResponse, _ call: Call, problem: ProblemCode? = nil) {
         // If a request can wait for a change, do not measure its duration. This duration does not
         // depend on the speed of the server.
         let duration = call.wait == nil ? ContinuousClock.now - call.request.head.receivedAt : nil
         metrics.count(call.match.place, call.method, status: response.status, duration: duration)
         requestLog.add(call, status: response.status, problem, duration: duration)
-        var response = response
         if let wait = call.wait {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
         }
@@ -356,7 +354,7 @@ package final class Gateway: HTTPHandler {
         }
         account(
             for: &response, problem, call.request.head, call.credentials, as: auditKind(of: call))
-        return gate.allow(call.headers, response)
+        gate.allow(call.headers, to: &response)
     }
 
     /// Makes the answer to a request and sends it. If an operation calls this method, the operation
@@ -375,8 +373,9 @@ package final class Gateway: HTTPHandler {
         _ call: Call, _ make: () throws(Problem) -> HTTPResponse?
     ) -> HTTPResponse? {
         do throws(Problem) {
-            guard let response = try make() else { return nil }
-            return finish(response, call)
+            guard var response = try make() else { return nil }
+            finish(&response, call)
+            return response
         } catch {
             if delayRefusal(error, call) { return nil }
             call.request.receiver?.abandon()
@@ -385,8 +384,9 @@ package final class Gateway: HTTPHandler {
             if case .key = call.match.target, problem.outcome == .notApplied {
                 problem.outcome = .unknown
             }
-            let response = response(to: problem, call.requestID, isHeld: call.wait != nil)
-            return finish(response, call, problem: error.code)
+            var response = response(to: problem, call.requestID, isHeld: call.wait != nil)
+            finish(&response, call, problem: error.code)
+            return response
         }
     }
 
@@ -479,7 +479,7 @@ package final class Gateway: HTTPHandler {
 
     /// `GET /v1/problems/{code}`: the explanation of a problem code.
     func explainProblem(_ call: Call) throws(Problem) -> HTTPResponse {
-        guard case .name(let name) = call.match.target, let code = ProblemCode(named: name)
+        guard case .name(let name) = call.match.target, let code = ProblemCode.named(name)
         else { throw Problem(.noRoute) }
         return text(call, zxid: servedZxid, code.page)
     }

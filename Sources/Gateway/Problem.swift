@@ -87,7 +87,7 @@ package struct Problem: Error, Sendable {
 extension Problem {
     /// The problem for a request that the HTTP server refused before the gateway got it.
     package init(_ refusal: HTTPRefusal) {
-        self.init(ProblemCode(named: refusal.code) ?? .internalError, refusal.detail)
+        self.init(ProblemCode.named(refusal.code) ?? .internalError, refusal.detail)
     }
 
     static func transactionTooLarge(
@@ -101,25 +101,25 @@ extension Problem {
 
 extension ProblemCode {
     /// The code for an error code of ZooKeeper. Nil if no operation of Aviary causes this error.
-    package init?(_ error: ErrorCode) {
+    package static func matching(_ error: ErrorCode) -> ProblemCode? {
         switch error {
-        case .noNode: self = .noNode
-        case .nodeExists: self = .nodeExists
-        case .badVersion: self = .preconditionFailed
-        case .notEmpty: self = .notEmpty
-        case .noChildrenForEphemerals: self = .ephemeralParent
-        case .noAuth: self = .forbidden
-        case .invalidACL: self = .badACL
-        case .badArguments, .marshallingError: self = .badRequest
-        case .sessionExpired: self = .sessionExpired
-        case .quotaExceeded: self = .quota
-        case .throttledOp: self = .throttled
-        case .unimplemented: self = .notEnabled
-        case .reconfigDisabled: self = .staticMembers
-        case .reconfigInProgress: self = .changeInProgress
-        case .newConfigNoQuorum: self = .wouldLoseQuorum
-        case .runtimeInconsistency: self = .failedDependency
-        default: return nil
+        case .noNode: .noNode
+        case .nodeExists: .nodeExists
+        case .badVersion: .preconditionFailed
+        case .notEmpty: .notEmpty
+        case .noChildrenForEphemerals: .ephemeralParent
+        case .noAuth: .forbidden
+        case .invalidACL: .badACL
+        case .badArguments, .marshallingError: .badRequest
+        case .sessionExpired: .sessionExpired
+        case .quotaExceeded: .quota
+        case .throttledOp: .throttled
+        case .unimplemented: .notEnabled
+        case .reconfigDisabled: .staticMembers
+        case .reconfigInProgress: .changeInProgress
+        case .newConfigNoQuorum: .wouldLoseQuorum
+        case .runtimeInconsistency: .failedDependency
+        default: nil
         }
     }
 }

@@ -1,7 +1,9 @@
 /// An error code. Clients get it in the members `code` and `type` of an error answer.
 ///
+/// There is one object for each code, so a code is quick to copy and to compare.
+///
 /// - Source: `openapi/aviary.yaml`, schema `ProblemCode`.
-package struct ProblemCode: Equatable, Sendable {
+package final class ProblemCode: Equatable, Sendable {
     package let name: String
     package let status: Int
     package let title: String
@@ -20,6 +22,8 @@ package struct ProblemCode: Equatable, Sendable {
         self.explanation = explanation
         self.isRetryable = isRetryable
     }
+
+    package static func == (one: ProblemCode, other: ProblemCode) -> Bool { one === other }
 
     package static let badRequest = ProblemCode(
         "bad-request", 400, "Bad request",
@@ -287,9 +291,8 @@ extension ProblemCode: CaseIterable {
         httpVersion, quota, noSpace,
     ]
 
-    package init?(named name: String) {
-        guard let code = ProblemCode.allCases.first(where: { $0.name == name }) else { return nil }
-        self = code
+    package static func named(_ name: String) -> ProblemCode? {
+        allCases.first { $0.name == name }
     }
 
     /// The text at `/v1/problems/<code>`.

@@ -1,13 +1,15 @@
 /// The head of a request. The handler uses it to decide how long the body may be.
-package struct HTTPRequestHead: Sendable {
+///
+/// This is a class, because many steps of a request keep the head, and a struct is slow to copy.
+package final class HTTPRequestHead: Sendable {
     package let method: HTTPMethod
     package let headers: HTTPHeaders
     /// The client's numeric address. An IPv4 address that is mapped to IPv6 is given as IPv4.
     package let peerAddress: String
     /// The client's certificate, which a trusted authority has signed; nil if there is none.
-    package var certificate: ClientCertificate?
+    package let certificate: ClientCertificate?
     /// Whether the version is HTTP/1.0, and not HTTP/1.1.
-    package var isVersion10 = false
+    package let isVersion10: Bool
     /// The length of the body: 0 if there is none, nil if it is chunked.
     package let contentLength: Int?
     /// When the head was complete.
@@ -23,9 +25,11 @@ package struct HTTPRequestHead: Sendable {
     ///   - headers: The header fields.
     ///   - peerAddress: The client's numeric address.
     ///   - contentLength: The length of the body; nil for a chunked one.
+    ///   - certificate: The client's certificate.
+    ///   - isVersion10: Whether the version is HTTP/1.0.
     package init(
         method: HTTPMethod, targetLength: Int, headers: HTTPHeaders, peerAddress: String,
-        contentLength: Int?
+        contentLength: Int?, certificate: ClientCertificate? = nil, isVersion10: Bool = false
     ) {
         self.method = method
         self.targetLength = targetLength
@@ -34,6 +38,8 @@ package struct HTTPRequestHead: Sendable {
         self.headers = headers
         self.peerAddress = peerAddress
         self.contentLength = contentLength
+        self.certificate = certificate
+        self.isVersion10 = isVersion10
         receivedAt = .now
     }
 
@@ -87,6 +93,6 @@ package struct HTTPRequest: Sendable {
         self.receiver = receiver
     }
 
-    package var method: HTTPMethod { head.method }
-    package var headers: HTTPHeaders { head.headers }
+    @inlinable package var method: HTTPMethod { head.method }
+    @inlinable package var headers: HTTPHeaders { head.headers }
 }

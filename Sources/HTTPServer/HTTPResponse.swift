@@ -52,13 +52,15 @@ package struct HTTPResponseHeaders: Sendable {
     ///
     /// - Precondition: The value has no control characters except tabs. So encode data from clients
     ///   first.
+    @_disfavoredOverload
     package mutating func add(_ name: StaticString, _ value: String) {
         var value = value
         value.withUTF8 { add(name, bytes: $0) }
     }
 
+    /// Adds a field with a value from the source code, which needs no check.
     package mutating func add(_ name: StaticString, _ value: StaticString) {
-        value.withUTF8Buffer { add(name, bytes: $0) }
+        value.withUTF8Buffer { append(name, $0) }
     }
 
     package mutating func add(_ name: StaticString, bytes value: [UInt8]) {
@@ -70,10 +72,14 @@ package struct HTTPResponseHeaders: Sendable {
     }
 
     package mutating func add(_ name: StaticString, bytes value: UnsafeBufferPointer<UInt8>) {
-        if value.isEmpty { return }
         precondition(
             value.allSatisfy { $0 >= 0x20 && $0 != 0x7F || $0 == UInt8(ascii: "\t") },
             "control character in header \(name)")
+        append(name, value)
+    }
+
+    private mutating func append(_ name: StaticString, _ value: UnsafeBufferPointer<UInt8>) {
+        if value.isEmpty { return }
         // One append takes much less time than four.
         block.append(addingCapacity: name.utf8CodeUnitCount + value.count + 2) { span in
             span.withUnsafeMutableBufferPointer { room, written in

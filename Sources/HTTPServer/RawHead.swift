@@ -19,7 +19,9 @@ struct RawHead {
     /// The size of the head, from the first byte of the method to the end of the empty line.
     var sizeBytes: Int
 
-    var isVersion11: Bool { version.elementsEqual("HTTP/1.1".utf8) }
+    var isVersion11: Bool {
+        ("HTTP/1.1" as StaticString).withUTF8Buffer { version.elementsEqual($0) }
+    }
 
     var asksToClose: Bool {
         fields.contains { field in
@@ -67,14 +69,16 @@ struct RawHead {
     }
 
     /// Copies the head from libmicrohttpd's memory into one block.
-    func copied(peerAddress: String, contentLength: Int?) -> HTTPRequestHead {
+    func copied(
+        peerAddress: String, contentLength: Int?, certificate: ClientCertificate?
+    ) -> HTTPRequestHead {
         var headers = HTTPHeaders(
             behind: target, reservingBytes: target.count + fieldSizeBytes, fields: fields.count)
         for field in fields { headers.add(field.name, trimmed(field.value[...])) }
         return HTTPRequestHead(
             method: HTTPMethod(rawValue: String(decoding: method, as: UTF8.self)) ?? .other,
             targetLength: target.count, headers: headers, peerAddress: peerAddress,
-            contentLength: contentLength)
+            contentLength: contentLength, certificate: certificate, isVersion10: !isVersion11)
     }
 }
 

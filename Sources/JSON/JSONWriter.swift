@@ -77,9 +77,7 @@ package struct JSONWriter: Sendable {
         separate()
         bytes.append(UInt8(ascii: "\""))
         var written = 0
-        // Most strings have nothing to escape. This form of a search tests many bytes at once.
-        var index =
-            utf8.reduce(0 as UInt8) { $0 | (mustBeEscaped($1) ? 1 : 0) } == 0 ? utf8.count : 0
+        var index = plainBlockBytes(atStartOf: utf8)
         while index < utf8.count {
             guard mustBeEscaped(utf8[index]) else {
                 index += 1
@@ -276,6 +274,7 @@ extension Array: JSONWritable where Element: JSONWritable {
 
 extension [UInt8] {
     package mutating func append(decimal value: Int64) {
+        if 0...9 ~= value { return append(UInt8(ascii: "0") + UInt8(value)) }
         // A sign and 19 digits at most.
         withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 20) { digits in
             var start = 20
@@ -293,6 +292,28 @@ extension [UInt8] {
             append(bytes: UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: digits[start...])))
         }
     }
+}
+
+/// Most strings have nothing to escape, so their bytes are tested eight at a time.
+///
+/// - Returns: The size of all whole blocks before the first one that needs an escape.
+private func plainBlockBytes(atStartOf utf8: UnsafeBufferPointer<UInt8>) -> Int {
+    func eightTimes(_ byte: UInt8) -> UInt64 { 0x0101_0101_0101_0101 &* UInt64(byte) }
+    // The subtraction sets the highest bit of a smaller byte. Bytes that had this bit do not count.
+    func hasByte(_ block: UInt64, below limit: UInt8) -> Bool {
+        (block &- eightTimes(limit)) & ~block & eightTimes(0x80) != 0
+    }
+    func has(_ block: UInt64, _ character: Unicode.Scalar) -> Bool {
+        hasByte(block ^ eightTimes(UInt8(ascii: character)), below: 1)
+    }
+    let raw = UnsafeRawBufferPointer(utf8)
+    var index = 0
+    while index + 8 <= raw.count {
+        let block = raw.loadUnaligned(fromByteOffset: index, as: UInt64.self)
+        if hasByte(block, below: 0x20) || has(block, "\"") || has(block, "\\") { break }
+        index += 8
+    }
+    return index
 }
 
 private func mustBeEscaped(_ byte: UInt8) -> Bool {

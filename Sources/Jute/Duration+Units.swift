@@ -1,15 +1,9 @@
 extension Duration {
-    package var milliseconds: Int64 {
-        let (seconds, attoseconds) = components
-        return seconds * 1_000 + attoseconds / 1_000_000_000_000_000
-    }
+    package var milliseconds: Int64 { Int64(attoseconds / 1_000_000_000_000_000) }
 
     /// - Precondition: The duration is shorter than 292 years.
     @inlinable
-    package var nanoseconds: Int64 {
-        let (seconds, attoseconds) = components
-        return seconds * 1_000_000_000 + attoseconds / 1_000_000_000
-    }
+    package var nanoseconds: Int64 { Int64(attoseconds / 1_000_000_000) }
 
     /// Reads `30s`, `500ms`, `5m`, `2h` or `7d`. A number without a unit means seconds.
     package init?(parsing text: some StringProtocol) {

@@ -10,7 +10,7 @@ extension HTTPHeaders {
 }
 
 extension HTTPRequestHead {
-    package init(
+    package convenience init(
         method: HTTPMethod, target: String, headers: [(name: String, value: String)] = [],
         peerAddress: String = "127.0.0.1", contentLength: Int? = 0
     ) {

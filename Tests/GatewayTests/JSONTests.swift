@@ -40,6 +40,19 @@ import Testing
         #expect(written { $0.string("") } == "\"\"")
     }
 
+    @Test func `a character is written in the same way at every place of a block`() {
+        for character in (0...0x100).compactMap(Unicode.Scalar.init).map(String.init) {
+            let alone = written { $0.string(character) }.dropFirst().dropLast()
+            for place in 0..<17 {
+                let before = String(repeating: "!", count: place)
+                let after = String(repeating: "#", count: 16 - place)
+                #expect(
+                    written { $0.string(before + character + after) }
+                        == "\"\(before)\(alone)\(after)\"")
+            }
+        }
+    }
+
     @Test func `long strings are escaped like short ones`() {
         let parts: [(plain: String, escaped: String)] = [
             ("\u{1}", "\\u0001"), ("\u{1F}", "\\u001f"), ("\n", "\\n"), ("\"", "\\\""), ("a", "a"),

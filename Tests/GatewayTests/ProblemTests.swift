@@ -36,12 +36,12 @@ import Testing
         #expect((400...599).contains(code.status))
         #expect((response.headers["Retry-After"] != nil) == [429, 503].contains(code.status))
         #expect((response.headers["WWW-Authenticate"] != nil) == (code.status == 401))
-        #expect(ProblemCode(named: code.name) == code)
+        #expect(ProblemCode.named(code.name) == code)
         #expect(code.page.contains(code.explanation))
     }
 
     @Test func `an unknown code has no page`() {
-        #expect(ProblemCode(named: "no-such-code") == nil)
+        #expect(ProblemCode.named("no-such-code") == nil)
     }
 
     @Test(arguments: [
@@ -53,7 +53,7 @@ import Testing
         (.unimplemented, .notEnabled), (ErrorCode(rawValue: -999), nil),
     ])
     func `ZooKeeper's errors have their problems`(error: ErrorCode, code: ProblemCode?) {
-        #expect(ProblemCode(error) == code)
+        #expect(ProblemCode.matching(error) == code)
     }
 
     @Test func `only what may have been applied says so`() {

@@ -4,13 +4,12 @@ import Jute
 extension OriginCheck {
     /// Adds the header fields (CORS) that let web pages of members and of the configured origins
     /// read an answer.
-    func allow(_ request: HTTPHeaders, _ response: HTTPResponse) -> HTTPResponse {
+    func allow(_ request: HTTPHeaders, to response: inout HTTPResponse) {
         let origin = request["Origin"]
-        guard origin != nil || !origins.isEmpty else { return response }
-        var response = response
+        guard origin != nil || !origins.isEmpty else { return }
         response.headers.add("Vary", "Origin")
         guard let origin, let text = String(ascii: origin), admits(origin: text.lowercased())
-        else { return response }
+        else { return }
         response.headers.add("Access-Control-Allow-Origin", bytes: origin)
         response.headers.add("Access-Control-Expose-Headers", "*")
         if request.contains("Access-Control-Request-Method") {
@@ -25,6 +24,5 @@ extension OriginCheck {
                 """)
             response.headers.add("Access-Control-Max-Age", "600")
         }
-        return response
     }
 }

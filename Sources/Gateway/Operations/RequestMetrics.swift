@@ -51,12 +51,13 @@ final class RequestMetrics: Sendable {
         let index = row * RequestMetrics.statuses.count + RequestMetrics.places[status - 200]
         let isRead = method == .get || method == .head || place == RequestMetrics.reads
         let isData = RequestMetrics.isData[place] && method != .options
+        let nanoseconds = duration?.nanoseconds
         state.withLock { state in
             state.requests[index] += 1
-            if let duration { state.durations[place].add(duration) }
+            if let nanoseconds { state.durations[place].add(nanoseconds: nanoseconds) }
             guard isData else { return }
             if isRead { state.interval.reads += 1 } else { state.interval.writes += 1 }
-            if let duration { state.interval.durations.add(duration) }
+            if let nanoseconds { state.interval.durations.add(nanoseconds: nanoseconds) }
         }
     }
 
@@ -166,8 +167,9 @@ struct Histogram: Sendable {
         return nil
     }
 
-    mutating func add(_ duration: Duration) {
-        let nanoseconds = duration.nanoseconds
+    mutating func add(_ duration: Duration) { add(nanoseconds: duration.nanoseconds) }
+
+    mutating func add(nanoseconds: Int64) {
         let place = Histogram.bounds.firstIndex { nanoseconds <= $0.nanoseconds }
         counts[place ?? Histogram.bounds.count] += 1
         seconds += Double(nanoseconds) / 1e9

@@ -62,9 +62,10 @@ struct Receipt: Sendable {
 
     /// Writes the members of the body.
     func write(to json: inout JSONWriter) {
-        json.member("path", ifPresent: written?.path)
+        let written = written
+        if let written { json.member("path", written.path) }
         json.member("zxid", zxid)
-        json.member("stat", ifPresent: written?.state)
+        if let written { json.member("stat", written.state) }
         guard kind == .transaction else { return }
         // Each operation has made one change, unless it is a check.
         var remaining = changes[...]

@@ -58,7 +58,7 @@ extension Gateway {
         switch refusal.reason {
         case .code(.quotaExceeded): return quotaExceeded(at: path, zxid: refusal.zxid)
         case .code(let error):
-            guard let code = ProblemCode(error) else {
+            guard let code = ProblemCode.matching(error) else {
                 return Problem(.internalError, "ZooKeeper error \(error.rawValue).", path: path)
             }
             return Problem(code, path: path, zxid: refusal.zxid)

@@ -22,8 +22,9 @@ extension Connection {
     /// Gives libmicrohttpd the answer.
     ///
     /// - Returns: False to close the connection without an answer.
-    func answer(_ response: HTTPResponse) -> Bool {
-        precondition((200...599).contains(response.status), "no final status: \(response.status)")
+    func answer(_ response: consuming HTTPResponse) -> Bool {
+        let status = response.status
+        precondition((200...599).contains(status), "no final status: \(status)")
         stage = .answered
         var response = deliverable(response)
         if response.closesConnection || loop.isDraining { endsConnection = true }
@@ -47,7 +48,7 @@ extension Connection {
     /// - There is no memory for the answer.
     /// - The answer is a stream, and the client has closed its sending side. The server could not
     ///   notice when this client disconnects completely.
-    func deliverable(_ response: HTTPResponse) -> HTTPResponse {
+    func deliverable(_ response: consuming HTTPResponse) -> HTTPResponse {
         let isUnwatchable = hasPeerFinished && !isHead && response.stream != nil
         let mustArrive = response.onUndelivered != nil
         if isUnwatchable || mustArrive && (hasPeerFinished || hasClientClosed) {

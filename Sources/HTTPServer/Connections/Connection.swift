@@ -22,7 +22,7 @@ final class Connection: @unchecked Sendable {
         /// The receiver gets the body. The connection is suspended while the receiver has no room.
         case forwarding(HTTPRequestHead, any HTTPBodyReceiver, limit: Int)
         /// The answer is already known. The rest of the body is read and discarded.
-        case discarding(HTTPResponse)
+        indirect case discarding(HTTPResponse)
         /// The handler is running, or the connection is suspended until there is an answer.
         case handling
         case answered
@@ -291,11 +291,11 @@ extension Connection {
         // the bytes after the body are never read as a request.
         isChunked = length == nil
         if isChunked { endsConnection = true }
-        var head = raw.copied(peerAddress: peerAddress, contentLength: length)
-        head.isVersion10 = !speaksVersion11
-        if let tls, let peer = tls.peer {
-            head.certificate = ClientCertificate(subject: peer.subject, isOfMember: tls.isOfMember)
+        let certificate = tls.flatMap { tls in
+            tls.peer.map { ClientCertificate(subject: $0.subject, isOfMember: tls.isOfMember) }
         }
+        let head = raw.copied(
+            peerAddress: peerAddress, contentLength: length, certificate: certificate)
         isHead = head.method == .head
         isRead = isHead || head.method == .get
         if let surplus {
