@@ -62,6 +62,16 @@ package struct Zxid: Hashable, Sendable, RawRepresentable {
 extension Zxid: Comparable {
     @inlinable
     package static func < (left: Zxid, right: Zxid) -> Bool { left.rawValue < right.rawValue }
+
+    // Other targets would call the standard versions of these operators, and not inline them.
+    @inlinable
+    package static func == (left: Zxid, right: Zxid) -> Bool { left.rawValue == right.rawValue }
+    @inlinable
+    package static func <= (left: Zxid, right: Zxid) -> Bool { left.rawValue <= right.rawValue }
+    @inlinable
+    package static func > (left: Zxid, right: Zxid) -> Bool { left.rawValue > right.rawValue }
+    @inlinable
+    package static func >= (left: Zxid, right: Zxid) -> Bool { left.rawValue >= right.rawValue }
 }
 
 extension Zxid: CustomStringConvertible {

@@ -35,8 +35,11 @@ private struct Room {
         rest = UnsafeMutableRawBufferPointer(rebasing: rest[bytes.count...])
     }
 
-    mutating func write(_ integer: some FixedWidthInteger & BitwiseCopyable) {
-        withUnsafeBytes(of: integer.bigEndian) { write(bytes: $0) }
+    mutating func write<Integer: FixedWidthInteger & BitwiseCopyable>(_ integer: Integer) {
+        let size = MemoryLayout<Integer>.size
+        precondition(size <= rest.count)
+        rest.storeBytes(of: integer.bigEndian, as: Integer.self)
+        rest = UnsafeMutableRawBufferPointer(rebasing: rest[size...])
     }
 
     /// Writes the length of a string in bytes, and then the string as UTF-8.

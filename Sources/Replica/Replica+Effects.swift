@@ -94,7 +94,7 @@ extension Replica {
         counters.committed += 1
         if let matches = result.digestMatches { compared(matches, at: proposal.zxid, now) }
         environment.applied(result)
-        if result.changes.contains(where: { $0.path == SystemPath.lineage }) { learnLineage() }
+        if result.hasChanged(SystemPath.lineage) { learnLineage() }
         preparer.applied(through: proposal.zxid)
         sessionsApplied(record, now)
         answer(result, now)

@@ -112,7 +112,7 @@ extension Replica {
             tracker.touch(request.session, timeoutMs: timeoutMs, now: now)
         }
         if request.code != .closeSession,
-            !mayWrite(peer.peer(of: learner), under: request.session)
+            !mayWrite(ask { $0.peer(of: learner) }, under: request.session)
         {
             operation = .failure(.sessionMoved)
         }

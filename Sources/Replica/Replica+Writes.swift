@@ -169,8 +169,9 @@ extension Replica {
         var identities = write.caller.identities
         if write.caller.key != nil { identities.append(IdempotencyKey.keeper) }
         let isSent: Bool
-        pending[key] = write
-        pending[key]?.sentIn = status.epoch
+        var sent = write
+        sent.sentIn = status.epoch
+        pending[key] = consume sent
         if status.role == .leading {
             isSent = propose(
                 RequestPreparer.Input(
@@ -232,9 +233,9 @@ extension Replica {
     /// Answers the request that caused this transaction, if this node sent the request.
     func answer(_ result: TxnResult, _ now: Milliseconds) {
         let key = RequestKey(session: result.header.session, cxid: result.header.cxid)
-        guard let write = pending.removeValue(forKey: key), let compiled = write.compiled else {
-            return
-        }
+        guard !pending.isEmpty, let write = pending.removeValue(forKey: key),
+            let compiled = write.compiled
+        else { return }
         guard compiled.mayHaveCaused(result) else {
             pending[key] = write
             return

@@ -174,8 +174,12 @@ package final class Replica {
     // MARK: Time
 
     package var nextDeadline: Milliseconds {
-        answered.isEmpty ? min(peer.nextDeadline, reads.nextDeadline, nextHousekeeping) : 0
+        answered.isEmpty ? min(ask { $0.nextDeadline }, reads.nextDeadline, nextHousekeeping) : 0
     }
+
+    /// Asks the protocol a question. Before a plain call such as `peer.nextDeadline`, Swift copies
+    /// all of `peer`, which is too slow for every request.
+    func ask<Answer>(_ question: (inout Peer) -> Answer) -> Answer { question(&peer) }
 
     var nextHousekeeping: Milliseconds = 0
 
@@ -210,10 +214,10 @@ package final class Replica {
         while true {
             let effects = peer.takeEffects()
             let hadEffects = !effects.isEmpty
-            for effect in effects {
-                perform(effect, now)
+            if hadEffects {
+                perform(effects.span, now)
+                peer.recycle(consume effects)
             }
-            if hadEffects { peer.recycle(consume effects) }
             reads.expire(now)
             let ended = reads.takeEnded()
             for (completion, outcome) in ended {
@@ -222,6 +226,11 @@ package final class Replica {
             }
             if !hadEffects, ended.isEmpty { break }
         }
+    }
+
+    /// A loop over an array would copy each effect.
+    private func perform(_ effects: Span<Effect>, _ now: Milliseconds) {
+        for index in effects.indices { perform(effects[index], now) }
     }
 
     package var pendingCount: Int { pending.count }

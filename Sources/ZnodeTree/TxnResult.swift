@@ -101,6 +101,14 @@ package struct TxnResult: Equatable, Sendable {
 
     package var zxid: Zxid { header.zxid }
 
+    /// Whether the transaction has changed this znode; with a `kind`, in this way.
+    package func hasChanged(_ path: ZnodePath, _ kind: Change.Kind? = nil) -> Bool {
+        // A search through the elements would copy each change, which is slow.
+        changes.indices.contains { index in
+            changes[index].path == path && (kind == nil || changes[index].kind == kind)
+        }
+    }
+
     /// The error of the transaction, or `.ok`. In a failed multi, all operations except the failed
     /// one have the code `.ok` or `.runtimeInconsistency`. These codes are skipped.
     package var error: ErrorCode {

@@ -142,7 +142,7 @@ extension Operation {
 
     /// The body of this operation's request.
     package var body: [UInt8] {
-        var writer = JuteWriter()
+        var writer = JuteWriter(reserving: 256)
         writeBody(to: &writer)
         return writer.bytes
     }

@@ -359,9 +359,7 @@ extension NodeLoop: ReplicaEnvironment {
 
     /// ZooKeeper 3.9.3 lets any client delete any znode without children, see docs/security.md.
     private func watchSecret(_ result: TxnResult) {
-        let changes = result.changes
-        guard changes.contains(where: { $0.kind == .deleted && $0.path == SystemPath.secret })
-        else { return }
+        guard result.hasChanged(SystemPath.secret, .deleted) else { return }
         served.wasSecretDeleted = true
         logger.error(
             """

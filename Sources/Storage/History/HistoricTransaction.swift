@@ -29,8 +29,8 @@ extension HistoricTransaction {
     var size: TransactionSize {
         var counted: Set<UnsafePointer<ACL>?> = []
         // Counts each ACL once, because znodes share ACLs, and an ACL may be very large.
-        func newBytes(_ acl: [ACL]?) -> Int {
-            guard let acl, acl != ACL.open, counted.insert(acl.address).inserted else { return 0 }
+        func newBytes(_ acl: [ACL]) -> Int {
+            guard acl != ACL.open, counted.insert(acl.address).inserted else { return 0 }
             return acl.reduce(0) {
                 $0 + $1.identity.scheme.utf8.count + $1.identity.id.utf8.count + 48
             }
@@ -41,8 +41,9 @@ extension HistoricTransaction {
             let isNew = change.kind == .created || change.kind == .aclChanged
             size.total +=
                 change.path.bytes.count + (change.data?.count ?? 0) + 560 + (isNew ? acl : 0)
-            size.oldACLs +=
-                (isNew ? 0 : acl) + newBytes(change.parent?.acl) + newBytes(change.replaced.acl)
+            size.oldACLs += isNew ? 0 : acl
+            if let parent = change.parent { size.oldACLs += newBytes(parent.acl) }
+            if let replaced = change.replaced.acl { size.oldACLs += newBytes(replaced) }
             size.shared += change.replaced.data?.count ?? 0
         }
         size.shared += size.oldACLs

@@ -32,9 +32,10 @@ struct HistoryIndex: Sendable {
         func add(to list: inout [RecordPlace]) {
             if list.last != place { list.append(place) }
         }
-        for change in part.changes {
-            add(to: &places[HistoryKey(change.path), default: []])
-            if change.parent != nil, let parent = change.path.parent {
+        for index in part.changes.indices {
+            let path = part.changes[index].path
+            add(to: &places[HistoryKey(path), default: []])
+            if part.changes[index].parent != nil, let parent = path.parent {
                 add(to: &places[HistoryKey(childrenOf: parent), default: []])
             }
         }

@@ -72,13 +72,13 @@ extension Leader {
     ) {
         // Two kinds of ACK do not count: the second ACK of NEWLEADER, which has the counter 0, and
         // the ACKs of observers.
-        guard !zxid.beginsEpoch, let follower = followers[connection], !follower.observes else {
-            return
-        }
+        guard !zxid.beginsEpoch, let index = followers.index(forKey: connection),
+            !followers.values[index].observes
+        else { return }
         guard zxid <= state.history.lastLogged else {
             return close(connection, "ACK \(zxid) of what was never proposed", &state)
         }
-        followers[connection]?.acknowledged = max(follower.acknowledged, zxid)
+        followers.values[index].acknowledged = max(followers.values[index].acknowledged, zxid)
     }
 
     /// The zxid of the next proposal; nil if this leader is not established yet, or hands over.
@@ -137,8 +137,10 @@ extension Leader {
         }
         acknowledged.sort { $0.zxid > $1.zxid }
         for last in acknowledged.indices {
-            let hasIt = { (id: PeerID) in acknowledged[...last].contains { $0.id == id } }
-            if state.ensemble.quorum.isQuorum(where: hasIt) { return acknowledged[last].zxid }
+            let isQuorum = state.ensemble.quorum.isQuorum { id in
+                (0...last).contains { acknowledged[$0].id == id }
+            }
+            if isQuorum { return acknowledged[last].zxid }
         }
         return nil
     }
