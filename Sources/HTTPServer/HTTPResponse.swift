@@ -52,13 +52,15 @@ package struct HTTPResponseHeaders: Sendable {
     ///
     /// - Precondition: The value has no control characters except tabs. So encode data from clients
     ///   first.
-    @_disfavoredOverload
+    @_disfavoredOverload  // A literal uses the faster method below.
     package mutating func add(_ name: StaticString, _ value: String) {
         var value = value
         value.withUTF8 { add(name, bytes: $0) }
     }
 
-    /// Adds a field with a value from the source code, which needs no check.
+    /// Adds a field with a value from the source code.
+    ///
+    /// - Precondition: The value has no control characters except tabs. This is not checked.
     package mutating func add(_ name: StaticString, _ value: StaticString) {
         value.withUTF8Buffer { append(name, $0) }
     }

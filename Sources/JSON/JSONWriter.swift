@@ -294,12 +294,13 @@ extension [UInt8] {
     }
 }
 
-/// Most strings have nothing to escape, so their bytes are tested eight at a time.
+/// Most strings have nothing to escape, so they are tested in blocks of eight bytes.
 ///
 /// - Returns: The size of all whole blocks before the first one that needs an escape.
 private func plainBlockBytes(atStartOf utf8: UnsafeBufferPointer<UInt8>) -> Int {
     func eightTimes(_ byte: UInt8) -> UInt64 { 0x0101_0101_0101_0101 &* UInt64(byte) }
-    // The subtraction sets the highest bit of a smaller byte. Bytes that had this bit do not count.
+    // The subtraction sets the highest bit of a byte below `limit`. Bytes that already had this bit
+    // do not count, so `limit` must be at most 0x80.
     func hasByte(_ block: UInt64, below limit: UInt8) -> Bool {
         (block &- eightTimes(limit)) & ~block & eightTimes(0x80) != 0
     }

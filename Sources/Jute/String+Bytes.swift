@@ -32,7 +32,8 @@ extension String {
     }
 
     package func hasSameBytes(as other: String) -> Bool {
-        // `==` is faster, but it takes different spellings of a character as equal.
+        // `==` is faster, but it takes different spellings of a character as equal. Within ASCII,
+        // each character has only one spelling.
         if utf8Span.isKnownASCII, other.utf8Span.isKnownASCII { return self == other }
         var (one, other) = (self, other)
         return one.withUTF8 { one in

@@ -233,6 +233,7 @@ extension Replica {
     /// Answers the request that caused this transaction, if this node sent the request.
     func answer(_ result: TxnResult, _ now: Milliseconds) {
         let key = RequestKey(session: result.header.session, cxid: result.header.cxid)
+        // Even an empty dictionary would hash the key.
         guard !pending.isEmpty, let write = pending.removeValue(forKey: key),
             let compiled = write.compiled
         else { return }

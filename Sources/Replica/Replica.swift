@@ -171,15 +171,16 @@ package final class Replica {
         learnLoggedLineage()
     }
 
+    /// Asks the protocol a question. Before a plain call such as `peer.nextDeadline`, Swift copies
+    /// all of `peer`, which is too slow for every request. `inout` only avoids this copy, so
+    /// `question` must change nothing.
+    func ask<Answer>(_ question: (inout Peer) -> Answer) -> Answer { question(&peer) }
+
     // MARK: Time
 
     package var nextDeadline: Milliseconds {
         answered.isEmpty ? min(ask { $0.nextDeadline }, reads.nextDeadline, nextHousekeeping) : 0
     }
-
-    /// Asks the protocol a question. Before a plain call such as `peer.nextDeadline`, Swift copies
-    /// all of `peer`, which is too slow for every request.
-    func ask<Answer>(_ question: (inout Peer) -> Answer) -> Answer { question(&peer) }
 
     var nextHousekeeping: Milliseconds = 0
 
@@ -228,7 +229,7 @@ package final class Replica {
         }
     }
 
-    /// A loop over an array would copy each effect.
+    /// Performs effects in order. They are a span, because a loop over an array copies each one.
     private func perform(_ effects: Span<Effect>, _ now: Milliseconds) {
         for index in effects.indices { perform(effects[index], now) }
     }

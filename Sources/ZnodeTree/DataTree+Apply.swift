@@ -69,10 +69,8 @@ extension DataTree {
             // A multi cannot contain another multi. `Txn.init` refuses it.
             outcome.code = .runtimeInconsistency
         }
-        if let last = result.changes.indices.last, result.changes[last].position == position,
-            result.changes[last].kind != .deleted
-        {
-            outcome.stat = result.changes[last].znode.stat
+        if let change = result.changes.last, change.position == position, change.kind != .deleted {
+            outcome.stat = change.znode.stat
         }
         result.results.append(outcome)
     }

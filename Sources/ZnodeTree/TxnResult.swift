@@ -102,7 +102,7 @@ package struct TxnResult: Equatable, Sendable {
     package var zxid: Zxid { header.zxid }
 
     /// Whether the transaction has changed this znode; with a `kind`, in this way.
-    package func hasChanged(_ path: ZnodePath, _ kind: Change.Kind? = nil) -> Bool {
+    package func hasChanged(_ path: ZnodePath, kind: Change.Kind? = nil) -> Bool {
         // A search through the elements would copy each change, which is slow.
         changes.indices.contains { index in
             changes[index].path == path && (kind == nil || changes[index].kind == kind)

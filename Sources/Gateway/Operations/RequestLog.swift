@@ -24,7 +24,7 @@ package final class RequestLog: Sendable {
 
     /// Called for each answer. `duration` is nil for a request that may wait for a change.
     func add(_ call: Call, status: Int, _ problem: ProblemCode?, duration: Duration?) {
-        let isSlow = duration ?? .zero >= .milliseconds(slowMilliseconds.load(ordering: .relaxed))
+        let isSlow = (duration ?? .zero) >= .milliseconds(slowMilliseconds.load(ordering: .relaxed))
         let isWarning =
             (isSlow || status == 500) && warnings.withLock { $0.isDue(after: .milliseconds(100)) }
         guard isWarning || logger.logLevel <= .debug else { return }

@@ -22,6 +22,7 @@ final class Connection: @unchecked Sendable {
         /// The receiver gets the body. The connection is suspended while the receiver has no room.
         case forwarding(HTTPRequestHead, any HTTPBodyReceiver, limit: Int)
         /// The answer is already known. The rest of the body is read and discarded.
+        /// This case is indirect, because it is rare and would make every stage slow to copy.
         indirect case discarding(HTTPResponse)
         /// The handler is running, or the connection is suspended until there is an answer.
         case handling

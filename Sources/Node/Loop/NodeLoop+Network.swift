@@ -359,7 +359,7 @@ extension NodeLoop: ReplicaEnvironment {
 
     /// ZooKeeper 3.9.3 lets any client delete any znode without children, see docs/security.md.
     private func watchSecret(_ result: TxnResult) {
-        guard result.hasChanged(SystemPath.secret, .deleted) else { return }
+        guard result.hasChanged(SystemPath.secret, kind: .deleted) else { return }
         served.wasSecretDeleted = true
         logger.error(
             """

@@ -32,6 +32,7 @@ struct HistoryIndex: Sendable {
         func add(to list: inout [RecordPlace]) {
             if list.last != place { list.append(place) }
         }
+        // A loop over the elements would copy each change.
         for index in part.changes.indices {
             let path = part.changes[index].path
             add(to: &places[HistoryKey(path), default: []])

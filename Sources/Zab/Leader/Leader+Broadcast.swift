@@ -71,7 +71,7 @@ extension Leader {
         _ zxid: Zxid, _ connection: LearnerConnection, _ state: inout PeerState
     ) {
         // Two kinds of ACK do not count: the second ACK of NEWLEADER, which has the counter 0, and
-        // the ACKs of observers.
+        // the ACKs of observers. With an index, the connection is hashed only once.
         guard !zxid.beginsEpoch, let index = followers.index(forKey: connection),
             !followers.values[index].observes
         else { return }
