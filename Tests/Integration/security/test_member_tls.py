@@ -199,7 +199,11 @@ class TestSignedRequests:
         self.ask(member, as_member, proof).problem(403, "forbidden")
 
     def test_a_signature_is_for_one_target_one_receiver_and_30_seconds(self, two, as_member):
-        self.ask(two[1], as_member, self.sign(two[1], age_seconds=10)).expect(200)
+        # A node refuses signatures from before its start, and it may have started a moment ago.
+        eventually(
+            lambda: self.ask(two[1], as_member, self.sign(two[1], age_seconds=10)).status == 200,
+            "a signature of ten seconds ago is accepted",
+        )
         for proof in [
             None,
             self.sign(two[2]),
