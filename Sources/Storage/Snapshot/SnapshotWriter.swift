@@ -20,8 +20,8 @@ package struct SnapshotWriter: ~Copyable, Sendable {
 
     private static let pieceSize = 256 << 10
     /// The file is synced after this many bytes, so that each sync is short and delays the log only
-    /// a little.
-    private static let bytesBetweenSyncs = 16 << 20
+    /// a little. See docs/performance.md, "Effect of earlier changes".
+    private static let bytesBetweenSyncs = 2 << 20
 
     init(_ zxid: Zxid, on disk: any Disk, in directory: String) throws(StorageError) {
         self.zxid = zxid
