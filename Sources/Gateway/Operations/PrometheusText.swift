@@ -40,7 +40,9 @@ struct PrometheusText: Sendable {
     }
 
     private static func escaped(_ value: String) -> String {
-        value.replacing("\\", with: #"\\"#).replacing("\"", with: #"\""#)
+        // `replacing` is slow even if it finds nothing, and few values need it.
+        guard value.utf8.contains(where: "\\\"\n".utf8.contains) else { return value }
+        return value.replacing("\\", with: #"\\"#).replacing("\"", with: #"\""#)
             .replacing("\n", with: #"\n"#)
     }
 }
