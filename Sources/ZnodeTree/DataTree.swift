@@ -106,17 +106,24 @@ package struct DataTree: Sendable {
     @discardableResult
     mutating func insert(
         _ path: UnsafeRawBufferPointer, slash: Int, parent: UInt32, data: UnsafeRawBufferPointer?,
-        acl: UInt32, stat: StoredStat, isInOrder: Bool = false
+        acl: UInt32, stat: StoredStat
     ) -> UInt32 {
-        let isEphemeral = Self.isEphemeral(owner: stat.ephemeralOwner)
-        let number = store.insert(
-            path: path, nameStart: slash + 1, parent: parent, data: data, stat: stat,
-            isEphemeral: isEphemeral, isInOrder: isInOrder)
-        store[number].acl = acl
-        digest &+= store[number].digest
-        if isEphemeral {
+        let znode = NewZnode(path, slash: slash, data: data, stat: stat, hashSeed: options.hashSeed)
+        return insert(znode, path, data: data, parent: parent, acl: acl, isInOrder: false)
+    }
+
+    /// The same for a znode that is already prepared. See `ZnodeStore.insert` for `isInOrder`.
+    mutating func insert(
+        _ znode: NewZnode, _ path: UnsafeRawBufferPointer, data: UnsafeRawBufferPointer?,
+        parent: UInt32, acl: UInt32, isInOrder: Bool
+    ) -> UInt32 {
+        var record = znode.record
+        (record.parent, record.acl) = (parent, acl)
+        let number = store.insert(record, path: path, data: data, isInOrder: isInOrder)
+        digest &+= znode.digest
+        if record.flags.contains(.ephemeral) {
             sessionTable.link(number, pathLength: path.count, in: &store)
-        } else if stat.ephemeralOwner != 0 {
+        } else if record.stat.ephemeralOwner != 0 {
             sweepable.insert(number)
         }
         return number

@@ -14,7 +14,7 @@ struct SnapshotReader {
     private var position = 0
 
     /// Reads the piece at `position` while the previous one is processed.
-    private var next: ReadAhead?
+    private var next: Background<Result<[UInt8], StorageError>>?
 
     private static let pieceSize = 1 << 20
 
@@ -34,14 +34,16 @@ struct SnapshotReader {
     /// Reads the rest of the file, after the header.
     ///
     /// - Parameter consume: Called with the next bytes. Returns nil if it needs more bytes. At the
-    ///   end of the body, returns how many of the given bytes belong to the body.
+    ///   end of the body, returns how many of the given bytes belong to the body. If the file ends
+    ///   too early, the last call has no bytes, so that it can still report an earlier error.
     /// - Returns: The summary.
     /// - Throws: `.damagedSnapshot`, `.disk`.
     mutating func read(
         _ consume: (UnsafeRawBufferPointer) throws -> Int?
     ) throws(StorageError) -> SnapshotSummary {
         while true {
-            if taken == buffer.count { try fill(1, "the body") }
+            let isCutOff = remaining == 0
+            if taken == buffer.count, !isCutOff { try fill(1, "the body") }
             let used: Int?
             do {
                 used = try buffer.withUnsafeBytes {
@@ -55,6 +57,7 @@ struct SnapshotReader {
             checksum.update(buffer[taken..<taken + count])
             taken += count
             if used != nil { return try readEnd() }
+            if isCutOff { throw damaged("it ends inside the body") }
         }
     }
 
@@ -151,12 +154,16 @@ struct SnapshotReader {
         guard remaining >= count else { throw damaged("it ends inside \(what)") }
         let more =
             if let next = next.take() {
-                try next.piece()
+                try next.wait().get()
             } else {
                 try file.read(Self.pieceSize, at: position)
             }
         position += more.count
-        if size - position > Self.pieceSize { next = ReadAhead(file, Self.pieceSize, at: position) }
+        if size - position > Self.pieceSize {
+            next = Background { [file, position] in
+                Result { () throws(StorageError) in try file.read(Self.pieceSize, at: position) }
+            }
+        }
         buffer = taken == buffer.count ? more : buffer[taken...] + more
         taken = 0
         if buffer.count < count { throw damaged("it ends inside \(what)") }

@@ -24,24 +24,50 @@ extension SnapshotStore {
     }
 }
 
-/// Reads the body of a snapshot into a tree.
+/// Reads the body of a snapshot into a tree, on two cores: another thread decodes each piece while
+/// the caller's thread adds the previous one to the tree.
 struct TreeReader {
     private let name: SnapshotName
-    private var loader: SnapshotLoader?
+    private var decoder: SnapshotDecoder
+    private var builder: TreeBuilder?
+    /// The previous piece, which is not in the tree yet.
+    private var decoded: SnapshotBatch?
     /// Nil until the body has been read to its end.
     private(set) var tree: DataTree?
 
     init(_ name: SnapshotName, _ options: DataTree.Options = DataTree.Options()) {
         self.name = name
-        loader = SnapshotLoader(options: options)
+        decoder = SnapshotDecoder(options: options)
+        builder = TreeBuilder(options: options)
     }
 
     /// Reads the next bytes. Returns nil if more bytes are needed. At the end of the body, returns
     /// how many of the given bytes belong to the body.
     mutating func consume(_ bytes: UnsafeRawBufferPointer) throws -> Int? {
-        guard case .complete(let unused)? = try loader?.consume(bytes) else { return nil }
-        tree = try loader.take()?.finish(lastApplied: name.zxid)
+        let batch = try decode(bytes)
+        guard batch.isLast, case .complete(let unused)? = try builder?.add(batch) else {
+            decoded = batch
+            return nil
+        }
+        tree = try builder.take()?.finish(lastApplied: name.zxid)
         return bytes.count - unused
+    }
+
+    /// Decodes a piece, and meanwhile adds the previous one to the tree.
+    private mutating func decode(_ bytes: UnsafeRawBufferPointer) throws -> SnapshotBatch {
+        guard let previous = decoded.take() else { return decoder.decode(bytes) }
+        // The bytes stay valid, because this method waits for the other thread even after an error.
+        nonisolated(unsafe) let bytes = bytes
+        let decoding = Background { [decoder] in
+            var decoder = decoder
+            let batch = decoder.decode(bytes)
+            return (decoder, batch)
+        }
+        let added = Result { try builder?.add(previous) }
+        let batch: SnapshotBatch
+        (decoder, batch) = decoding.wait()
+        _ = try added.get()
+        return batch
     }
 }
 

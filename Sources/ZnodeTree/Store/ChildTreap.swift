@@ -71,10 +71,12 @@ extension ZnodeStore {
     /// faster, because it compares no names.
     mutating func linkLast(_ child: UInt32, under parent: UInt32) {
         var slot = Slot.children(of: parent)
-        while self[slot] != ZnodeRecord.none, isAbove(self[slot], child) {
-            slot = .right(of: self[slot])
+        var rest = self[slot]
+        while rest != ZnodeRecord.none, isAbove(rest, child) {
+            slot = .right(of: rest)
+            rest = self[rest].right
         }
-        self[child].left = self[slot]
+        self[child].left = rest
         self[child].right = ZnodeRecord.none
         self[slot] = child
         self[parent].childCount += 1

@@ -114,45 +114,33 @@ struct ZnodeStore: Sendable {
 
     // MARK: Changing
 
-    /// Adds a znode below `parent`.
+    /// Adds a znode.
     ///
     /// - Parameters:
+    ///   - record: The record of a `NewZnode`, with its ACL and its parent. The parent must not be
+    ///     an ephemeral. The caller links an ephemeral to its session.
     ///   - path: The whole path. It must not be in the store yet.
-    ///   - nameStart: The index of the last component, which must not be empty.
-    ///   - parent: The record of the parent. It must not be an ephemeral.
     ///   - data: The data; nil if the znode has null instead of data.
-    ///   - stat: The stat to store.
-    ///   - isEphemeral: Whether the caller will link the znode to a session.
     ///   - isInOrder: For a snapshot. If true, the name must be larger than the names of all
     ///     siblings, and `find` does not find the znode until `buildIndex` is called.
     /// - Returns: The number of the record.
     mutating func insert(
-        path: UnsafeRawBufferPointer, nameStart: Int, parent: UInt32,
-        data: UnsafeRawBufferPointer?, stat: StoredStat, isEphemeral: Bool, isInOrder: Bool = false
+        _ record: consuming ZnodeRecord, path: UnsafeRawBufferPointer,
+        data: UnsafeRawBufferPointer?, isInOrder: Bool
     ) -> UInt32 {
         let number = freshRecord()
-        let name = UnsafeRawBufferPointer(rebasing: path[nameStart...])
-        let block = payloads.allocate(length: name.count + (data?.count ?? 0), owner: number)
+        let name = UnsafeRawBufferPointer(rebasing: path.suffix(record.nameLength))
+        let block = payloads.allocate(length: record.payloadLength, owner: number)
         block.bytes.copyMemory(from: name)
         if let data { (block.bytes + name.count).copyMemory(from: data) }
-
-        var record = ZnodeRecord()
-        record.flags = isEphemeral ? [.inUse, .ephemeral] : .inUse
-        if Self.isBelowZookeeper(path) { record.flags.insert(.system) }
-        record.stat = stat
-        record.parent = parent
-        record.hash = PathHash.hash(path, seed: seed)
         record.payload = block.reference
-        record.nameLength = name.count
-        record.dataLength = data.map { Int32($0.count) } ?? -1
-        record.contentCRC = Self.contentCRC(path: path, data: data)
         self[number] = record
 
         if isInOrder {
-            linkLast(number, under: parent)
+            linkLast(number, under: record.parent)
         } else {
             index.insert(number, hash: record.hash, in: records)
-            link(number, under: parent)
+            link(number, under: record.parent)
         }
         nodeCount += 1
         dataBytes += data?.count ?? 0
