@@ -6,8 +6,8 @@ import json
 import shutil
 import socket
 import string
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness.client import znode
@@ -42,16 +42,17 @@ def create_many(member, count, text=""):
         member.http.post("/v1/transactions", {"operations": operations}).expect(200)
 
 
-def replace_leader(ensemble, silence, is_down=True):
-    """Calls `silence` with the leader while the others get writes, and checks the failover."""
+def replace_leader(ensemble, silence, roles=("down",)):
+    """Calls `silence` with the leader while the others get writes, and checks the failover. The
+    others must show the old leader with one of the `roles`."""
     leader, others = ensemble.leader(), ensemble.followers()
     with Load(others, count=2) as load:
         eventually(lambda: load.acknowledged > 50, "writes work")
         began = time.monotonic()
         silence(leader)
         eventually(lambda: any(other.role() == "leader" for other in others), "a new leader", 15)
-        for other in others if is_down else []:
-            eventually(lambda o=other: seen(o, leader)["role"] == "down", "the old one is down")
+        for other in others:
+            eventually(lambda o=other: seen(o, leader)["role"] in roles, "the old one has failed")
         elapsed = time.monotonic() - began
         before = load.acknowledged
         eventually(lambda: load.acknowledged > before + 50, "writes work again")
@@ -103,7 +104,7 @@ def test_a_leader_that_is_cut_off_is_replaced(make_networked_ensemble, lost):
 def test_a_leader_whose_disk_hangs_is_replaced(make_faulty_ensemble):
     ensemble = make_faulty_ensemble(DEFAULTS)
     old, load = replace_leader(
-        ensemble, lambda leader: (leader.folder / "sync").write_text("6000"), is_down=False
+        ensemble, lambda leader: (leader.folder / "sync").write_text("6000"), ("down", "looking")
     )
     # It still answers, although it waits for its disk.
     eventually(lambda: old.role() == "looking", "it says that it no longer leads", 2)
@@ -212,7 +213,7 @@ def test_a_leader_stays_when_a_session_with_very_many_ephemerals_ends(make_ensem
     assert epochs(ensemble) == before
 
 
-def test_a_leader_stays_under_far_more_writes_than_it_can_take(make_ensemble):
+def test_a_leader_stays_under_ten_times_the_writes_that_it_can_take(make_ensemble):
     """1,500 connections each have 200 writes waiting, and the tree is large enough that its
     snapshots take time."""
     ensemble = make_ensemble(settings={**DEFAULTS, "http.connections.perAddress": 2_000})
@@ -228,16 +229,18 @@ def test_a_leader_stays_under_far_more_writes_than_it_can_take(make_ensemble):
     try:
         for connection in connections:
             connection.sendall(write * 200)
+        # In the same time, the ensemble has done at most a tenth of these writes.
+        done = eventually(lambda: leader.http.get(znode("/hot")).json.get("stat"), "writes begin")
+        assert 10 * done["version"] <= 200 * len(connections)
 
         def snapshot(member):
             with member.client(timeout=60) as client:
-                client.post("/v1/snapshots")
+                answer = client.post("/v1/snapshots")
+            # An automatic snapshot is just as good.
+            assert answer.status < 300 or answer.json["code"] == "snapshot-running"
 
-        threads = [threading.Thread(target=snapshot, args=(member,)) for member in ensemble]
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            thread.join()
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(snapshot, ensemble))
         eventually(
             lambda: leader.http.get(znode("/hot")).json["stat"]["version"] > 50_000,
             "many writes are done",

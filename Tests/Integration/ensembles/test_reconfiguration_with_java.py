@@ -4,6 +4,7 @@ import contextlib
 import shutil
 
 import pytest
+from harness.aviary import AviaryMember
 from harness.client import znode
 from harness.ensemble import Seat
 from harness.joining import CHANGEABLE, MEMBERS, join, members_command, newcomer, voters
@@ -59,6 +60,31 @@ def test_under_a_java_leader_until_only_aviary_is_left(make_ensemble):
     ensemble.kill()
     ensemble.start(2, 5)
     _agree(ensemble, {2, 4, 5})
+
+
+def test_the_first_node_joins_zookeeper_as_an_observer(make_ensemble):
+    """The steps of docs/migration.md, "Trying Aviary without a vote"."""
+    ensemble = make_ensemble(["java"] * 3, CHANGEABLE).wait_ready()
+    seat, client = Seat.take(4, "observer"), ensemble[1].kazoo()
+    try:
+        client.create("/color", b"red")
+        client.add_auth("digest", SUPER_USER)
+        text, _ = client.reconfig(seat.server_line(with_client=True), None, None)
+        lines = [line for line in text.decode().splitlines() if line.startswith("server.")]
+        node = AviaryMember(seat, ensemble.folder / "4-aviary", lines, CHANGEABLE)
+        ensemble.members[4] = node.start().wait_ready()
+        before = node.http.get(znode("/color")).expect(200)
+        assert (node.role(), before.json["text"]) == ("observer", "red")
+        zxid = f"{client.set('/color', b'green').mzxid:016x}"
+    finally:
+        client.stop()
+        client.close()
+    query = f"path=/color&since={before.zxid}&include=value&wait=20s"
+    (event,) = node.http.get(f"/v1/events?{query}").expect(200).json["events"]
+    assert (event["zxid"], event["type"], event["text"]) == (zxid, "changed", "green")
+    history = node.http.get("/v1/history?path=/color").expect(200).json["transactions"]
+    assert history[0]["zxid"] == zxid
+    _agree(ensemble, {1, 2, 3})
 
 
 def test_under_an_aviary_leader_until_java_leads(make_ensemble):

@@ -4,7 +4,8 @@ Zxids, times and session ids differ between two ensembles. So each value of one 
 for the same value of the other. `AVIARY_SEED` repeats a run.
 
 The server for the comparison is 3.8.0. Where ZooKeeper has changed since then, Aviary follows 3.9.
-The requests avoid these cases; test_protocol.py has them.
+The requests avoid these cases; test_protocol.py has them. Changes of the members are in
+test_reconfiguration_with_java.py.
 """
 
 import base64
@@ -23,6 +24,7 @@ pytestmark = pytest.mark.usefixtures("java")
 
 OPERATIONS = int(os.environ.get("AVIARY_OPERATIONS", 50_000))
 SESSIONS = 4
+WRITES = (CREATE, CREATE2, CREATE_CONTAINER, CREATE_TTL, DELETE, SET_DATA, SET_ACL, MULTI)
 PASSWORDS = [b"ann:one", b"bob:two", b"no colon"]
 NAMES = ["a", "b", "c"]
 ODD_PATHS = ["/t/", "//t", "t", "/t/./a", "/t/..", "/t/a\0", "/t/\x01", "/t/\uf000", None]
@@ -124,6 +126,7 @@ class Requests:
             (SYNC, self.plain_path()),
             (PING,),
             (REMOVE_WATCHES, self.plain_path(), self.rarely([0, 9], watch_type)),
+            # There is no CHECK_WATCHES here, because 3.8.0 also finds the watches of other sessions.
             (PING,) if kind == "once" else watch,
             # These bodies are cut off, or have an operation that is not allowed.
             (self.one_of(GET_DATA, CREATE, SET_DATA, DELETE, MULTI, ADD_WATCH), 50),
@@ -193,7 +196,7 @@ class System:
             reply = connection.reply()
             events, connection.events = connection.events, []
             # The zxid of a write is compared with those in later stats.
-            is_write = code in (CREATE, DELETE, SET_DATA, MULTI) and not reply.error
+            is_write = code in WRITES and not reply.error
             zxid = self._zxids(reply.zxid) if is_write else None
             answers.append((events, reply.xid, zxid, reply.error, self._plain(reply.body)))
         return answers

@@ -1,4 +1,7 @@
-"""kazoo's own tests, unchanged, against three nodes. Its package on PyPI contains them."""
+"""kazoo's own tests, against three nodes. Its package on PyPI contains them.
+
+Their code is unchanged, but kazoo_servers.py delays one thread in two of them.
+"""
 
 import os
 import subprocess

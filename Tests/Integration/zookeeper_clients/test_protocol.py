@@ -154,7 +154,7 @@ class TestBothPorts:
         held = shared[2].http.get(znode(base, wait="20s"), If_None_Match=tag)
         assert held.expect(200).json["text"] == "from kazoo"
 
-    def test_curl_and_kazoo_exclude_each_other_on_one_lock(self, shared, base):
+    def test_http_and_kazoo_exclude_each_other_on_one_lock(self, shared, base):
         holders, overlaps, turns = [], [], []
 
         def hold(name):
@@ -503,7 +503,24 @@ class TestLimits:
             client.close()
 
 
+# The keys of `mntr` that docs/zookeeper-clients.md promises.
+MONITORED = {
+    f"zk_{key}"
+    for key in """version server_state peer_state avg_latency max_latency min_latency uptime
+    packets_received packets_sent num_alive_connections outstanding_requests znode_count watch_count
+    ephemerals_count approximate_data_size global_sessions local_sessions open_file_descriptor_count
+    max_file_descriptor_count auth_failed_count quorum_size""".split()
+}
+
+
 class TestFourLetterWords:
+    def test_a_leader_also_counts_its_learners(self, shared):
+        found = shared.leader().monitor()
+        assert MONITORED <= found.keys()
+        keys = "learners synced_followers synced_observers synced_non_voting_followers".split()
+        assert [int(found[f"zk_{key}"]) for key in keys] == [2, 2, 0, 0]
+        assert "zookeeper.version=3.9.0-aviary-" in shared.leader().four_letter_word("envi")
+
     def test_only_listed_words_are_answered(self, make_served):
         node = make_served(ALONE, {"4lw.commands.whitelist": "ruok"})[1]
         assert node.four_letter_word("ruok") == "imok"
@@ -539,7 +556,7 @@ class TestFourLetterWords:
         for word in "srvr stat cons conf wchs wchc wchp dirs ruok isro crst srst".split():
             assert layout(nodes[2], word) == layout(nodes[1], word), word
         ours, theirs = nodes[2].monitor(), nodes[1].monitor()
-        assert ours.keys() <= theirs.keys()
+        assert MONITORED <= ours.keys() <= theirs.keys()
         for key in "server_state peer_state watch_count quorum_size global_sessions".split():
             assert ours[f"zk_{key}"] == theirs[f"zk_{key}"], key
         assert f"0x{clients[0].session:x}\t30000ms" in nodes[2].four_letter_word("dump")
