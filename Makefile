@@ -147,7 +147,7 @@ bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/performanc
 	"$$(scripts/python bench)" Benchmarks/run.py --json docs/performance.json \
 		--page docs/performance.md --plot docs/performance.svg
 
-bench-quick: bench-build ## Is anything slower than in the last commit, or in `BASE=…`? 3 minutes.
+bench-quick: bench-build ## Are GET or PUT slower than in the last commit, or `BASE=…`? 3 minutes.
 	earlier=$$(scripts/build-commit $(BASE))
 	python3 Benchmarks/builds.py "$$earlier"
 

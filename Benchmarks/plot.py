@@ -22,8 +22,30 @@ def margin(target):
 
 
 def draw(rows, file):
-    bars = [(row, target) for row in rows for target in row["targets"]]
-    figure, axes = pyplot.subplots(figsize=(12, 0.24 * len(bars) + 1))
+    """Draws a panel for each group of rows, and a bar for each target."""
+    groups = {}
+    for row in rows:
+        for target in row["targets"]:
+            groups.setdefault(row["group"], []).append((row, target))
+    every = [bar for bars in groups.values() for bar in bars]
+    figure, panels = pyplot.subplots(
+        len(groups), figsize=(12, 0.24 * len(every) + 0.7 * len(groups) + 0.5), squeeze=False,
+        gridspec_kw={"height_ratios": [len(bars) for bars in groups.values()]},
+    )
+    left = min(0.45, *(max(1 / LONGEST, margin(target)) for _, target in every))
+    for (title, bars), (axes,) in zip(groups.items(), panels):
+        draw_bars(axes, bars, left)
+        axes.set_title(f"{title}: {reached(bars)}", loc="left", size=10, weight="bold")
+    figure.suptitle(f"Aviary reaches {reached(every)} (pale bars: the rounds vary)")
+    figure.tight_layout(rect=(0, 0, 1, 0.99))
+    figure.savefig(file, format="svg", metadata={"Date": None})
+
+
+def reached(bars):
+    return f"{sum(target['met'] for _, target in bars)} of {len(bars)} targets"
+
+
+def draw_bars(axes, bars, left):
     for position, (row, target) in enumerate(bars):
         end = max(1 / LONGEST, min(LONGEST, margin(target)))
         axes.barh(
@@ -41,11 +63,8 @@ def draw(rows, file):
     axes.set_yticks(range(len(bars)), [row["work"] for row, _ in bars], size=8)
     axes.set_ylim(len(bars) - 0.4, -0.6)
     axes.set_xscale("log")
-    axes.set_xlim(min(0.45, *(max(1 / LONGEST, margin(t)) for _, t in bars)), LONGEST * 2.6)
+    axes.set_xlim(left, LONGEST * 2.6)
     axes.set_xticks([0.5, 1, 2, LONGEST], ["half as good", "target", "2 × as good", "4 × or more"])
+    axes.tick_params(axis="x", labelsize=8)
     axes.minorticks_off()
     axes.axvline(1, color="black", linewidth=1)
-    met = sum(target["met"] for _, target in bars)
-    axes.set_title(f"Aviary reaches {met} of {len(bars)} targets (pale bars: the rounds vary)")
-    figure.tight_layout()
-    figure.savefig(file, format="svg", metadata={"Date": None})

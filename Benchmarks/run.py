@@ -45,6 +45,8 @@ class Results:
 
     def __init__(self):
         self.rows = []
+        # The rows that are added now belong to this group of the plot.
+        self.group = None
 
     def add(self, work, unit, figures, *targets):
         """Adds a row: each system's values of all rounds, and the targets for Aviary's median.
@@ -52,7 +54,7 @@ class Results:
         A target is (system or None, "<=" or ">=", factor). The limit is the factor times that
         system's median, or the factor itself if there is no system.
         """
-        row = {"work": work, "unit": unit, "figures": {}, "targets": []}
+        row = {"work": work, "unit": unit, "group": self.group, "figures": {}, "targets": []}
         for system, values in figures.items():
             values = sorted(values)
             row["figures"][system] = {
@@ -109,6 +111,12 @@ class Bench:
         self.results = Results()
         self.running = []
         self.peaks = {}
+        self.notes = []
+
+    def note(self, problem):
+        """Reports a problem of this run, now and above the table."""
+        print(problem, file=sys.stderr)
+        self.notes.append(problem)
 
     def start(self, kind, *arguments, **sizes):
         folder = Path(tempfile.mkdtemp(dir=self.folder))
@@ -137,7 +145,7 @@ class Bench:
         found = load(servers, work, *options, "--keys", str(KEYS), *more)
         found["cpu"] = (system.cpu() - before) / max(1, found["all"])
         if found["failures"]:
-            print(f"{system.name}: {found['failures']} failures of {work}", file=sys.stderr)
+            self.note(f"In one round of {system.name}, {found['failures']:,} requests failed.")
         return found
 
     def alternate(self, runs, figure="rate"):
@@ -371,13 +379,13 @@ class Bench:
         what = f"time to start a follower with {size}"
         self.results.add(what, "ms", figures, (ZOOKEEPER, "<=", 0.3))
         figures = {name: [cpu / t for t, cpu in each["start"]] for name, each in found.items()}
-        self.results.add("cores that this start uses: CPU time ÷ time", "×", figures)
+        self.results.add("cores that this start uses: CPU time ÷ time", "×", figures, (None, ">=", 1.1))
 
     def failovers(self):
         """The time without writes after the leader has failed. Each server has its own network
         namespace, so that it can be cut off."""
         if reason := why_no_networks():
-            return print(f"no failovers, because no network can be made: {reason}", file=sys.stderr)
+            return self.note(f"The rows about failures are missing: {reason}.")
         with contextlib.ExitStack() as stack:
             systems = []
             for kind in (Aviary, ZooKeeper, Etcd):
@@ -422,6 +430,9 @@ class Bench:
             what = f"GET, 256 connections, {count} HTTP loop" + "s" * (count > 1)
             self.results.add(what, "/s", {AVIARY: [each["rate"] for each in runs]})
             self.add_cpu(what, {AVIARY: runs})
+        ratios = [many["cpu"] / one["cpu"] for many, one in zip(found[4], found[1])]
+        what = "CPU for a GET: 4 HTTP loops ÷ 1 loop"
+        self.results.add(what, "×", {AVIARY: ratios}, (None, "<=", 1.15))
 
     def growth(self):
         """Compares a large tree with a small one. Two more rows tell the causes apart: the large
@@ -536,6 +547,11 @@ class Bench:
 
 QUICK = ("reads", "linearizable", "writes", "transactions", "latencies")
 FULL = (*QUICK, "loops", "syncs", "failovers", "million", "growth", "nodes", "children", "waits")
+GROUPS = {
+    "latencies": "Slowest requests at a fixed rate",
+    "failovers": "Failures of the leader",
+    **dict.fromkeys(("loops", "million", "growth", "children", "waits"), "Growth"),
+}
 
 
 def machine():
@@ -569,6 +585,7 @@ def introduction(about, floors):
             f"{floor('loopback')} to send a byte over TCP on loopback and back. Both were measured "
             f"before each section. The host took {100 * about['steal']:.1f} % of the CPU time away "
             "(steal time).",
+            *about["notes"],
         ]
     )
 
@@ -606,12 +623,14 @@ def main():
                 bench.begin()
             for name in names:
                 floors.append(bench.floor())
+                bench.results.group = GROUPS.get(name, "Speed and CPU time")
                 getattr(bench, name)()
             bench.end()
     finally:
         bench.end(*bench.running)
         shutil.rmtree(folder)
     about = machine() | {"rounds": options.rounds, "seconds": options.seconds, "steal": steal.share}
+    about["notes"] = bench.notes
     print("\n" + introduction(about, floors))
     if options.json:
         found = {"machine": about, "floors": floors, "rows": bench.results.rows}
