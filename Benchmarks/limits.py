@@ -27,7 +27,7 @@ from run import KEYS, number
 from systems import AVIARY, Aviary, ZooKeeper, load
 
 PLACES = ("kernel", "libraries", "Aviary")
-PERCENTILES = ("p50", "p99", "p99.9")
+PERCENTILES = ("p50", "p99")
 
 
 def shares(profile):
@@ -142,16 +142,17 @@ def keep_core_busy():
         pass
 
 
-def keep_disk_busy(folder, bytes_per_second):
-    """Writes a new file, and syncs it as often as Aviary's `SnapshotWriter` does."""
+def keep_disk_busy(folder, size, seconds, removes):
+    """Writes files of this size, each in this time. Syncs as often as `SnapshotWriter` does."""
     piece = os.urandom(2 << 20)
-    file = tempfile.TemporaryFile(dir=folder, buffering=0)
     due = time.monotonic()
     while True:
-        file.write(piece)
-        os.fdatasync(file)
-        due += len(piece) / bytes_per_second
-        time.sleep(max(0, due - time.monotonic()))
+        with tempfile.NamedTemporaryFile(dir=folder, buffering=0, delete=removes) as file:
+            for _ in range(size // len(piece)):
+                file.write(piece)
+                os.fdatasync(file)
+                due += seconds * len(piece) / size
+                time.sleep(max(0, due - time.monotonic()))
 
 
 def snapshots(options):
@@ -167,28 +168,35 @@ def snapshots(options):
         aviary.snapshot()
         seconds = time.monotonic() - begin
         size = max(each.stat().st_size for each in aviary.folder.glob("data-0/*/snapshot.*"))
+        files = (keep_disk_busy, aviary.folder, size, seconds)
+        # Removed files keep the disk busy for some time. So the rows that remove files come last.
         others = {
-            "nothing": contextlib.nullcontext,
-            "a process keeps one core busy": lambda: running(keep_core_busy),
-            f"a process writes {size / seconds / 1e6:.0f} MB/s to the disk, as snapshots do": (
-                lambda: running(keep_disk_busy, aviary.folder, size / seconds)
+            "nothing": contextlib.nullcontext(),
+            "a process keeps one core busy": running(keep_core_busy),
+            f"a process writes a file of {size / 1e6:.0f} MB every {seconds:.1f} s": (
+                running(*files, False)
             ),
-            "an Aviary node writes snapshots": lambda: aviary.writing_snapshots(aviary.servers[0]),
+            "the same, and it removes each file": running(*files, True),
+            "an Aviary node writes snapshots": aviary.writing_snapshots(aviary.servers[0]),
         }
         shape = ["--connections", "64", "--rate", str(options.rate), "--seconds", options.seconds]
-        found = {title: [] for title in others}
-        for _ in range(options.rounds):
-            for title, other in others.items():
-                with other():
-                    results = [
-                        load(system.servers, system.write(), *shape, "--keys", str(KEYS))
-                        for system in (aviary, zookeeper)
-                    ]
-                found[title].append([each[key] for key in PERCENTILES for each in results])
+
+        def one_round():
+            results = [
+                load(system.servers, system.write(), *shape, "--keys", str(KEYS))
+                for system in (aviary, zookeeper)
+            ]
+            return [each[key] for key in PERCENTILES for each in results]
+
+        found = {}
+        for title, other in others.items():
+            with other:
+                found[title] = [one_round() for _ in range(options.rounds)]
     titles = [f"{key}, {kind.name}, µs" for key in PERCENTILES for kind in (Aviary, ZooKeeper)]
     print_head([f"during {options.rate:,} writes a second", *titles])
     for title, rounds in found.items():
         print_row(title, rounds)
+        print_row("… in the worst round", [[max(column) for column in zip(*rounds)]])
 
 
 def main():

@@ -187,6 +187,10 @@ for round in 0..<10 {
     }
 }
 print("slowest create of a child: \(slowest)")
+// For comparison: on a virtual machine, the host may have to find memory for a new page first.
+let newPages = 60_000
+let newMemory = UnsafeMutablePointer<UInt8>.allocate(capacity: newPages * 4096)
+print("slowest write to a new page: \(longest(newPages) { newMemory[$0 * 4096] = 1 })")
 let paging = clock.measure {
     guard let wide = tree.find("/wide") else { return }
     for _ in 0..<1000 {
