@@ -10,6 +10,7 @@ extension Members {
     /// Updates the health of the other members, and logs what has changed.
     package func updateHealth() {
         let status = node.status
+        noteMembersWithoutHTTP(connected: status.connected)
         let reports = datedReports
         let addresses = lastKnown.addresses
         let others = Set(status.otherMembers).union(reports.keys).subtracting([node.id])
@@ -62,10 +63,20 @@ extension Members {
         return evidence
     }
 
+    private func noteMembersWithoutHTTP(connected: Set<PeerID>) {
+        let peers = poller.reports.filter { $0.value.isRefused && connected.contains($0.key) }.keys
+        withoutHTTPSince.withLock { since in
+            since = Dictionary(uniqueKeysWithValues: peers.map { ($0, since[$0] ?? .now) })
+        }
+    }
+
+    /// The last report of each member, unless a ZooKeeper server has taken the member's place.
     package var datedReports: [PeerID: DatedReport] {
         let limit = options.quorumPatience
+        // A node that starts or stops is also without HTTP, but not for as long as two polls.
+        let replaced = withoutHTTPSince.withLock { $0 }.filter { .now - $0.value > limit / 2 }
         var found: [PeerID: DatedReport] = [:]
-        for (peer, report) in poller.reports {
+        for (peer, report) in poller.reports where replaced[peer] == nil {
             guard let receivedAt = report.receivedAt, let told = parsed(report, of: peer) else {
                 continue
             }

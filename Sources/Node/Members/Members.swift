@@ -46,6 +46,8 @@ package final class Members: Sendable {
     private let parsedAnnouncements = Mutex<[PeerID: (data: [UInt8], value: NodeAnnouncement?)]>([:]
     )
     let parsedReports = Mutex<[PeerID: ParsedReport]>([:])
+    /// Since when a member has had an open election connection while its HTTP port was closed.
+    let withoutHTTPSince = Mutex<[PeerID: ContinuousClock.Instant]>([:])
     private let tasks = PeriodicTasks()
 
     /// - Parameters:

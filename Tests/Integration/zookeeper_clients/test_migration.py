@@ -171,3 +171,29 @@ def test_mistakes_at_the_first_start_change_no_file(make_served):
         os.chown(folder, 65_534, -1)
         assert "start Aviary as this user" in aviary.run(*start).stderr
     assert not list(folder.glob("aviary.*"))
+
+
+def test_a_member_that_is_zookeeper_again_is_not_reported_as_down(make_served):
+    servers = make_served(["java"] * 3)
+    staying, returning = followers = [server for server in servers if _mode(server) != "leader"]
+    java = returning.process
+
+    def replace(server, process):
+        server.stop()
+        server.process = process
+        server.start()
+        eventually(lambda: all(map(_mode, servers)), "all members serve", 90)
+
+    def seen():
+        with Client(staying.seat.http) as http:
+            members = http.get("/v1/cluster").expect(200).json["members"]
+        return next(member for member in members if member["id"] == returning.id)
+
+    for server in followers:
+        replace(server, _as_aviary(server))
+    eventually(lambda: seen().get("disk"), "it has answered over HTTP")
+    replace(returning, java)
+    eventually(lambda: not seen().get("version"), "its old report is dropped", 60)
+    eventually(lambda: seen()["up"] and seen()["role"] == "follower", "it counts as a follower")
+    returning.stop()
+    eventually(lambda: seen()["role"] == "down", "its end is still noticed")
