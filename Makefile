@@ -143,9 +143,9 @@ exactly-once: release ## Repeat writes with keys while leaders fail: 500,000, or
 	export AVIARY_BINARY="$(CURDIR)/$(RELEASE)" AVIARY_KEYED_WRITES=$(or $(WRITES),500000)
 	exec $(PYTEST) -s -o faulthandler_timeout=0 Tests/Integration/ensembles/test_exactly_once.py
 
-bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/performance.md; 40 minutes.
-	"$$(scripts/python bench)" Benchmarks/run.py --json docs/performance.json \
-		--page docs/performance.md --plot docs/performance.svg
+bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/reference/performance.md; 40 minutes.
+	"$$(scripts/python bench)" Benchmarks/run.py --json docs/reference/performance.json \
+		--page docs/reference/performance.md --plot docs/reference/performance.svg
 
 bench-quick: bench-build ## Are GET or PUT slower than in the last commit, or `BASE=…`? 3 minutes.
 	earlier=$$(scripts/build-commit $(BASE))

@@ -52,7 +52,7 @@ extension OpenedNode {
             logger.warning(
                 """
                 the voters were \(before.listed), and are now \(voters.listed). If other members \
-                still run with the old list, writes can be lost (docs/members.md)
+                still run with the old list, writes can be lost (docs/operations/members.md)
                 """)
         }
         return directory

@@ -77,7 +77,7 @@ struct CertificatesCommand: ParsableCommand {
                 guard joins else { continue }
                 print(
                     """
-                    \(node) can join the ensemble of this folder (docs/members.md):
+                    \(node) can join the ensemble of this folder (docs/operations/members.md):
                       aviary join URL --address \(node) --config \(path(node)).cfg \
                     --cacert \(path("ca.pem")) --cert \(path("admin.pem"))
                     """)

@@ -68,7 +68,7 @@ function askToReplace(id, report) {
   ask({
     title: `Replace the data of node ${id}?`,
     content: [
-      h('p', `The node moves its data to the folder aviary-detached, and gets the data of the others. It discards ${report.lost == null ? 'everything' : plural(report.lost, 'transaction')}. If its data are the right ones, do not do this; follow docs/recovery.md.`),
+      h('p', `The node moves its data to the folder aviary-detached, and gets the data of the others. It discards ${report.lost == null ? 'everything' : plural(report.lost, 'transaction')}. If its data are the right ones, do not do this; follow docs/operations/recovery.md.`),
       field('Reason, for the audit log', h('input', { name: 'reason', required: true })),
     ],
     action: 'Replace its data',

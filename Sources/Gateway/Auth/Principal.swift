@@ -37,7 +37,7 @@ package struct Principal: Equatable, Sendable {
 
 /// The content of the file `http.tokens`.
 ///
-/// - Source: docs/security.md, "Tokens and certificates".
+/// - Source: docs/operations/security.md, "Tokens and certificates".
 package struct Principals: Equatable, Sendable {
     private struct Mistake: Error {
         let description: String

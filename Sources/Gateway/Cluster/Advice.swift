@@ -42,7 +42,7 @@ extension ClusterView {
                     """,
                 action: """
                     Start the missing nodes, or repair the network. If their data are gone, follow \
-                    docs/recovery.md.
+                    docs/operations/recovery.md.
                     """)
         }
         return Advice(
@@ -50,8 +50,8 @@ extension ClusterView {
             problem: "There is no leader, so writes fail. All voters are running.",
             action: """
                 An election takes a few seconds at most. If it lasts, read the nodes' logs. If you have \
-                added new nodes to one that has data, see "Special cases" in docs/members.md. If half of \
-                the voters have lost their data, see "A quorum that is lost forever" in docs/recovery.md.
+                added new nodes to one that has data, see "Special cases" in docs/operations/members.md. If half of \
+                the voters have lost their data, see "A quorum that is lost forever" in docs/operations/recovery.md.
                 """)
     }
 
@@ -90,7 +90,7 @@ extension PeerFailure? {
             Advice(
                 problem: "\(node) is not running.",
                 action:
-                    "Start it. It gets the writes that it has missed by itself. If it is gone for good, see docs/members.md."
+                    "Start it. It gets the writes that it has missed by itself. If it is gone for good, see docs/operations/members.md."
             )
         case .silent, nil:
             Advice(
@@ -115,7 +115,7 @@ extension Alarm {
             case .held:
                 (
                     true, "is excluded, because joining would discard data.",
-                    "Read its report (dashboard, Recovery), and decide; see docs/recovery.md."
+                    "Read its report (dashboard, Recovery), and decide; see docs/operations/recovery.md."
                 )
             case .noSpace:
                 (

@@ -5,7 +5,7 @@ import Node
 import Replica
 import Zab
 
-// The list of members, and the choice of the leader. See docs/members.md.
+// The list of members, and the choice of the leader. See docs/operations/members.md.
 extension Gateway {
     /// `GET /v1/cluster/members`.
     func readMembers(_ call: Call) throws(Problem) -> HTTPResponse? {

@@ -3,7 +3,7 @@ import Jute
 
 /// How long a request may wait for a change: `Prefer: wait=30` or `?wait=30s`.
 ///
-/// - Source: RFC 7240, section 4.3; docs/waiting.md, "A read that waits".
+/// - Source: RFC 7240, section 4.3; docs/guides/waiting.md, "A read that waits".
 enum WaitPreference {
     /// Finds out how long a request may wait.
     ///

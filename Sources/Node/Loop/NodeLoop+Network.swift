@@ -52,7 +52,7 @@ extension NodeLoop {
             """
             server \(server) at \(address) is refused, because its cluster.id or its list of \
             members shows another ensemble. Perhaps two ensembles list the same address \
-            (docs/members.md, "An address in two ensembles")
+            (docs/operations/members.md, "An address in two ensembles")
             """)
     }
 
@@ -252,7 +252,7 @@ extension NodeLoop: ReplicaEnvironment {
                 server \(server) has the data of another ensemble, \
                 \(Lineage(ensemble: ensemble).name): its messages are ignored. If both servers must \
                 be in one ensemble, decide whose data to keep, and move the folder version-2 and the \
-                file aviary.members of the other server to another place (docs/members.md)
+                file aviary.members of the other server to another place (docs/operations/members.md)
                 """
             )
         case .metOutsider(let server):
@@ -265,7 +265,7 @@ extension NodeLoop: ReplicaEnvironment {
                 ensemble, it votes when all voters have reported that they are empty too. These \
                 voters have not reported this: \(names). If too few members have data to elect a \
                 leader, or if the ensemble has ZooKeeper servers, a new member can need the file \
-                \(storage.directory.initializePath). Read docs/members.md before you create it: \
+                \(storage.directory.initializePath). Read docs/operations/members.md before you create it: \
                 if too many members have it, all data can be lost
                 """)
         // A node that has left the ensemble sends nothing more, and does not change its disk.
@@ -357,7 +357,7 @@ extension NodeLoop: ReplicaEnvironment {
         beatIfBusy(now)
     }
 
-    /// ZooKeeper 3.9.3 lets any client delete any znode without children, see docs/security.md.
+    /// ZooKeeper 3.9.3 lets any client delete any znode without children, see docs/operations/security.md.
     private func watchSecret(_ result: TxnResult) {
         guard result.hasChanged(SystemPath.secret, kind: .deleted) else { return }
         served.wasSecretDeleted = true
@@ -365,7 +365,7 @@ extension NodeLoop: ReplicaEnvironment {
             """
             a client of a ZooKeeper server has deleted the ensemble's secret, and may have planted \
             its own: until it restarts, this node gives its history to no other member. Revoke \
-            the secret (docs/security.md)
+            the secret (docs/operations/security.md)
             """)
     }
 
@@ -389,7 +389,7 @@ extension NodeLoop: ReplicaEnvironment {
             logger.warning(
                 """
                 this node discards committed writes that the leader lacks; its old files will be in \
-                aviary-detached (docs/disks.md)
+                aviary-detached (docs/operations/disks.md)
                 """)
         }
         let bytes = replica?.receivedBytes ?? 0

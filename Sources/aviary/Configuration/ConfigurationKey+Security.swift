@@ -2,7 +2,7 @@ import Gateway
 import TLS
 
 extension ConfigurationKey {
-    /// The keys that `docs/security.md` explains.
+    /// The keys that `docs/operations/security.md` explains.
     static let security = access + https + quorumTLS + limits + audit
 
     private static let access: [ConfigurationKey] = [

@@ -1,4 +1,4 @@
-"""Runs the programs of docs/recipes.md: as processes, or as pages in a browser."""
+"""Runs the programs of docs/guides/recipes.md: as processes, or as pages in a browser."""
 
 import os
 import signal
@@ -14,7 +14,7 @@ from urllib.parse import quote
 from harness import aviary, documents
 from harness.waiting import eventually
 
-PAGE = "docs/recipes.md"
+PAGE = "docs/guides/recipes.md"
 SETUP = "Before you start"
 
 

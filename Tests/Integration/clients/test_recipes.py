@@ -1,4 +1,4 @@
-"""Every program of docs/recipes.md does what the page says, also during failures."""
+"""Every program of docs/guides/recipes.md does what the page says, also during failures."""
 
 import time
 

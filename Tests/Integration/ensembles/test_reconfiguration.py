@@ -1,4 +1,4 @@
-"""The members and the leader change while the ensemble runs (docs/members.md)."""
+"""The members and the leader change while the ensemble runs (docs/operations/members.md)."""
 
 import contextlib
 import json

@@ -40,7 +40,7 @@ def _is_free(port):
         return True
 
 
-@pytest.mark.parametrize("page", ["docs/recovery.md", "docs/members.md"])
+@pytest.mark.parametrize("page", ["docs/operations/recovery.md", "docs/operations/members.md"])
 def test_the_commands_of_a_page(page, tmp_path):
     http, quorum, election = (_four_in_a_row() for _ in range(3))
     folder = tmp_path / "bin"
@@ -52,7 +52,7 @@ def test_the_commands_of_a_page(page, tmp_path):
         f"--quorum-port {quorum} --election-port {election}",
         "127.0.0.1:718$1/": f"127.0.0.1:$(({http} + $1 - 1))/",
     }
-    if page == "docs/recovery.md":
+    if page == "docs/operations/recovery.md":
         replaced["7184"] = str(http + 3)
     else:
         replaced |= {

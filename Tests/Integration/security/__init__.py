@@ -1,1 +1,1 @@
-"""TLS, access, budgets and the audit log: the promises of docs/security.md."""
+"""TLS, access, budgets and the audit log: the promises of docs/operations/security.md."""

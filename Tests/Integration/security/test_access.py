@@ -1,4 +1,4 @@
-"""Who may use a node: tokens, anonymous clients, proxies and guessing. See docs/security.md."""
+"""Who may use a node: tokens, anonymous clients, proxies and guessing. See docs/operations/security.md."""
 
 import itertools
 import json
@@ -27,7 +27,7 @@ from harness.nginx import nginx
 from harness.waiting import eventually
 
 ALONE = ("aviary",)
-PAGE = "docs/security.md"
+PAGE = "docs/operations/security.md"
 # A resource for administrators.
 SNAPSHOTS = "/v1/snapshots"
 

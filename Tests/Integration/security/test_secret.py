@@ -1,4 +1,4 @@
-"""The ensemble's secret is replaced without a stop. See docs/security.md."""
+"""The ensemble's secret is replaced without a stop. See docs/operations/security.md."""
 
 from concurrent.futures import ThreadPoolExecutor
 from threading import Event

@@ -240,7 +240,7 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
     hosts = {n: f"{name}-{n}.{spec['serviceName']}.aviary.svc" for n in ordinals}
 
     # Run the commands of the page. In the place of kubectl, a function fills the secret's volume.
-    commands = blocks("docs/install.md", "Kubernetes", "sh")[0].text
+    commands = blocks("docs/operations/install.md", "Kubernetes", "sh")[0].text
     image.run(f"""
         kubectl() {{
             [[ $* == *"secret generic {secret["secretName"]} "* ]] || return 0

@@ -160,8 +160,8 @@ class TestConfiguration:
         assert os.listdir(tmp_path) == ["a.cfg"]
 
     def test_the_page_of_settings_is_up_to_date(self):
-        """To update it: aviary config reference > docs/settings.md"""
-        assert aviary.run("config", "reference").stdout == (aviary.ROOT / "docs/settings.md").read_text()
+        """To update it: aviary config reference > docs/reference/settings.md"""
+        assert aviary.run("config", "reference").stdout == (aviary.ROOT / "docs/reference/settings.md").read_text()
 
 
 def promtool(*arguments, text=None):

@@ -14,7 +14,7 @@ from harness.documents import blocks
 from harness.machine import SYSTEMD, booted
 from harness.waiting import eventually
 
-PAGE = "docs/install.md"
+PAGE = "docs/operations/install.md"
 NODE = "http://127.0.0.1:7181"
 INSTALL = "apt-get install -y -qq /shared/aviary_*.deb"
 

@@ -15,8 +15,8 @@ from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
 
-START, WAITING = "docs/start.md", "docs/waiting.md"
-BACKUP, HISTORY = "docs/backup.md", "docs/history.md"
+START, WAITING = "docs/guides/start.md", "docs/guides/waiting.md"
+BACKUP, HISTORY = "docs/operations/backup.md", "docs/guides/history.md"
 SECTION = "Waiting and events"
 
 
@@ -105,7 +105,7 @@ def test_the_readme(make_ensemble, tmp_path, monkeypatch, nodes):
 
 def test_the_page_about_the_command_line(make_ensemble, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
-    documents.run(make_ensemble(), documents.blocks("docs/cli.md", language="console"), tmp_path)
+    documents.run(make_ensemble(), documents.blocks("docs/guides/cli.md", language="console"), tmp_path)
 
 
 def test_every_link_leads_to_a_file_and_a_heading():
@@ -132,7 +132,7 @@ def test_the_page_about_waiting(make_ensemble, tmp_path):
 
 
 def test_the_page_about_retries(make_ensemble, tmp_path):
-    documents.run(make_ensemble(), documents.blocks("docs/retries.md", language="console"), tmp_path)
+    documents.run(make_ensemble(), documents.blocks("docs/guides/retries.md", language="console"), tmp_path)
 
 
 def test_the_page_about_backup(make_ensemble, tmp_path, monkeypatch):
