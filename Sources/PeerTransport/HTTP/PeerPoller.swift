@@ -4,7 +4,7 @@ import Synchronization
 /// Polls one resource of the other members and keeps their last answers. So the answers are
 /// available immediately, even without a quorum.
 ///
-/// - Source: ARCHITECTURE.md, "Failure detection".
+/// - Source: docs/internals/failure-detection.md.
 package final class PeerPoller: Sendable {
     /// The results for one member.
     package struct Report: Equatable, Sendable {

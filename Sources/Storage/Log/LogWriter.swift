@@ -25,7 +25,7 @@ package struct LogCounters: Equatable, Sendable {
 
 /// The log thread. It writes queued records in batches, each with one write and one `fdatasync`.
 ///
-/// - Source: ARCHITECTURE.md, "Threads".
+/// - Source: docs/internals/threads.md.
 package final class LogWriter: Sendable {
     package typealias Work = @Sendable (inout TransactionLog) throws(StorageError) -> Void
 
