@@ -20,7 +20,7 @@ package struct SnapshotWriter: ~Copyable, Sendable {
 
     private static let pieceSize = 256 << 10
     /// The file is synced after this many bytes, so that each sync is short and delays the log only
-    /// a little. See docs/reference/performance.md, "Effect of earlier changes".
+    /// a little. Syncing more often hardly shortens the slowest writes any further.
     private static let bytesBetweenSyncs = 2 << 20
 
     init(_ zxid: Zxid, on disk: any Disk, in directory: String) throws(StorageError) {
