@@ -5,11 +5,12 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from harness import aviary, documents
+from harness import access, aviary, documents, tls
 from harness.client import znode
 from harness.ports import free_port
 from harness.processes import Process
@@ -17,6 +18,8 @@ from harness.waiting import eventually
 
 START, WAITING = "docs/guides/start.md", "docs/guides/waiting.md"
 BACKUP, HISTORY = "docs/operations/backup.md", "docs/guides/history.md"
+CLI, CLIENTS = "docs/guides/cli.md", "docs/guides/clients.md"
+LOCKS, RETRIES = "docs/guides/locks.md", "docs/guides/retries.md"
 SECTION = "Waiting and events"
 
 
@@ -90,14 +93,29 @@ class TestTheShellLoop:
         eventually(lambda: printed()[-1] == "five", "it goes on")
 
 
+@pytest.fixture
+def use(tmp_path, monkeypatch):
+    """Makes the command `aviary` use the first node of an ensemble, and returns the ensemble."""
+
+    def prepare(ensemble):
+        monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
+        monkeypatch.setenv("AVIARY_ENDPOINTS", documents.on(ensemble, "127.0.0.1:7181"))
+        monkeypatch.setenv("HOME", str(tmp_path))
+        return ensemble
+
+    return prepare
+
+
 @pytest.mark.parametrize("nodes", [1, 3])
-def test_the_readme(make_ensemble, tmp_path, monkeypatch, nodes):
-    ensemble = make_ensemble(("aviary",) * nodes).wait_sessions()
-    monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
-    monkeypatch.setenv("AVIARY_ENDPOINTS", documents.on(ensemble, "127.0.0.1:7181"))
-    monkeypatch.setenv("HOME", str(tmp_path))
+def test_the_readme(make_ensemble, use, tmp_path, nodes):
+    ensemble = use(make_ensemble(("aviary",) * nodes).wait_sessions())
     documents.run(ensemble, documents.blocks("README.md", language="console"), tmp_path)
-    (crontab,) = documents.blocks("README.md", language="crontab")
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_the_crontab_line(make_ensemble, use, tmp_path, nodes):
+    use(make_ensemble(("aviary",) * nodes).wait_sessions())
+    (crontab,) = documents.blocks(CLI, language="crontab")
     jobs = [subprocess.Popen(["sh", "-c", crontab.text.split(maxsplit=5)[5]]) for _ in range(2)]
     assert sorted(job.wait(60) for job in jobs) == [0, 75]
     assert len((tmp_path / "job.log").read_text().splitlines()) == 1
@@ -105,7 +123,8 @@ def test_the_readme(make_ensemble, tmp_path, monkeypatch, nodes):
 
 def test_the_page_about_the_command_line(make_ensemble, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
-    documents.run(make_ensemble(), documents.blocks("docs/guides/cli.md", language="console"), tmp_path)
+    ensemble = make_ensemble().wait_sessions()
+    documents.run(ensemble, documents.blocks(CLI, language="console"), tmp_path)
 
 
 def test_every_link_leads_to_a_file_and_a_heading():
@@ -123,7 +142,48 @@ def test_the_first_steps(make_ensemble, tmp_path):
     ensemble = make_ensemble().wait_sessions()
     documents.run(ensemble, documents.blocks(START, language="console"), tmp_path)
     ensemble.wait_equal()
-    assert ensemble[3].http.get(znode("/report")).expect(200).json["text"] == "mine"
+    assert ensemble[3].http.get(znode("/greeting")).expect(200).json["text"] == "hello again"
+    ensemble[3].http.get(znode("/shop")).expect(404)
+
+
+def test_the_page_about_locks(make_ensemble, tmp_path):
+    ensemble = make_ensemble().wait_sessions()
+    documents.run(ensemble, documents.blocks(LOCKS, language="console"), tmp_path)
+    ensemble.wait_equal()
+    assert ensemble[3].http.get(znode("/result")).expect(200).json["text"] == "by you"
+
+
+def test_the_clients_with_tls_and_a_token(make_ensemble, use, tmp_path, monkeypatch):
+    authority = tls.Authority(tmp_path / "tls")
+    line = access.write_tokens(tmp_path / "token", app="write /app").read_text()
+    authority.tokens.write_text(authority.tokens.read_text() + line)
+    ensemble = tls.secure(make_ensemble(("aviary",), start=False), authority)
+    use(ensemble.start().wait_ready())
+    monkeypatch.setenv("AVIARY_TOKEN", access.token_of("app"))
+    commands, program = documents.blocks(CLIENTS, "TLS and a token")
+    documents.run(ensemble, [commands], tmp_path)
+    python = [sys.executable, "-c", documents.on(ensemble, program.text)]
+    assert subprocess.check_output(python, cwd=tmp_path, text=True, timeout=60) == "blue\n"
+
+
+def test_the_file_for_prometheus(make_ensemble, use, start, tmp_path):
+    http = use(make_ensemble(("aviary",)))[1].http
+    (shown,) = documents.blocks(CLIENTS, "Integrations")
+    start("watch", ["sh", "-c", f"exec {shown.text}"])
+    file = tmp_path / "web.json"
+
+    def lists(targets):
+        eventually(
+            lambda: file.exists() and json.loads(file.read_text()) == [{"targets": targets}],
+            f"the file lists {targets}",
+        )
+
+    servers = ["web1:80", "web2:80"]
+    for server in servers:
+        http.put(f"/v1/znodes/services/web/{server}?parents", "up").expect(201)
+    lists(servers)
+    http.delete("/v1/znodes/services/web?recursive").expect(204)
+    lists([])
 
 
 def test_the_page_about_waiting(make_ensemble, tmp_path):
@@ -132,7 +192,7 @@ def test_the_page_about_waiting(make_ensemble, tmp_path):
 
 
 def test_the_page_about_retries(make_ensemble, tmp_path):
-    documents.run(make_ensemble(), documents.blocks("docs/guides/retries.md", language="console"), tmp_path)
+    documents.run(make_ensemble(), documents.blocks(RETRIES, language="console"), tmp_path)
 
 
 def test_the_page_about_backup(make_ensemble, tmp_path, monkeypatch):
