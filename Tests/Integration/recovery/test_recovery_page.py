@@ -40,7 +40,10 @@ def _is_free(port):
         return True
 
 
-@pytest.mark.parametrize("page", ["docs/operations/recovery.md", "docs/operations/members.md"])
+@pytest.mark.parametrize(
+    "page",
+    ["docs/operations/recovery.md", "docs/operations/members.md", "docs/internals/members.md"],
+)
 def test_the_commands_of_a_page(page, tmp_path):
     http, quorum, election = (_four_in_a_row() for _ in range(3))
     folder = tmp_path / "bin"
@@ -54,7 +57,7 @@ def test_the_commands_of_a_page(page, tmp_path):
     }
     if page == "docs/operations/recovery.md":
         replaced["7184"] = str(http + 3)
-    else:
+    elif page == "docs/operations/members.md":
         replaced |= {
             "127.0.0.1:2891:3891": f"127.0.0.1:{quorum + 3}:{election + 3}",
             "--http-port 7184": f"--http-port {http + 3}",

@@ -1,4 +1,4 @@
-"""The audit log. See docs/operations/security.md, "The audit log"."""
+"""The audit log. See docs/operations/audit.md."""
 
 import base64
 import datetime
@@ -81,7 +81,7 @@ def test_a_rollback_has_the_line_of_the_page_and_the_zxid_of_its_transaction(nod
     line = check(node, ADMINISTRATION, answer, "POST", "/v1/rollbacks", "root", "admin")
     restored = node.http.get(znode("/app"), **BOB).expect(200).json
     assert (restored["text"], restored["stat"]["mzxid"]) == ("one", line["zxid"])
-    (shown,) = documents.blocks("docs/operations/security.md", "The audit log", "json")
+    (shown,) = documents.blocks("docs/operations/audit.md", "The audit log", "json")
     assert list(audit_line(node, ADMINISTRATION, answer)) == list(json.loads(shown.text))
 
 
