@@ -2,7 +2,7 @@ package import TLS
 
 /// How a member uses TLS with the other members. Both sides of a connection need a certificate.
 ///
-/// - Source: docs/operations/security.md, "Between members".
+/// - Source: docs/internals/security.md, "Between members".
 package struct MemberTLS: Sendable {
     package var context: TLSContext
     /// The hosts of all members; nil if the names in certificates are not checked.

@@ -357,7 +357,8 @@ extension NodeLoop: ReplicaEnvironment {
         beatIfBusy(now)
     }
 
-    /// ZooKeeper 3.9.3 lets any client delete any znode without children, see docs/operations/security.md.
+    /// ZooKeeper 3.9.3 lets any client delete any znode without children, see
+    /// docs/operations/mixed-ensembles.md.
     private func watchSecret(_ result: TxnResult) {
         guard result.hasChanged(SystemPath.secret, kind: .deleted) else { return }
         served.wasSecretDeleted = true

@@ -2,7 +2,7 @@ import Gateway
 import TLS
 
 extension ConfigurationKey {
-    /// The keys that `docs/operations/security.md` explains.
+    /// The keys that `security.md`, `tls.md` and `audit.md` in `docs/operations` explain.
     static let security = access + https + quorumTLS + limits + audit
 
     private static let access: [ConfigurationKey] = [

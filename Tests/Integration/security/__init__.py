@@ -1,1 +1,1 @@
-"""TLS, access, budgets and the audit log: the promises of docs/operations/security.md."""
+"""TLS, access, budgets and the audit log: the promises of docs/internals/security.md."""

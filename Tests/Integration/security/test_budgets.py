@@ -1,4 +1,4 @@
-"""No client can use up a node's memory or connections. See docs/operations/security.md, "Budgets"."""
+"""No client can use up a node's memory or connections. See docs/reference/limits.md, "Budgets"."""
 
 import contextlib
 import http.client

@@ -18,7 +18,7 @@ EXCEPTIONS = {
     # This is about the scanner itself: Debian's openssl has no GOST ciphers.
     "engine_problem",
     # A certificate of `aviary certificates` names no revocation list and no OCSP server, because a
-    # private authority runs no service. See docs/operations/security.md, "Limits".
+    # private authority runs no service. See docs/reference/limits.md.
     "cert_revocation",
     # The scanner sometimes takes the closed connection for a renegotiation, because its own input
     # ends at the same moment. `test_https.py` checks that a node never renegotiates.
