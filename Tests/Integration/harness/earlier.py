@@ -72,6 +72,15 @@ def read(http):
     return answers
 
 
+def read_history_and_quota(http):
+    """Sets a quota, and reads what a folder holds besides znodes, by target."""
+    quota, history = f"/v1/quotas{TOP}/together", f"/v1/history?path={TOP}&scope=subtree"
+    http.put(quota, {"maxZnodes": 7}).expect(200)
+    created = http.get(znode(f"{TOP}/changed")).json["stat"]["czxid"]
+    targets = [quota, history, znode(f"{TOP}/changed", at=created), children(TOP, at=created)]
+    return {target: http.get(target).expect(200).json for target in targets}
+
+
 def unpack(version, folder):
     """The data of members 1 to 3, in folders of these names. Returns what they must say."""
     with tarfile.open(FOLDER / f"{version}.tar.gz") as archive:
@@ -86,8 +95,9 @@ def _make(version, executable, folder):
     try:
         ensemble.start().wait_ready().wait_sessions()
         session = fill(ensemble)
+        others = read_history_and_quota(ensemble.leader().http)
         ensemble.wait_equal()
-        expected = {"session": session, "answers": read(ensemble[1].http)}
+        expected = {"session": session, "answers": read(ensemble[1].http), "others": others}
     finally:
         ensemble.kill()
     (folder / "expected.json").write_text(json.dumps(expected))

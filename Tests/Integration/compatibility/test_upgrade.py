@@ -11,7 +11,10 @@ from harness.ensemble import Seat
 from harness.load import Load
 from harness.waiting import eventually
 
-VERSIONS = ["b223883"]
+VERSIONS = ["b223883", "2af00509"]
+
+# The history of these folders gets older with every day.
+SETTINGS = {"history.retention.time": "9000d"}
 
 
 @pytest.fixture(params=VERSIONS)
@@ -28,6 +31,8 @@ def take_over(member, data):
 def check(http, expected):
     """Everything is there, and goes on from there."""
     assert read(http) == expected["answers"]
+    for target, answer in expected.get("others", {}).items():
+        assert http.get(target).expect(200).json == answer, target
     token = expected["session"]["token"]
     http.put(znode(EPHEMERAL, mode="ephemeral"), "y", Aviary_Session=token).expect(200)
     created = http.post(znode(TOP, name="number-", sequential=True)).expect(201)
@@ -42,8 +47,10 @@ def check(http, expected):
 @pytest.mark.parametrize("number", [1, 2, 3])
 def test_a_folder_is_read_alone(earlier, tmp_path, number):
     folder, expected = earlier
-    member = AviaryMember(Seat.take(number), tmp_path / "alone", [], {})
+    member = AviaryMember(Seat.take(number), tmp_path / "alone", [], SETTINGS)
     take_over(member, folder / str(number))
+    # With this file, a member refuses to start without the others.
+    (member.data / "version-2/aviary.voters").unlink(missing_ok=True)
     try:
         check(member.start().wait_ready().http, expected)
     finally:
@@ -52,7 +59,7 @@ def test_a_folder_is_read_alone(earlier, tmp_path, number):
 
 def test_an_ensemble_goes_on(earlier, make_ensemble):
     folder, expected = earlier
-    ensemble = make_ensemble(start=False)
+    ensemble = make_ensemble(settings=SETTINGS, start=False)
     for member in ensemble:
         take_over(member, folder / str(member.id))
     ensemble.start().wait_ready()

@@ -1,0 +1,58 @@
+"""Collects all that an executable offers.
+
+After a release, in the folder above: `AVIARY_BINARY=… python -m compatibility.record COMMIT`.
+"""
+
+import sys
+import tempfile
+from pathlib import Path
+
+from harness import aviary, earlier
+from harness.ensemble import Ensemble
+
+from . import declared, program
+from .offers import text_of
+
+
+def collect(ensemble):
+    """`ensemble` has three nodes with client ports, and does not run yet."""
+    _enable_all_metrics(ensemble)
+    leader = program.settle(ensemble)
+    earlier.unpack("2af00509", ensemble.folder / "earlier")
+    parts = {
+        "openapi": declared.Document(leader.http.get("/v1/openapi.json").json).offers(),
+        "help": declared.commands(),
+        "setting": declared.settings(),
+        "request": program.requests(leader),
+        "command": program.commands(leader, ensemble.folder / "earlier/1"),
+        "metric": program.metrics(leader),
+    }
+    return {(f"{part} {name}", fact) for part, offers in parts.items() for name, fact in offers}
+
+
+def _enable_all_metrics(ensemble):
+    tls = ensemble.folder / "tls"
+    aviary.run("certificates", tls, "--nodes", "node").check_returncode()
+    for member in ensemble:
+        (member.folder / "backups").mkdir()
+        member.configure(
+            {
+                "backup.directory": member.folder / "backups",
+                "sslQuorum": "true",
+                "ssl.quorum.keyStore.location": tls / "node.pem",
+                "ssl.quorum.trustStore.location": tls / "ca.pem",
+            }
+        )
+
+
+def main(release):
+    with tempfile.TemporaryDirectory() as folder:
+        ensemble = Ensemble(Path(folder), ["aviary"] * 3, client_ports=True)
+        try:
+            (earlier.FOLDER / f"{release}.offers").write_text(text_of(collect(ensemble)))
+        finally:
+            ensemble.close()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
