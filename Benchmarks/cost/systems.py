@@ -1,0 +1,79 @@
+"""Starts what is measured: three nodes, or libmicrohttpd alone."""
+
+import json
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from contextlib import ExitStack, closing, suppress
+from http.client import HTTPConnection
+from pathlib import Path
+
+from .callgrind import Counts
+from .lockstep import PATIENCE, Servers
+from .traffic import connect, measure, send
+from .workloads import HOST, KEYS, WORKS
+
+
+def ask(port: int, target: str, method: str = "GET") -> bytes:
+    """The body of a successful answer; otherwise nothing."""
+    with suppress(OSError), closing(HTTPConnection(HOST, port, timeout=PATIENCE)) as connection:
+        connection.request(method, target)
+        answer = connection.getresponse()
+        return answer.read() if answer.status < 300 else b""
+    return b""
+
+
+def compile_c(source: str, output: Path, *flags: str) -> None:
+    subprocess.run(
+        ["cc", "-O2", Path(__file__).with_name(source), "-o", output, *flags], check=True
+    )
+
+
+def start_bare(servers: Servers, port: int) -> None:
+    program = servers.folder / "bare"
+    compile_c("bare.c", program, "-lmicrohttpd", "-Wl,--no-as-needed", "-ljemalloc")
+    servers.start([str(program), str(port)], port)
+    servers.wait_until("the bare server", lambda: ask(port, "/"))
+    servers.order(b"f")
+
+
+def start_ensemble(servers: Servers, binary: Path, first_port: int) -> None:
+    # Valgrind 3.19 cannot read Swift's debug information. The symbols stay.
+    program = servers.folder / "aviary"
+    subprocess.run(["objcopy", "--strip-debug", binary, program], check=True)
+    ports = {number: first_port + 4 * number for number in (1, 2, 3)}
+    shared = [f"server.{number}={HOST}:{port + 2}:{port + 3}" for number, port in ports.items()]
+    shared += ["tickTime=600000", "cluster.silenceLimit=off", "http.loops=1", "maxClientCnxns=0"]
+    for number, port in ports.items():
+        own = [f"myid={number}", f"dataDir={servers.folder}/data-{number}"]
+        own += [f"http.port={port}", f"clientPort={port + 1}"]
+        file = servers.folder / f"{number}.cfg"
+        file.write_text("\n".join(own + shared) + "\n")
+        servers.start([str(program), "serve", "--config", str(file)], port)
+    servers.wait_until("the nodes", lambda: all(ask(port, "/readyz") for port in ports.values()))
+    servers.wait_until("a write", lambda: ask(ports[1], "/v1/znodes/bench", "PUT"))
+    # The leader comes last.
+    servers.processes.sort(key=lambda p: json.loads(ask(servers.ports[p.pid], "/v1/node"))["role"])
+    servers.order(b"f")
+    with ExitStack() as stack:
+        fill = WORKS["put64"]
+        send(servers, fill, connect(servers, fill, stack), KEYS // fill.connections)
+    servers.jump()
+
+
+def measure_rows(binary: Path, names: list[str], port: int) -> Iterator[tuple[str, Counts]]:
+    with tempfile.TemporaryDirectory(prefix="cost-") as temporary:
+        folder = Path(temporary)
+        compile_c("turns.c", folder / "turns.so", "-shared", "-fPIC", "-ftls-model=initial-exec")
+        for is_bare in (True, False):
+            chosen = [name for name in WORKS if name in names and WORKS[name].bare == is_bare]
+            if not chosen:
+                continue
+            with closing(Servers(folder, chosen[0])) as servers:
+                if is_bare:
+                    start_bare(servers, port)
+                else:
+                    start_ensemble(servers, binary, port)
+                servers.order(b"i")
+                for name in chosen:
+                    yield name, measure(servers, WORKS[name])
