@@ -248,7 +248,8 @@ let package = Package(
             dependencies: ["Jute", "PeerTransport", nioCore, nioPosix, logging],
             swiftSettings: strict),
         .testTarget(
-            name: "HTTPServerTests", dependencies: ["HTTPServer", "TLS", "TLSTesting"],
+            name: "HTTPServerTests",
+            dependencies: ["HTTPServer", "Simulation", "TLS", "TLSTesting"],
             swiftSettings: strict),
         .testTarget(
             name: "ConfigurationTests",
