@@ -18,13 +18,22 @@ SOURCES := Sources Tests Benchmarks Package.swift
 WAITING_TESTS := ^(HTTPServer|PeerTransport)Tests
 TIMED_TESTS := ^(Gateway|LocalEnsemble|PeerHTTP)Tests|^NodeTests.EnsembleTests
 SLOW_TESTS := ^(Simulation|History|Backup)Tests|SnapshotTests|TreeDifferenceTests|BitRotTests|ScaleTests
+# Tests that assert a speed.
+SPEED_TESTS := WatchdogTests|VanishedPeerTests/|LongMarksTests|WaitTableTests.*cost.as.much
+# What `swift test` runs. Started directly, it does not lock .build against other jobs.
+SWIFT_TEST := .build/debug/aviaryPackageTests.xctest --testing-library swift-testing
+UNIT := $(SWIFT_TEST) --skip '$(SPEED_TESTS)'
 PYTEST = "$$(scripts/python)" -m pytest
+INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
-PARALLEL := --numprocesses 2 --dist loadfile
-CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" \
-	$(PYTEST) $(PARALLEL) Tests/Integration/contract
-# The version from which upgrades are tested.
-EARLIER := b223883
+WORKERS := --dist loadfile --numprocesses
+QUICK := -m 'not long and not timing and not old_binary'
+CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
+	$(WORKERS) 2 $(QUICK) Tests/Integration/{contract,compatibility} \
+	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
+FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}
+# The versions from which upgrades are tested.
+RELEASES := b223883 2af00509
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run
@@ -59,46 +68,84 @@ uninstall: ## Remove what `make install` has installed.
 
 .PHONY: check
 check: lint build ## After a change: the most useful checks, in two minutes.
-	@scripts/install-dependencies test
-	swift test --skip-build --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|$(SLOW_TESTS)'
-	.build/debug/Simulate --seeds 24
+	@scripts/install-dependencies basic
+	$(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|$(SLOW_TESTS)'
+	.build/debug/Simulate --first 1 --seeds 24
 	$(CONTRACT)
 
-test: lint build ## Unit tests and the HTTP contract.
-	@scripts/install-dependencies test
+test: lint build ## Level 1: lint, unit tests, the HTTP contract, compatibility, a leader's death.
+	@scripts/install-dependencies basic
 	# All tests of one run share a few threads, and delay each other.
-	swift test --skip-build --skip '$(WAITING_TESTS)|$(TIMED_TESTS)'
-	swift test --skip-build --filter '$(WAITING_TESTS)'
-	swift test --skip-build --filter '$(TIMED_TESTS)'
+	$(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|^SimulationTests'
+	$(UNIT) --filter '$(WAITING_TESTS)'
+	$(UNIT) --filter '$(TIMED_TESTS)'
 	$(CONTRACT)
 
-.PHONY: test-more
-test-more: build release ## All other tests: ZooKeeper's own servers, faults, fuzzing, new seeds.
+# A job that only computes runs at a low priority, beside one that mostly waits.
+.PHONY: test-more more-builds more-libraries more-seeds more-processes
+test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.
+	@$(MAKE) --no-print-directory --jobs 2 --output-sync more-builds more-libraries
+	$(MAKE) --no-print-directory --jobs 2 more-seeds more-processes
+	$(MAKE) --no-print-directory cost
+
+more-builds:
+	@for product in aviary Simulate; do nice -n 19 $(BUILD_RELEASE) --product "$$product"; done
+
+more-libraries:
 	@scripts/install-dependencies test
-	# The same executable must work with both versions of libmicrohttpd.
-	if grep -q '^ID=debian' /etc/os-release; then
-		newer=$$(scripts/newer-libmicrohttpd)
-		LD_LIBRARY_PATH="$$newer" swift test --skip-build --filter HTTPServerTests
-		LD_LIBRARY_PATH="$$newer" AVIARY_TEST_TLS=1 swift test --skip-build --filter HTTPServerTests
-	else
-		echo "HTTPServerTests run with one version only: the other one needs Debian"
-	fi
-	AVIARY_TEST_TLS=1 swift test --skip-build --filter HTTPServerTests
-	.build/debug/Fuzz --seconds 60
+	scripts/with-each-library $(UNIT) --filter HTTPServerTests
+
+more-seeds:
+	@nice -n 19 .build/release/Simulate --first 1 --seeds 750
+	nice -n 19 $(UNIT) --filter ^SimulationTests
+	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 2
+
+more-processes:
+	@$(INTEGRATION) $(WORKERS) 4 $(QUICK) Tests/Integration
+
+.PHONY: test-all
+test-all: test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
+
+.PHONY: test-long
+test-long: release ## Long faults, real timeouts and floods. `TESTS='-k …'` selects some.
+	@scripts/install-dependencies test
+	$(INTEGRATION) $(WORKERS) 2 -m 'long and not timing' Tests/Integration
+
+.PHONY: test-timing
+test-timing: build release ## Tests that assert a speed. They need an idle machine.
+	@scripts/install-dependencies test
+	$(SWIFT_TEST) --filter '$(SPEED_TESTS)'
+	scripts/with-each-library $(SWIFT_TEST) --filter '^HTTPServerTests.($(SPEED_TESTS))'
+	$(INTEGRATION) -m timing Tests/Integration
+
+.PHONY: test-fresh
+test-fresh: build release ## The simulation, the fuzzer and the random tests, with new seeds.
+	@scripts/install-dependencies test
 	$(BUILD_RELEASE) --product Simulate
-	.build/release/Simulate --seeds 750
-	export AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)"
-	$(PYTEST) $(PARALLEL) Tests/Integration -m 'not timing and not old_binary'
-	$(PYTEST) Tests/Integration -m timing
+	.build/release/Simulate --seeds $(or $(SEEDS),750)
+	.build/debug/Fuzz --seconds 60
+	$(FRESH_SEED)
+	$(INTEGRATION) $(WORKERS) 2 $$(grep -l harness.seed Tests/Integration/*/test_*.py)
 
 .PHONY: test-upgrade
-test-upgrade: release ## Build an earlier version, and replace its nodes one by one under load.
+test-upgrade: release ## Build each release, and replace its nodes one by one under load.
 	@scripts/install-dependencies test
-	mkdir -p .build/earlier
-	git archive $(EARLIER) | tar -x -C .build/earlier
-	swift build -c release --product aviary --package-path .build/earlier
-	export AVIARY_OLD_BINARY="$(CURDIR)/.build/earlier/$(RELEASE)"
-	$(PYTEST) Tests/Integration -m old_binary
+	for commit in $(RELEASES); do
+		folder="$(CURDIR)/.build/earlier/$$commit"
+		mkdir -p "$$folder"
+		git archive "$$commit" | tar -x -C "$$folder"
+		$(BUILD_RELEASE) --product aviary --package-path "$$folder"
+		AVIARY_OLD_BINARY="$$folder/$(RELEASE)" $(INTEGRATION) -m old_binary Tests/Integration
+	done
+
+.PHONY: cost
+cost: release ## Count what a request costs, and fail at 5 % above the baseline. Options: `COST=…`.
+	@scripts/install-dependencies cost
+	python3 -m Benchmarks.cost $(RELEASE) $(COST)
+
+.PHONY: cost-baseline
+cost-baseline: COST = --save Benchmarks/cost/baseline.json
+cost-baseline: cost ## Make today's counts the baseline.
 
 .PHONY: fuzz
 fuzz: ## Search for inputs that crash a node, for ten minutes or `SECONDS=…`.
@@ -111,6 +158,7 @@ schemathesis: release ## Compare a live ensemble with the OpenAPI document: 30 m
 	@scripts/install-dependencies test
 	export AVIARY_BINARY="$(CURDIR)/$(RELEASE)"
 	export AVIARY_SCHEMATHESIS_SECONDS=$$((60 * $(or $(MINUTES),30)))
+	$(FRESH_SEED)
 	exec $(PYTEST) -s -o faulthandler_timeout=0 Tests/Integration/clients/test_schemathesis.py
 
 .PHONY: sim
@@ -134,6 +182,7 @@ soak: release ## Kill, freeze and cut off members while clients check all: an ho
 	@scripts/install-dependencies test
 	export AVIARY_BINARY="$(CURDIR)/$(RELEASE)"
 	export AVIARY_RIVALS_SECONDS=$$((60 * $(or $(MINUTES),60)))
+	$(FRESH_SEED)
 	exec $(PYTEST) -s -o faulthandler_timeout=0 \
 		Tests/Integration/ensembles/test_linearizability.py
 
@@ -141,6 +190,7 @@ soak: release ## Kill, freeze and cut off members while clients check all: an ho
 exactly-once: release ## Repeat writes with keys while leaders fail: 500,000, or `WRITES=…`.
 	@scripts/install-dependencies test
 	export AVIARY_BINARY="$(CURDIR)/$(RELEASE)" AVIARY_KEYED_WRITES=$(or $(WRITES),500000)
+	$(FRESH_SEED)
 	exec $(PYTEST) -s -o faulthandler_timeout=0 Tests/Integration/ensembles/test_exactly_once.py
 
 bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/reference/performance.md; 40 minutes.
@@ -161,11 +211,20 @@ bench-build: release
 	@scripts/install-dependencies bench
 	for product in Load Floor TreeBench; do $(BUILD_RELEASE) --product "$$product"; done
 
-lint: ## Check the format of all Swift sources.
-	swift format lint --strict --parallel -r $(SOURCES)
+.PHONY: docs
+docs: build ## Write the generated reference pages, and openapi/aviary.json.
+	@scripts/install-dependencies basic
+	"$$(scripts/python basic)" scripts/generate-openapi
+	python3 -m scripts.reference
+	.build/debug/aviary config reference >docs/reference/settings.md
 
-format: ## Format all Swift sources.
-	swift format -i -r $(SOURCES)
+lint: ## Run the linters and the type checkers of all languages.
+	@swift format lint --strict --parallel -r $(SOURCES)
+	scripts/lint
+
+format: ## Format the Swift and Python sources.
+	@swift format -i -r $(SOURCES)
+	scripts/lint --format
 
 clean: ## Remove what was built. Data in ./aviary-data stays.
 	rm -rf .build

@@ -15,6 +15,9 @@ struct Fuzz: AsyncParsableCommand {
     @Option(help: "How long to look.")
     var seconds = 60.0
 
+    @Option(help: "How many nodes to try, instead of --seconds. A slow machine then tries as much.")
+    var rounds: Int?
+
     @Option(help: "Of the random numbers; another one each time unless it is given.")
     var seed: UInt64?
 
@@ -32,11 +35,12 @@ struct Fuzz: AsyncParsableCommand {
         let seed = seed ?? .random(in: .min ... .max)
         let journal = try Journal(journal)
         print("seed \(seed), inputs in \(self.journal)")
-        let end = ContinuousClock.now + .seconds(seconds)
+        let end = ContinuousClock.now + .seconds(rounds == nil ? seconds : Double(Int32.max))
         var random = SeededGenerator(seed: seed)
         var count = 0
         let seen = SeenWords()
-        while ContinuousClock.now < end {
+        for _ in 0..<(rounds ?? .max) {
+            guard ContinuousClock.now < end else { break }
             try journal.beginAnew()
             let disk = try await LoneGateway.run(Requests.options) { lone in
                 let requests = try await Requests(lone, seen)

@@ -2,6 +2,7 @@
 
 import functools
 import os
+import random
 import shutil
 import subprocess
 from pathlib import Path
@@ -11,16 +12,18 @@ from harness import CANNOT, zookeeper
 from harness.ensemble import Ensemble
 from harness.faults.networks import NetworkedEnsemble, why_no_networks
 from harness.processes import kill_all, take_faults
-from playwright.sync_api import sync_playwright
+from harness.seed import SEED
 
 _failed = pytest.StashKey[bool]()
 
 
-def pytest_collection_modifyitems(items):
-    """A test that depends on the machine's speed may run twice. No other test may."""
-    for item in items:
-        if item.get_closest_marker("timing"):
-            item.add_marker(pytest.mark.flaky(reruns=1))
+def pytest_report_header():
+    return f"AVIARY_SEED={SEED}"
+
+
+def pytest_runtest_setup(item):
+    """A test makes the same choices whichever tests have run before it."""
+    random.seed(f"{SEED} {item.nodeid}")
 
 
 @pytest.hookimpl(wrapper=True)
@@ -99,6 +102,9 @@ def make_networked_ensemble(make_ensemble):
 @pytest.fixture(scope="module")
 def browser():
     """Chromium, for which the name remote.test means loopback."""
+    # Not at the top, because `make test` does not install it.
+    from playwright.sync_api import sync_playwright
+
     executable = shutil.which("chromium") or shutil.which("google-chrome")
     if executable is None:
         pytest.skip("neither chromium nor google-chrome is installed")

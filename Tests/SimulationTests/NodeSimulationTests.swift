@@ -2,7 +2,7 @@ import Simulation
 import Testing
 
 /// Whole ensembles with faults, one for each seed. These seeds are the same each time and run in any build;
-/// `make test-more` and `make sim` run many new ones.
+/// `make sim` runs many new ones.
 ///
 /// One seed at a time: hundreds of them at once would leave nothing of the machine to other tests.
 @Suite(.serialized) struct NodeSimulationTests {

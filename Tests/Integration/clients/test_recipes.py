@@ -138,6 +138,7 @@ class TestTheNightlyJob:
         assert self.report(ensemble)["text"] == "done"
         assert _read(ensemble, "/v1/locks/nightly")["holders"] == []
 
+    @pytest.mark.long
     def test_a_job_that_has_lost_its_lock_cannot_write(self, ensemble, start):
         first = start(NIGHTLY).prints("working")
         first.freeze()
@@ -160,6 +161,7 @@ class TestTheElection:
         _until(lambda: _read(ensemble, znode("/heartbeat"))["text"] == "first", "the first writes")
         return first, second
 
+    @pytest.mark.long
     def test_the_leader_stays_when_its_node_hangs(self, ensemble, candidates):
         before = _read(ensemble, "/v1/elections/scheduler")
         ensemble[1].process.pause()
@@ -171,6 +173,7 @@ class TestTheElection:
         assert [program.lines() for program in candidates] == [["leading"], []]
         ensemble[1].kill()
 
+    @pytest.mark.long
     def test_a_replaced_leader_cannot_write(self, ensemble, candidates):
         first, second = candidates
         first.freeze()

@@ -2,7 +2,7 @@
 
 Both tests together take about two minutes. `AVIARY_SCHEMATHESIS_SECONDS` sets the time for random
 requests. The report has a curl command for each failure, and the seed of the run.
-`AVIARY_SCHEMATHESIS_SEED` uses this seed again.
+`AVIARY_SEED` uses this seed again.
 """
 
 import os
@@ -14,10 +14,10 @@ from pathlib import Path
 import pytest
 import yaml
 from harness.aviary import ROOT
+from harness.seed import SEED
 
 DOCUMENT = ROOT / "openapi/aviary.yaml"
 SECONDS = int(os.environ.get("AVIARY_SCHEMATHESIS_SECONDS", 90))
-SEED = os.environ.get("AVIARY_SCHEMATHESIS_SEED")
 
 CHECKS = [
     "not_a_server_error",
@@ -67,7 +67,7 @@ def run(make_ensemble, tmp_path):
                 *("--suppress-health-check", "all", "--continue-on-failure", "--no-color"),
                 # Random credentials are refused before the node looks at the request.
                 *("--generation-with-security-parameters", "false"),
-                *(("--seed", SEED) if SEED else ()),
+                *("--seed", str(SEED)),
             ],
             env={
                 **os.environ,
@@ -97,6 +97,7 @@ def test_examples_limits_and_methods(run):
     assert _operations() - succeeded <= NEED_A_HELD_NODE | CHANGE_THE_ENSEMBLE
 
 
+@pytest.mark.long
 def test_random_requests_and_sequences(run):
     run("--phases", "fuzzing,stateful", "--max-time", str(SECONDS))
 

@@ -1,6 +1,6 @@
 """Writes with keys are applied exactly once, while leaders are killed and frozen.
 
-AVIARY_KEYED_WRITES sets their number. AVIARY_RIVALS_SEED repeats the random choices.
+AVIARY_KEYED_WRITES sets their number. AVIARY_SEED repeats the random choices.
 """
 
 import http.client
@@ -10,7 +10,9 @@ import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor, wait
 
+import pytest
 from harness.client import children, znode
+from harness.seed import SEED
 from harness.waiting import eventually
 
 WRITES = int(os.environ.get("AVIARY_KEYED_WRITES", 20_000))
@@ -85,17 +87,16 @@ def _items(member):
     return found
 
 
+@pytest.mark.long
 def test_every_write_is_applied_exactly_once(make_ensemble):
-    seed = os.environ.get("AVIARY_RIVALS_SEED", str(random.getrandbits(32)))
-    print(f"AVIARY_RIVALS_SEED={seed}")
     settings = {"tickTime": 400, "initLimit": 50, "cluster.silenceLimit": None}
     ensemble = make_ensemble(settings=settings)
     for path in ["/items"] + [f"/versions/{number}" for number in range(WRITERS)]:
         ensemble[1].http.put(znode(path, parents=True)).expect(201)
-    writers = [Writer(number, ensemble, seed) for number in range(WRITERS)]
+    writers = [Writer(number, ensemble, SEED) for number in range(WRITERS)]
     with ThreadPoolExecutor(WRITERS) as threads:
         writing = [threads.submit(writer.run) for writer in writers]
-        faults = _disturb(ensemble, random.Random(seed), writing)
+        faults = _disturb(ensemble, random.Random(SEED), writing)
     for each in writing:
         each.result()
     tally = sum((writer.tally for writer in writers), Counter())

@@ -1,7 +1,7 @@
 """Clients in each other's way at all members, while these are killed, frozen and cut off: whatever
 they were told can be true, and the ensemble's own account agrees.
 
-`AVIARY_RIVALS_SECONDS` is how long, `AVIARY_RIVALS_SEED` repeats the choices, not the timing.
+`AVIARY_RIVALS_SECONDS` is how long, `AVIARY_SEED` repeats the choices, not the timing.
 """
 
 import contextlib
@@ -14,6 +14,7 @@ import pytest
 from harness.client import znode
 from harness.linearizability import History, Undecided, unexplained
 from harness.rivals import REQUEST_TIMEOUT, Holder, Journal, Registrar, Writer
+from harness.seed import SEED
 
 SECONDS = float(os.environ.get("AVIARY_RIVALS_SECONDS", 120))
 
@@ -97,15 +98,14 @@ class Disturber:
         self.counts[what] = self.counts.get(what, 0) + 1
 
 
+@pytest.mark.long
 def test_whatever_clients_are_told_can_be_true(make_networked_ensemble):
-    seed = int(os.environ.get("AVIARY_RIVALS_SEED", random.randrange(1 << 32)))
-    print(f"AVIARY_RIVALS_SEED={seed}")
     ensemble = make_networked_ensemble(settings=SETTINGS).wait_sessions()
-    disturber, counts = Disturber(ensemble, seed), {}
+    disturber, counts = Disturber(ensemble, SEED), {}
     end, number = time.monotonic() + SECONDS, 0
     while time.monotonic() < end:
         number += 1
-        journal = play(ensemble, disturber, seed, f"/round-{number}")
+        journal = play(ensemble, disturber, SEED, f"/round-{number}")
         check(ensemble, journal)
         for what, count in journal.counts.items():
             counts[what] = counts.get(what, 0) + count

@@ -122,6 +122,7 @@ def test_memory_that_rots_is_not_saved(node):
         assert client.get(znode("/x", raw=True)).expect(200).body == right
 
 
+@pytest.mark.timing
 def test_the_head_of_a_chunk_that_never_ends_does_not_keep_the_node_busy(node):
     head = b"PUT /v1/znodes/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
     with socket.create_connection(("127.0.0.1", node.port)) as connection:

@@ -50,7 +50,8 @@ def test_all_members_tell_the_same_of_the_cluster(make_ensemble):
         assert sorted(roles.values()) == ["follower", "follower", "leader"]
 
 
-def test_kill_9_of_the_leader_under_load_loses_nothing_and_soon_goes_on(make_ensemble):
+@pytest.mark.parametrize("longest_gap", [None, pytest.param(1.5, marks=pytest.mark.timing)])
+def test_kill_9_of_the_leader_under_load_loses_nothing(make_ensemble, longest_gap):
     ensemble = make_ensemble()
     victim = ensemble.leader()
     survivors = ensemble.followers()
@@ -63,7 +64,7 @@ def test_kill_9_of_the_leader_under_load_loses_nothing_and_soon_goes_on(make_ens
         eventually(lambda: load.acknowledged > before + 500, "writes go on")
     gap = load.longest_gap(since=killed)
     print(f"writes resumed after {gap * 1000:.0f} ms")
-    assert gap < 1.5, f"nobody was answered for {gap:.3f} s"
+    assert longest_gap is None or gap < longest_gap, f"nobody was answered for {gap:.3f} s"
     victim.start()
     ensemble.wait_ready()
     latest = ensemble.leader().http.put(znode("/mark")).expect(201).json["zxid"]

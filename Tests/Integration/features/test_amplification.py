@@ -103,6 +103,7 @@ def http_thread_seconds(node):
     return thread_seconds(node, "aviary-http")
 
 
+@pytest.mark.timing
 def test_reads_that_one_write_releases_leave_the_replicas_thread_free(node):
     node.http.put(znode("/value"), os.urandom(60_000)).expect(201)
     eventually(lambda: node.http.get(children("/aviary/nodes")).json["children"], "it is at rest")
@@ -116,6 +117,7 @@ def test_reads_that_one_write_releases_leave_the_replicas_thread_free(node):
     assert thread_seconds(node, "NIO-ELT") - before < 0.3
 
 
+@pytest.mark.timing
 def test_streams_that_search_a_large_transaction_do_not_delay_other_waits(node):
     create(node, "/a", "/0")
     target = "/v1/events?" + "&".join(f"path=/{number}" for number in range(8))
@@ -133,6 +135,7 @@ def test_streams_that_search_a_large_transaction_do_not_delay_other_waits(node):
         connection.close()
 
 
+@pytest.mark.timing
 def test_large_acls_are_not_checked_on_the_thread_that_serves_all_clients(node):
     for number in range(100):
         entries = [
@@ -277,6 +280,7 @@ def test_only_a_few_deletions_in_steps_run_at_once(make_ensemble):
         connection.close()
 
 
+@pytest.mark.long
 def test_requests_count_after_their_clients_have_left(make_ensemble):
     settings = {"http.memory.max": "32MiB", "http.request.timeout": "15s"}
     node = make_ensemble(("aviary",), settings).wait_sessions()[1]
@@ -414,6 +418,7 @@ def new_session(node):
     return node.http.post("/v1/sessions", {"timeout": "1h"}).expect(201).json["token"]
 
 
+@pytest.mark.timing
 def test_a_request_for_a_lock_does_not_build_the_paths_of_its_sessions_ephemerals(node):
     own, deep = {"Aviary_Session": new_session(node)}, ""
     for _ in range(8):
@@ -456,6 +461,7 @@ def test_each_abandoned_wait_for_a_lock_costs_one_write(node):
     assert int(node.http.get("/livez").zxid, 16) - before == 200
 
 
+@pytest.mark.timing
 def test_waiters_of_a_crowded_lock_do_not_delay_other_waits(node):
     ahead = [node.http.post("/v1/locks/lock", Aviary_Session=new_session(node)) for _ in range(2)]
     _, waiting = share_an_entry(node, 200)
@@ -472,6 +478,7 @@ def test_waiters_of_a_crowded_lock_do_not_delay_other_waits(node):
         connection.close()
 
 
+@pytest.mark.long
 def test_earlier_children_do_not_each_keep_a_copy_of_their_acl(make_ensemble):
     ensemble = make_ensemble(("aviary",))
     node = ensemble[1]
@@ -490,6 +497,7 @@ def test_earlier_children_do_not_each_keep_a_copy_of_their_acl(make_ensemble):
     assert node.process.peak_memory_bytes() - before < 70 * MIB
 
 
+@pytest.mark.long
 def test_a_page_of_earlier_children_does_not_need_all_their_names(node):
     create(node, "/p")
     paths = [f"/p/{number:03}" + "x" * 500_000 for number in reversed(range(280))]

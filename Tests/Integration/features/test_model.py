@@ -1,7 +1,7 @@
 """Random operations on an ensemble and on a model of it, which must agree on everything that can be
 read, now and of any earlier moment.
 
-`AVIARY_MODEL_SECONDS` is how long, `AVIARY_MODEL_SEED` repeats a run: the seed is in the output.
+`AVIARY_MODEL_SECONDS` is how long, `AVIARY_SEED` repeats a run: the seed is in the output.
 """
 
 import copy
@@ -10,7 +10,9 @@ import random
 import time
 from dataclasses import dataclass, field
 
+import pytest
 from harness.client import acl, children, znode
+from harness.seed import SEED
 
 SECONDS = float(os.environ.get("AVIARY_MODEL_SECONDS", 60))
 
@@ -320,10 +322,9 @@ class Player:
         self.ensemble.wait_ready()
 
 
+@pytest.mark.long
 def test_an_ensemble_is_what_a_model_says(make_ensemble):
-    seed = int(os.environ.get("AVIARY_MODEL_SEED", random.randrange(1 << 32)))
-    print(f"AVIARY_MODEL_SEED={seed}")
-    player = Player(make_ensemble(settings={"snapCount": 500}).wait_sessions(), random.Random(seed))
+    player = Player(make_ensemble(settings={"snapCount": 500}).wait_sessions(), random.Random(SEED))
     player.begin()
     deadline, restart = time.monotonic() + SECONDS, time.monotonic() + 5
     while time.monotonic() < deadline:

@@ -139,6 +139,7 @@ def test_a_rollback_under_load_leads_to_the_recorded_state(make_ensemble):
             assert each.metric("aviary_digest_mismatches_total") == 0
 
 
+@pytest.mark.long
 def test_a_rollback_among_writers_is_exact_or_does_not_happen(make_ensemble):
     """Whatever is written inside meanwhile, the state of its own zxid is the recorded one."""
     ensemble = make_ensemble()

@@ -79,7 +79,9 @@ def test_closing_streams_that_filter_much_delays_no_other_request(node):
     assert time.monotonic() - began < 0.5
 
 
-def test_zxids_that_cannot_exist_are_refused(node):
+def test_zxids_that_cannot_exist_are_refused(make_ensemble):
+    # A request for a zxid of the future waits until its deadline.
+    node = make_ensemble(ALONE, {"http.request.timeout": "2s"}).wait_sessions()[1]
     cursor = node.http.get("/v1/events?path=/&since=now").expect(200).json["next"]
     history = cursor.split(".")[2]
     for zxid in ["8000000000000000", "ffffffffffffffff"]:

@@ -302,6 +302,7 @@ def test_a_node_whose_reserve_is_used_up_leaves_and_comes_back_by_itself(small, 
     assert same_processes(ensemble) == processes
 
 
+@pytest.mark.long
 def test_nothing_acknowledged_is_lost_when_disks_fill_under_load(small):
     ensemble = small
     with SpacedLoad(list(ensemble), count=6) as load:

@@ -204,6 +204,7 @@ class Contradiction:
         return int(newest.name.partition(".")[2], 16) < self._zxid
 
 
+@pytest.mark.long
 def test_in_a_repair_of_what_a_quorum_contradicts(kills):
     wrong = Contradiction(kills)
     loss = kills.folder / "aviary.loss"
@@ -260,6 +261,7 @@ class KillsUnderJava(Kills):
 
 
 @pytest.mark.usefixtures("java")
+@pytest.mark.long
 def test_in_a_trunc_that_a_java_leader_orders(make_ensemble, request):
     ensemble = make_ensemble(["aviary", "java", "java"], settings=SETTINGS)
     leader, victim = ensemble.leader(), ensemble[1]

@@ -90,6 +90,7 @@ def test_a_member_without_its_snapshot_and_its_sidecar_gets_the_state(make_ensem
     check(ensemble, "/first")
 
 
+@pytest.mark.long
 def test_a_member_that_is_behind_is_not_held_for_missing_sidecars(make_ensemble):
     """It has more writes than may be lost. The others have overwritten and purged all of them."""
     ensemble = make_ensemble(settings={"history.retention.bytes": "1KiB"}, start=False)
@@ -301,6 +302,7 @@ def test_restored_data_replace_logs_in_a_separate_folder(make_ensemble):
     check(ensemble, "/ours")
 
 
+@pytest.mark.long
 def test_a_member_that_gets_restored_data_again_makes_no_quorum_with_one_that_was_away(
     make_ensemble,
 ):

@@ -17,6 +17,7 @@ from harness.waiting import eventually
 MB = 1_000_000
 
 
+@pytest.mark.long
 def test_a_leader_cut_off_with_clients_that_go_on_asking_rejoins_by_itself(make_networked_ensemble):
     ensemble = make_networked_ensemble()
     leader, others = ensemble.leader(), ensemble.followers()

@@ -330,6 +330,7 @@ def test_a_slow_chunked_read_is_served_while_a_writer_keeps_the_server_busy(make
 
 
 @pytest.mark.parametrize("large", ["value", "path"])
+@pytest.mark.long
 def test_a_rollback_does_not_load_znodes_that_came_and_went(make_ensemble, large):
     node = make_ensemble(ALONE)[1]
     before = node.http.put(znode("/app")).expect(201).json["zxid"]

@@ -48,6 +48,7 @@ def test_a_hello_of_16_mib_is_refused_early(node, port):
 
 
 @pytest.mark.parametrize("port", ["http", "election"])
+@pytest.mark.timing
 def test_a_certificate_that_is_hard_to_parse_costs_little(node, authority, port):
     authority.issue("huge", subject="/O=a" * 2_400)
     before = node.process.cpu_seconds()
@@ -82,6 +83,7 @@ def _slow_key():
 
 
 @pytest.mark.parametrize("port", ["http", "election"])
+@pytest.mark.timing
 def test_the_key_of_a_stranger_is_never_used(node, authority, port, tmp_path):
     key, pem = tmp_path / "slow.key", tmp_path / "slow.pem"
     key.write_text(_slow_key())
@@ -101,6 +103,7 @@ def test_a_stranger_cannot_send_a_large_body(node, authority):
         stranger.request("GET", "/livez", bytes(500_000)).problem(413, "too-large")
 
 
+@pytest.mark.timing
 def test_stalled_handshakes_use_no_cpu(node):
     with contextlib.ExitStack() as stack:
         for _ in range(900):

@@ -275,6 +275,7 @@ class TestWaitsAndLargeMessages:
         assert time.monotonic() - began > 0.9
         node.http.get(znode("/quiet")).expect(200)
 
+    @pytest.mark.timing
     def test_a_stalled_handshake_is_closed_but_a_held_read_and_a_stream_are_not(self, node):
         etag = node.http.put(znode("/slow")).expect(201).etag
         with contextlib.ExitStack() as stack:

@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 from harness import tls
 
 # Protocols, categories of ciphers, forward secrecy, the server's preference, the server's defaults
@@ -26,6 +27,7 @@ EXCEPTIONS = {
 }
 
 
+@pytest.mark.long
 def test_testssl_finds_nothing_wrong_with_the_default_settings(make_ensemble, tmp_path):
     authority = tls.Authority(tmp_path / "tls")
     (node,) = tls.secure(make_ensemble(["aviary"], start=False), authority).start().wait_ready()

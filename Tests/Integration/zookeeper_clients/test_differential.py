@@ -17,6 +17,7 @@ from collections import Counter
 
 import pytest
 from harness.ensemble import Seat
+from harness.seed import SEED
 from harness.wire import *  # noqa: F403
 from harness.zookeeper import SUPER_USER, JavaServer
 
@@ -290,9 +291,8 @@ def _step(requests, systems, seen):
     return len(batch)
 
 
-def test_random_requests_get_the_same_answers(make_served, tmp_path):
-    seed = int(os.environ.get("AVIARY_SEED", random.randrange(1 << 32)))
-    print(f"AVIARY_SEED={seed}")
+@pytest.mark.parametrize("operations", [10_000, pytest.param(OPERATIONS, marks=pytest.mark.long)])
+def test_random_requests_get_the_same_answers(make_served, tmp_path, operations):
     # A container is deleted a minute after the start of a leader, at different moments in the two
     # ensembles. So this is switched off.
     settings = {"znode.container.checkIntervalMs": 86_400_000, "snapCount": 10_000_000}
@@ -301,11 +301,11 @@ def test_random_requests_get_the_same_answers(make_served, tmp_path):
     java.process.command.insert(1, "-Dznode.container.checkIntervalMs=86400000")
     try:
         systems = [System([java.start().wait_ready()]), System(list(nodes))]
-        requests, seen, count = Requests(seed), Counter(), 0
+        requests, seen, count = Requests(SEED), Counter(), 0
         # With some seeds, no random request tries to create a child of an ephemeral.
         below = [(CREATE, path, b"", OPEN, 1) for path in ("/e", "/e/x")]
         _compare(0, [*below, (DELETE, "/e", -1)], requests, systems, seen)
-        while count < OPERATIONS:
+        while count < operations:
             count += _step(requests, systems, seen)
         assert systems[1].tree() == systems[0].tree()
     finally:

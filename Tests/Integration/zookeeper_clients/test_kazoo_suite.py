@@ -9,6 +9,8 @@ import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
+import pytest
+
 # The tests that skip themselves, here and with ZooKeeper, and why.
 SKIPPED = {
     "test_build.TestBuildEnvironment": "compares the server's version with a variable of kazoo's CI",
@@ -18,6 +20,7 @@ SKIPPED = {
 LEFT_OUT = "KazooTreeCacheTests and (test_close or test_delete_operation)"
 
 
+@pytest.mark.long
 def test_kazoos_own_tests_pass(tmp_path):
     report = tmp_path / "report.xml"
     (tmp_path / "pytest.ini").write_text("[pytest]\n")

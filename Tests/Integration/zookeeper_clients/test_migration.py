@@ -178,6 +178,7 @@ def test_mistakes_at_the_first_start_change_no_file(make_served):
     assert not list(folder.glob("aviary.*"))
 
 
+@pytest.mark.long
 def test_a_member_that_is_zookeeper_again_is_not_reported_as_down(make_served):
     servers = make_served(["java"] * 3)
     staying, returning = followers = [server for server in servers if _mode(server) != "leader"]

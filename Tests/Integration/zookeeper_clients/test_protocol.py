@@ -323,6 +323,7 @@ class TestLimits:
         for fields in ((text, None, None), (None, text, None), (None, None, text)):
             assert client.call(RECONFIG, *fields, Long(-1)).error != 0
 
+    @pytest.mark.timing
     def test_a_long_reconfig_costs_the_leader_little(self, make_served):
         node = make_served(ALONE, {"reconfigEnabled": "true"}).wait_sessions()[1]
         client, before = node.connect(), node.process.cpu_seconds()
@@ -461,6 +462,7 @@ class TestLimits:
         watcher.wait_closed()
         assert len(watcher.events) < 300
 
+    @pytest.mark.timing
     def test_floods_of_slow_requests_do_not_cost_the_leader_its_role(self, make_served):
         nodes = make_served(settings={"tickTime": 500, "syncLimit": 4})
         leader = nodes.leader()
