@@ -8,6 +8,8 @@ import re
 
 from harness import aviary
 
+_LIMITS = ("minimum", "maximum", "maxItems", "maxLength")
+
 
 class Document:
     def __init__(self, content):
@@ -18,6 +20,7 @@ class Document:
             for method, operation in item.items():
                 if method != "parameters":
                     name = f"{method.upper()} {path}"
+                    yield f"{name} is", operation["operationId"]
                     parameters = item.get("parameters", []) + operation.get("parameters", [])
                     yield from self._request(name, parameters, operation.get("requestBody"))
                     yield from self._responses(name, operation["responses"])
@@ -52,8 +55,8 @@ class Document:
         types = schema.get("type", [])
         yield from (f"{place}:{each}" for each in ([types] if isinstance(types, str) else types))
         yield from (f"{place}={value}" for value in schema.get("enum", []))
-        if "default" in schema:
-            yield f"{place}/default={json.dumps(schema['default'], separators=(',', ':'))}"
+        for key in schema.keys() & ({"default", *_LIMITS} if is_sent else set()):
+            yield f"{place}/{key}={json.dumps(schema[key], separators=(',', ':'))}"
         required = sorted(schema.get("required", []))
         if is_sent and "properties" in schema:
             yield f"{place}/needs({','.join(required)})"
@@ -89,6 +92,8 @@ def _command(info, name):
             position += 1
             spellings = [f"${position}"]
         needed += [] if argument["isOptional"] else spellings[:1]
+        if "defaultValue" in argument:
+            yield name, f"{spellings[0]}/default={argument['defaultValue']}"
         for spelling in spellings:
             yield name, f"{spelling}:{argument['kind']}"
             yield from ((name, f"{spelling}={value}") for value in argument.get("allValues", []))

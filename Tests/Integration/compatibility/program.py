@@ -5,6 +5,8 @@ Its requests and commands are part of the promise: add to them, but do not chang
 
 import json
 import re
+from contextlib import closing
+from http.client import HTTPConnection
 
 from harness import aviary
 from harness.waiting import eventually
@@ -46,7 +48,25 @@ def requests(member):
     call = Caller(member.http)
     for part in (_znodes, _transactions, _past, _sessions, _administration):
         part(call)
-    return call.seen
+    return call.seen + list(_stream(member, call.values["first"]))
+
+
+def _stream(member, since):
+    """Server-sent events, up to the deletion of the queue's job."""
+    with closing(HTTPConnection("127.0.0.1", member.seat.http, timeout=30)) as connection:
+        target = f"/v1/events?path=/app&scope=subtree&include=value&since={since}"
+        connection.request("GET", target, headers={"Accept": "text/event-stream"})
+        fields = {}
+        for line in connection.getresponse():
+            name, _, value = line.decode().rstrip().partition(": ")
+            if name:
+                fields[name] = value
+            elif "event" in fields:
+                for fact in [*fields, *_shapes(fields["data"])]:
+                    yield f"stream {fields['event']}", fact
+                if fields["event"] not in ("bookmark", "created", "changed", "acl"):
+                    return
+                fields = {}
 
 
 def _znodes(call):
@@ -153,6 +173,9 @@ _COMMANDS = """
     tree /cli --json
     history /cli/a --json
     export /cli
+    import /imported {lines} --json
+    rollback /cli --to {before} --dry-run --json
+    rm /cli/b --json
     quota /cli --max-znodes 50 --json
     lock /cli/lock -- echo held |
     lock /cli/lock -- false
@@ -169,12 +192,16 @@ _COMMANDS = """
     config check {config} --tick-time never
     data inspect {data} --json
     data check {data} --json
+    data diff {data} {data}/version-2/snapshot.0 --json
 """
 
 
 def commands(member, data):
     """`data` is a data directory that no node uses."""
     values = {"aviary": aviary.binary(), "config": member.config, "data": data}
+    values["before"] = member.http.put("/v1/znodes/cli").expect(201).zxid
+    values["lines"] = member.folder / "tree.ndjson"
+    values["lines"].write_text('{"path":"/","text":"imported"}\n')
     for line in _COMMANDS.strip().splitlines():
         words = line.removesuffix("|").split()
         ended = aviary.run(

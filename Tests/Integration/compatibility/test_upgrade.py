@@ -28,11 +28,20 @@ def take_over(member, data):
     shutil.copytree(data, member.data, dirs_exist_ok=True)
 
 
+def known(answer, recorded):
+    """The answer without the members that later versions have added."""
+    if isinstance(answer, dict) and isinstance(recorded, dict):
+        return {name: known(answer[name], recorded[name]) for name in recorded if name in answer}
+    if isinstance(answer, list) and isinstance(recorded, list) and len(answer) == len(recorded):
+        return list(map(known, answer, recorded))
+    return answer
+
+
 def check(http, expected):
     """Everything is there, and goes on from there."""
-    assert read(http) == expected["answers"]
+    assert known(read(http), expected["answers"]) == expected["answers"]
     for target, answer in expected.get("others", {}).items():
-        assert http.get(target).expect(200).json == answer, target
+        assert known(http.get(target).expect(200).json, answer) == answer, target
     token = expected["session"]["token"]
     http.put(znode(EPHEMERAL, mode="ephemeral"), "y", Aviary_Session=token).expect(200)
     created = http.post(znode(TOP, name="number-", sequential=True)).expect(201)
@@ -64,7 +73,7 @@ def test_an_ensemble_goes_on(earlier, make_ensemble):
         take_over(member, folder / str(member.id))
     ensemble.start().wait_ready()
     for member in ensemble:
-        assert read(member.http) == expected["answers"]
+        assert known(read(member.http), expected["answers"]) == expected["answers"]
         assert "SNAP" not in member.synchronizations()
         assert member.http.get("/v1/recovery").expect(200).json["state"] == "healthy"
     check(ensemble.followers()[0].http, expected)
