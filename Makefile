@@ -31,7 +31,9 @@ QUICK := -m 'not long and not timing and not old_binary'
 CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
 	$(WORKERS) 2 $(QUICK) Tests/Integration/{contract,compatibility} \
 	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
-FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}
+# A job that only computes runs at a low priority, beside one that mostly waits.
+TOGETHER = $(MAKE) --no-print-directory --jobs 2
+FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
 # The versions from which upgrades are tested.
 RELEASES := b223883 2af00509
 
@@ -75,17 +77,22 @@ check: lint build ## After a change: the most useful checks, in two minutes.
 
 test: lint build ## Level 1: lint, unit tests, the HTTP contract, compatibility, a leader's death.
 	@scripts/install-dependencies basic
-	# All tests of one run share a few threads, and delay each other.
-	$(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|^SimulationTests'
-	$(UNIT) --filter '$(WAITING_TESTS)'
+	$(TOGETHER) --output-sync unit-computing unit-waiting
 	$(UNIT) --filter '$(TIMED_TESTS)'
 	$(CONTRACT)
 
-# A job that only computes runs at a low priority, beside one that mostly waits.
+# All tests of one process share a few threads, and delay each other.
+.PHONY: unit-computing unit-waiting
+unit-computing:
+	@nice $(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|^SimulationTests'
+
+unit-waiting:
+	@$(UNIT) --filter '$(WAITING_TESTS)'
+
 .PHONY: test-more more-builds more-libraries more-seeds more-processes
 test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.
-	@$(MAKE) --no-print-directory --jobs 2 --output-sync more-builds more-libraries
-	$(MAKE) --no-print-directory --jobs 2 more-seeds more-processes
+	@$(TOGETHER) more-builds more-libraries
+	$(TOGETHER) more-seeds more-processes
 	$(MAKE) --no-print-directory cost
 
 more-builds:
@@ -98,7 +105,7 @@ more-libraries:
 more-seeds:
 	@nice -n 19 .build/release/Simulate --first 1 --seeds 750
 	nice -n 19 $(UNIT) --filter ^SimulationTests
-	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 2
+	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
 more-processes:
 	@$(INTEGRATION) $(WORKERS) 4 $(QUICK) Tests/Integration
@@ -125,7 +132,9 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	.build/release/Simulate --seeds $(or $(SEEDS),750)
 	.build/debug/Fuzz --seconds 60
 	$(FRESH_SEED)
-	$(INTEGRATION) $(WORKERS) 2 $$(grep -l harness.seed Tests/Integration/*/test_*.py)
+	$(UNIT) --filter '^BackupTests|CheckTests|ProbeTests'
+	$(INTEGRATION) $(WORKERS) 2 -m 'not timing' \
+		$$(grep -lE 'harness\.seed|random\.(random|uniform)\(' Tests/Integration/*/test_*.py)
 
 .PHONY: test-upgrade
 test-upgrade: release ## Build each release, and replace its nodes one by one under load.

@@ -16,7 +16,7 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python3 -m Benchmarks.cost", description=__doc__)
     parser.add_argument("binary", type=Path, help="a release build that is not stripped")
     parser.add_argument("--only", nargs="+", choices=WORKS, default=list(WORKS))
-    parser.add_argument("--port", type=int, default=9100, help="the first of 16 loopback ports")
+    parser.add_argument("--port", type=int, default=30500, help="the first of 16 loopback ports")
     parser.add_argument("--profile", type=Path, help="a folder for one report per row")
     parser.add_argument("--baseline", type=Path, default=COMMITTED, help="compare with this file")
     parser.add_argument("--save", type=Path, help="write a baseline, and do not judge")

@@ -37,7 +37,7 @@ import ZnodeTree
     @Test func `a bit that flips anywhere in a synced log is found`() throws {
         let pristine = MemoryDisk()
         _ = try history(on: pristine)
-        var generator = SeededGenerator(seed: 1)
+        var generator = SeededGenerator(seed: testSeed)
         for file in try Inspection(of: DataSource("data", on: pristine)).logs {
             let synced = try #require(file.synced?.bytes)
             for _ in 0..<40 {

@@ -270,7 +270,7 @@ import Testing
 
     @Test func `random bytes do no harm`() throws {
         try withServer { server, _ in
-            var random = SeededGenerator(seed: 1)
+            var random = SeededGenerator(seed: testSeed)
             let alphabet = Array("GET / HTTP/1.1\r\nHost: x\r\nContent-Length:5%\0\t\u{FF}".utf8)
             for _ in 0..<300 {
                 let client = try Client(port: server.port)

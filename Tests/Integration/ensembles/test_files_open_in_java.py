@@ -119,6 +119,7 @@ def test_javas_tools_print_our_logs_and_snapshots(make_ensemble):
         assert "/app/text" in zookeeper.snapshot_text(newest)
 
 
+@pytest.mark.long
 def test_a_snapshot_taken_under_load_opens_in_java(make_ensemble, open_in_java):
     ensemble = make_ensemble(settings={"snapCount": 200})
     with Load(ensemble) as load:

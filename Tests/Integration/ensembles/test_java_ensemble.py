@@ -302,6 +302,7 @@ def test_an_aviary_that_was_away_is_brought_up_to_date_by_a_java_leader(make_ens
 
 
 @pytest.mark.parametrize("kinds", [["aviary", "java", "java"], ["java", "java", "aviary"]])
+@pytest.mark.long
 def test_a_damaged_aviary_helps_a_whole_java_server_to_lead(make_ensemble, kazoo, kinds):
     """It has lost a part and knows how far it reached: its vote and its promise count."""
     ensemble = make_ensemble(kinds, start=False)

@@ -100,6 +100,7 @@ def test_zookeeper_clients_cannot_publish_addresses(java_leads):
         client.close()
 
 
+@pytest.mark.long
 def test_a_missing_log_is_noticed_after_a_snapshot_without_a_digest(make_ensemble):
     """A follower that has joined by SNAP has such a snapshot."""
     ensemble = make_ensemble(("java",) * 3, {"preAllocSize": 64}, start=False)
@@ -122,6 +123,7 @@ def test_a_missing_log_is_noticed_after_a_snapshot_without_a_digest(make_ensembl
     assert _count(node, "paid") == 100
 
 
+@pytest.mark.long
 def test_a_diff_that_lacks_an_epoch_is_replaced_by_the_whole_state(make_ensemble):
     """Server 5 gets an epoch by SNAP, and later sends a DIFF from its log files."""
     kinds = ("aviary", "aviary", "java", "java", "java")

@@ -15,6 +15,8 @@ from harness.access import basic
 from harness.client import children, znode
 from harness.waiting import eventually
 
+pytestmark = pytest.mark.long
+
 MIB = 1 << 20
 
 
@@ -280,7 +282,6 @@ def test_only_a_few_deletions_in_steps_run_at_once(make_ensemble):
         connection.close()
 
 
-@pytest.mark.long
 def test_requests_count_after_their_clients_have_left(make_ensemble):
     settings = {"http.memory.max": "32MiB", "http.request.timeout": "15s"}
     node = make_ensemble(("aviary",), settings).wait_sessions()[1]
@@ -478,7 +479,6 @@ def test_waiters_of_a_crowded_lock_do_not_delay_other_waits(node):
         connection.close()
 
 
-@pytest.mark.long
 def test_earlier_children_do_not_each_keep_a_copy_of_their_acl(make_ensemble):
     ensemble = make_ensemble(("aviary",))
     node = ensemble[1]
@@ -497,7 +497,6 @@ def test_earlier_children_do_not_each_keep_a_copy_of_their_acl(make_ensemble):
     assert node.process.peak_memory_bytes() - before < 70 * MIB
 
 
-@pytest.mark.long
 def test_a_page_of_earlier_children_does_not_need_all_their_names(node):
     create(node, "/p")
     paths = [f"/p/{number:03}" + "x" * 500_000 for number in reversed(range(280))]

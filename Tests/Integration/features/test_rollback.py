@@ -285,6 +285,7 @@ def test_without_a_quorum_a_time_is_read_only_if_its_state_is_certain(make_ensem
 
 @pytest.mark.parametrize("who", ["leader", "asked"])
 @pytest.mark.parametrize("round", range(3))
+@pytest.mark.long
 def test_a_rollback_happens_whole_or_not_at_all_if_a_member_dies(make_ensemble, round, who):
     ensemble = make_ensemble()
     generator = random.Random(round)
@@ -334,6 +335,7 @@ def test_a_rollback_happens_whole_or_not_at_all_if_a_member_dies(make_ensemble, 
         member = next(each for each in ensemble if each.id != leader.id)
 
 
+@pytest.mark.long
 def test_a_member_that_dies_among_the_acls_leaves_a_state_that_can_be_rolled_back(make_ensemble):
     ensemble = make_ensemble()
     other, member = ensemble.leader(), ensemble.followers()[0]

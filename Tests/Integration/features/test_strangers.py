@@ -107,6 +107,7 @@ def test_zxids_that_cannot_exist_are_refused(make_ensemble):
             assert client.get(target).status >= 400
 
 
+@pytest.mark.long
 def test_a_subtree_of_any_depth_can_be_deleted(node):
     depth, batch, size, path = 17_000, [], 0, ""
     for _ in range(depth):
@@ -126,6 +127,7 @@ def test_a_subtree_of_any_depth_can_be_deleted(node):
 
 
 @pytest.mark.parametrize("condition", ["tag", "any", "version"])
+@pytest.mark.long
 def test_a_conditional_delete_of_a_busy_subtree_never_says_that_it_is_gone(
     make_ensemble, condition
 ):

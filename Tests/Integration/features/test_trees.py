@@ -5,6 +5,7 @@ import json
 import random
 import threading
 
+import pytest
 from harness.client import acl, children, tree, znode
 from harness.waiting import eventually
 
@@ -186,6 +187,7 @@ class TestSnapshots:
         assert not list((node.data / "aviary-uploads").glob("*"))
 
 
+@pytest.mark.long
 class TestLargeOnes:
     COUNT = 100_000
 

@@ -372,6 +372,7 @@ def test_old_snapshots_go_before_a_new_one_fills_the_disk(make_ensemble):
         assert "purged" in member.process.output()[start:].partition("wrote snapshot")[0]
 
 
+@pytest.mark.timing
 def test_a_long_log_stops_writes_while_no_snapshot_fits(make_ensemble):
     """Otherwise the log could take the whole disk, and no snapshot would ever fit again."""
     with alone(make_ensemble, "400m", {**SETTINGS, "history.retention.bytes": "8MiB"}) as member:
@@ -462,6 +463,7 @@ def log_bytes(node):
     return sum(log.stat().st_blocks * 512 for log in node.log_files())
 
 
+@pytest.mark.long
 def test_crashes_during_snapshots_do_not_let_the_log_fill_the_disk(make_faulty_ensemble):
     with hanging_snapshots(make_faulty_ensemble, "256m") as (node, leader):
         # A log is long at 64 MiB. From then on, the node must not join before its snapshot is done.
@@ -474,6 +476,7 @@ def test_crashes_during_snapshots_do_not_let_the_log_fill_the_disk(make_faulty_e
         assert 64 << 20 < log_bytes(node) < 96 << 20
 
 
+@pytest.mark.long
 def test_the_log_leaves_room_for_a_slow_snapshot(make_faulty_ensemble):
     """The other two members go on while the snapshot of this follower hangs."""
     with hanging_snapshots(make_faulty_ensemble, "512m") as (node, leader):

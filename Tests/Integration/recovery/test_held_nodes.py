@@ -251,6 +251,7 @@ def test_a_name_in_the_configuration_that_is_not_the_datas_holds_the_node(make_e
 
 
 @pytest.mark.usefixtures("java")
+@pytest.mark.long
 def test_a_folder_of_the_originals_from_another_ensemble_never_leads(make_ensemble):
     ensemble = make_ensemble()
     fill(ensemble[1], "/ours", 2)
@@ -290,6 +291,7 @@ def test_a_folder_of_the_originals_from_another_ensemble_never_leads(make_ensemb
 
 
 @pytest.mark.usefixtures("java")
+@pytest.mark.long
 def test_a_quorum_of_the_originals_with_other_data_does_not_replace_ours(make_ensemble):
     ensemble = make_ensemble(["java", "java", "aviary"])
     ours = ensemble[3]

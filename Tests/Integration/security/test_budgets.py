@@ -494,6 +494,7 @@ def leave_after(node, request):
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
 
+@pytest.mark.long
 def test_one_client_cannot_use_up_the_number_of_unfinished_requests(make_ensemble, tmp_path):
     tokens = write_tokens(tmp_path / "tokens", reader="read", writer="write")
     settings = {"http.connections.max": 100, "http.waits.max": 50, "http.request.timeout": "120s"}
@@ -516,6 +517,7 @@ def test_long_queries_of_strangers_count_while_they_wait(make_ensemble):
     assert node.process.peak_memory_bytes() - before < 40 * MIB
 
 
+@pytest.mark.long
 def test_requests_with_a_forged_session_count_while_they_wait(make_ensemble):
     settings = {"http.memory.max": "32MiB", "http.request.timeout": "120s", "syncLimit": 1_000}
     ensemble = make_ensemble(settings=settings).wait_sessions()

@@ -178,7 +178,8 @@ def test_a_local_ensemble_without_certificates_names_the_command_that_makes_them
 def test_the_generated_configurations_start_an_ensemble(tmp_path):
     """Each node has only the four files of docs/operations/install.md, "Three machines"."""
     # The configurations have fixed ports, so each run takes its own addresses on loopback.
-    network = f"127.{random.randrange(1, 255)}.{random.randrange(256)}"
+    chance = random.SystemRandom()
+    network = f"127.{chance.randrange(1, 255)}.{chance.randrange(256)}"
     hosts = [f"{network}.{number}" for number in (1, 2, 3)]
     command = ["certificates", "tls", "--nodes", ",".join(hosts), "--clients", "billing"]
     assert aviary.run(*command, cwd=tmp_path).returncode == 0

@@ -278,7 +278,7 @@ class TestLocks:
     @pytest.mark.parametrize(
         "event", ["aviary rm -r /family", "kill $holder", "kill -9 $holder", "kill $holder; sleep 0.1; kill -9 $holder"]
     )
-    @pytest.mark.parametrize("start", ["sh worker &", "(timeout 60 sh worker &);"])
+    @pytest.mark.parametrize("start", ["sh worker &", pytest.param("(timeout 60 sh worker &);", marks=pytest.mark.long)])
     def test_no_process_of_the_command_outlives_the_lock(self, run, tmp_path, has_terminal, event, start):
         """The command is a wrapper, and its worker needs time to stop."""
         (tmp_path / "worker").write_text(
