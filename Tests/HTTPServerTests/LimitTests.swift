@@ -179,7 +179,10 @@ import Testing
             try other.send(String(repeating: get, count: 64))
             try eventually {
                 try client.send(get)
-                return try client.response()?["x-code"] == "overloaded"
+                let isRefused = try client.response()?["x-code"] == "overloaded"
+                // While this answer was unread, all requests of the other may have been refused.
+                if !isRefused { try other.send(get) }
+                return isRefused
             }
             // A write has been applied, and its answer says so.
             try client.send("PUT /long HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n")
