@@ -1,6 +1,7 @@
 """Apache ZooKeeper 3.8 of Debian's package, without its service."""
 
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -119,7 +120,18 @@ class JavaServer(ClientPort):
         self.process.terminate()
 
     def kill(self):
+        was_running = self.process.alive
         self.process.kill()
+        # It may just have created a log, and does not start with an empty one (ZOOKEEPER-2332).
+        for log in self.data.glob("version-2/log.*") if was_running else ():
+            if log.stat().st_size == 0:
+                log.unlink()
+
+    def remove_unfinished_snapshot(self):
+        """ZooKeeper writes a snapshot under its final name, so a kill can leave a part of one."""
+        rest = self.process.output().rpartition("Snapshot taken")[2]
+        for path in re.findall(r"\[Snapshot Thread\].* Snapshotting: \S+ to (.*)\n", rest):
+            Path(path).unlink(missing_ok=True)
 
     def role(self):
         """`leader`, `follower`, `observer` or `standalone`; None while it serves nobody."""

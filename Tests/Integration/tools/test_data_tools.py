@@ -224,6 +224,7 @@ class TestRestore:
         finally:
             server.kill()
             print(server.process.tail())
+        server.remove_unfinished_snapshot()
         folder = server.data
         assert data("check", folder).stdout.splitlines()[-1].startswith("no problem: ")
         for number, zxid in enumerate(random.Random(10).sample(sorted(zxids), 3)):

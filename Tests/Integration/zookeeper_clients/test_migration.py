@@ -152,11 +152,6 @@ def test_zookeeper_follows_although_its_members_were_dynamic_once(make_served):
     eventually(lambda: _mode(migrated), "it serves", 90)
     # With the newest transaction, the migrated member wins the next election.
     java.kill()
-    # ZooKeeper may just have created a log for the node's first write. It does not start with an
-    # empty log (ZOOKEEPER-2332).
-    for log in (java.data / "version-2").glob("log.*"):
-        if log.stat().st_size == 0:
-            log.unlink()
     migrated.connect().create("/newest")
     leader.kill()
     java.start()
