@@ -84,7 +84,9 @@ def read_history_and_quota(http):
 def unpack(version, folder):
     """The data of members 1 to 3, in folders of these names. Returns what they must say."""
     with tarfile.open(FOLDER / f"{version}.tar.gz") as archive:
-        archive.extractall(folder, filter="data")
+        # Debian 12's Python has no filters.
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(folder)
     return json.loads((Path(folder) / "expected.json").read_text())
 
 
