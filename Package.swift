@@ -37,6 +37,8 @@ let package = Package(
         .target(name: "Jute", dependencies: ["CDeflate", "CNettle"], swiftSettings: optimized),
         // JSON and Base64, strict and fast.
         .target(name: "JSON", dependencies: ["CNettle", "Jute"], swiftSettings: strict),
+        // Text as people save and type it: encodings, lines, moments, durations, sizes.
+        .target(name: "Text", dependencies: ["Jute"], swiftSettings: strict),
         // Consensus: elections, synchronization, broadcast.
         .target(name: "Zab", dependencies: ["Jute", deque], swiftSettings: strict),
         // The state machine: znodes, sessions, digests; validation of requests.
@@ -55,7 +57,7 @@ let package = Package(
         // MARK: Drivers: each knows one part of the world and none of the others.
 
         // Certificates and encrypted streams; the only target that touches GnuTLS.
-        .target(name: "TLS", dependencies: ["CGnuTLS"], swiftSettings: strict),
+        .target(name: "TLS", dependencies: ["CGnuTLS", "Text"], swiftSettings: strict),
         // GnuTLS, from Debian's libgnutls28-dev.
         .systemLibrary(
             name: "CGnuTLS", pkgConfig: "gnutls", providers: [.apt(["libgnutls28-dev"])]),
@@ -66,7 +68,7 @@ let package = Package(
             swiftSettings: strict),
         // Everything on disk: log, snapshots, epochs, history, backups. The disk is an interface.
         .target(
-            name: "Storage", dependencies: ["Jute", "ZnodeTree", deque, logging],
+            name: "Storage", dependencies: ["Jute", "Text", "ZnodeTree", deque, logging],
             swiftSettings: strict),
         // Checksums and gzip, from Debian's libdeflate-dev.
         .systemLibrary(
@@ -92,7 +94,7 @@ let package = Package(
         .target(
             name: "Node",
             dependencies: [
-                "JSON", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "PeerTransport",
+                "JSON", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "PeerTransport", "Text",
                 nioCore, nioPosix, logging,
             ],
             swiftSettings: strict),
@@ -119,7 +121,7 @@ let package = Package(
             dependencies: [
                 "CDashboard", "CDeflate", "COpenAPI", "JSON", "Jute", "Zab", "ZnodeTree", "Replica",
                 "Storage",
-                "Node", "PeerTransport", "HTTPServer", "TLS", logging,
+                "Node", "PeerTransport", "HTTPServer", "TLS", "Text", logging,
             ],
             swiftSettings: strict),
         // The sockets of ZooKeeper's clients, and the four-letter words.
@@ -134,7 +136,8 @@ let package = Package(
         .target(
             name: "Client",
             dependencies: [
-                "CProcess", "JSON", "Jute", "PeerTransport", "TLS", arguments, nioCore, nioHTTP1,
+                "CProcess", "JSON", "Jute", "PeerTransport", "TLS", "Text", arguments, nioCore,
+                nioHTTP1,
                 nioPosix,
             ],
             swiftSettings: strict),
@@ -144,7 +147,7 @@ let package = Package(
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
                 "Gateway", "Client", "ClientPort", "ClientProtocol", "JSON", "TLS", "CDeflate",
-                "CJemalloc", "CProcess", arguments, logging, nioCore, nioPosix,
+                "CJemalloc", "CProcess", "Text", arguments, logging, nioCore, nioPosix,
             ],
             swiftSettings: strict),
 
@@ -199,6 +202,7 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
+        .testTarget(name: "TextTests", dependencies: ["Jute", "Text"], swiftSettings: strict),
         .testTarget(name: "ChecksumTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(
             name: "ZnodeTreeTests", dependencies: ["Jute", "ZnodeTree"], swiftSettings: strict),
@@ -254,7 +258,8 @@ let package = Package(
         .testTarget(
             name: "ConfigurationTests",
             dependencies: [
-                "aviary", "ClientProtocol", "Gateway", "Jute", "Node", "Storage", "Zab",
+                "aviary", "ClientProtocol", "Gateway", "Jute", "Node", "Simulation", "Storage",
+                "Zab",
             ],
             swiftSettings: strict),
         .testTarget(

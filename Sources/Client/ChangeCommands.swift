@@ -2,6 +2,7 @@ import ArgumentParser
 import JSON
 import Jute
 import NIOHTTP1
+import Text
 
 extension EnsembleClient {
     /// Waits for the events after a cursor, and moves the cursor behind them.
@@ -179,7 +180,9 @@ struct HistoryCommand: ClientCommand {
 
     @Argument(help: "The top of the subtree.") var path = PathArgument.root
     @OptionGroup var scope: ScopeOptions
-    @Option(help: .init("Only after \(MomentArgument.forms).", valueName: "moment"))
+    @Option(
+        help: .init("Only after \(Point.forms).", valueName: "moment"),
+        transform: MomentArgument.init)
     var since: MomentArgument?
     @Option(name: [.customShort("n"), .long], help: "How many changes to list.") var limit = 50
     @OptionGroup var format: FormatOptions
@@ -206,7 +209,7 @@ struct HistoryCommand: ClientCommand {
         }
         let rows = changes.map { change in
             [
-                change[cell: "zxid"], TimeText.local(change["time"]?.integer ?? 0),
+                change[cell: "zxid"], TimeText.exact(change["time"]?.integer ?? 0),
                 change[cell: "type"], change[cell: "version"], change[cell: "path"],
             ]
         }

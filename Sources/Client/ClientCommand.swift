@@ -1,9 +1,10 @@
 import ArgumentParser
 import Foundation
 import JSON
-import Jute
+package import Jute
 import NIOHTTP1
 import TLS
+import Text
 
 /// A command that talks to a running ensemble.
 protocol ClientCommand: AsyncParsableCommand, Sendable {
@@ -71,9 +72,12 @@ package struct ConnectionOptions: ParsableArguments {
         for text in (endpoints ?? environment("AVIARY_ENDPOINTS") ?? "127.0.0.1").split(
             separator: ",", omittingEmptySubsequences: false)
         {
-            let text = text.trimmingCharacters(in: .whitespaces)
+            let text = String(text).trimmed
             guard let node = Endpoint(text, prefersTLS: authorities != nil || certificate != nil)
-            else { throw ClientFailure(.usage, "'\(text)' is neither host:port nor a URL") }
+            else {
+                throw ClientFailure(
+                    .usage, "'\(text)' is neither host:port nor a URL without a path")
+            }
             nodes.append(node)
         }
         let settings = TLSContext.Settings(
@@ -92,10 +96,7 @@ package struct ConnectionOptions: ParsableArguments {
     private func headers() throws(ClientFailure) -> HTTPHeaders {
         var headers = HTTPHeaders()
         if var token = token ?? environment("AVIARY_TOKEN") {
-            if token.hasPrefix("@") {
-                let content = String(decoding: try readInput(token), as: UTF8.self)
-                token = content.trimmingCharacters(in: .whitespacesAndNewlines)
-            }
+            token = token.hasPrefix("@") ? SavedText.value(in: try readInput(token)) : token.trimmed
             headers.add(name: "Authorization", value: "Bearer " + token)
         }
         if let user = user ?? environment("AVIARY_USER") {
@@ -151,6 +152,10 @@ func readInput(_ argument: String) throws(ClientFailure) -> [UInt8] {
 func openInput(_ name: String) throws(ClientFailure) -> Int32 {
     let descriptor = name == "-" ? STDIN_FILENO : open(name, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw ClientFailure(.usage, "\(name): \(systemError)") }
+    var status = stat()
+    if fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
+        throw ClientFailure(.usage, "\(name) is a folder, not a file")
+    }
     return descriptor
 }
 
@@ -165,10 +170,22 @@ struct DurationArgument: ExpressibleByArgument {
         guard let value = Duration(parsing: argument), value <= .seconds(86_400 * 365) else {
             return nil
         }
+        if let warning = Duration.warning(about: argument) {
+            note("warning: \(argument) \(warning)")
+        }
         self.value = value
     }
 
     var defaultValueDescription: String { "\(value.components.seconds)s" }
+}
+
+struct SizeArgument: ExpressibleByArgument {
+    let bytes: Int
+
+    init?(argument: String) {
+        guard let bytes = Int(size: argument) else { return nil }
+        self.bytes = bytes
+    }
 }
 
 /// The path of a znode as an argument. The first slash may be missing, and a last one is ignored.
@@ -203,29 +220,42 @@ extension PathArgument {
         if text.utf8.count > 1, text.hasSuffix("/") { text.removeLast() }
         path = ZnodePath(text)
         // An empty argument usually comes from a variable that is not set. It must not mean `/`.
-        guard !argument.isEmpty, path.isValid else { return nil }
+        guard !argument.isEmpty, path.isValid else {
+            note(
+                """
+                a name in a path must not be empty, . or .., and must have no control character, \
+                emoji or private character
+                """)
+            return nil
+        }
     }
 }
 
-/// The earlier moment that an argument names, in the form of the HTTP interface.
-struct MomentArgument: ExpressibleByArgument {
-    static let forms = "a zxid, a time such as 2026-01-31T12:00:00Z, or an age such as 10m"
+/// The earlier moment that an argument names. An age and a time without a zone are read here, with
+/// the user's clock and zone.
+package struct MomentArgument: Sendable {
+    package let point: Point
 
-    /// Nil for a zxid.
-    let milliseconds: Int64?
-    let text: String
+    @Sendable package init(_ argument: String) throws {
+        do {
+            let now = Int64(Date().timeIntervalSince1970 * 1_000)
+            point =
+                switch try Point(parsing: argument, now: now) {
+                // No history is older than 2001, and a node would take such a number for seconds.
+                case .milliseconds(..<1_000_000_000_000): .milliseconds(0)
+                case let point: point
+                }
+        } catch {
+            throw ValidationError("it \(error).")
+        }
+    }
 
-    init?(argument: String) {
-        let now = Date()
-        let age = argument.last?.isLetter == true ? DurationArgument(argument: argument) : nil
-        let date =
-            (try? Date(argument, strategy: .iso8601))
-            ?? age.map { now - Double($0.value.milliseconds) / 1_000 }
-        // A zxid can end with `d`, like an age in days.
-        let isZxid = Zxid(parsing: argument) != nil
-        guard isZxid || date != nil else { return nil }
-        milliseconds = isZxid ? nil : date.map { Int64($0.timeIntervalSince1970 * 1_000) }
-        text = milliseconds.map(String.init) ?? argument
+    /// The form for the HTTP interface.
+    var text: String {
+        switch point {
+        case .zxid(let zxid): "\(zxid)"
+        case .milliseconds(let time): "\(time)"
+        }
     }
 }
 
@@ -238,7 +268,9 @@ struct FreshnessOptions: ParsableArguments {
     @Flag(help: "Accept a value that is a moment old. This also works without a quorum.")
     var local = false
 
-    @Option(help: .init("Read an earlier state: \(MomentArgument.forms).", valueName: "moment"))
+    @Option(
+        help: .init("Read an earlier state: \(Point.forms).", valueName: "moment"),
+        transform: MomentArgument.init)
     var at: MomentArgument?
 
     @Option(help: .init("Accept a value that is at most this old.", valueName: "duration"))

@@ -10,7 +10,7 @@ struct QuotaCommand: ClientCommand {
             A write that would exceed a limit is refused. When you set limits, one that you \
             leave out is removed.
 
-              aviary quota /teams/web --max-znodes 10000 --max-bytes 50000000
+              aviary quota /teams/web --max-znodes 10000 --max-bytes 50MiB
               aviary quota /teams/web             # the limits, and how much is used
               aviary quota /teams/web --remove
             """)
@@ -18,8 +18,8 @@ struct QuotaCommand: ClientCommand {
     @Argument(help: "The top of the subtree.") var path: PathArgument
     @Option(help: .init("The most znodes, including the top.", valueName: "n"))
     var maxZnodes: Int64?
-    @Option(help: .init("The most bytes in all values together.", valueName: "n"))
-    var maxBytes: Int64?
+    @Option(help: .init("The most bytes in all values together.", valueName: "size"))
+    var maxBytes: SizeArgument?
     @Flag(help: "Remove the limits.") var remove = false
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
@@ -34,7 +34,7 @@ struct QuotaCommand: ClientCommand {
         let read = Request(.GET, "/v1/quotas", path.path, ["consistency": "linearizable"])
         let write = Request(.PUT, "/v1/quotas", path.path).repeatable().with { json in
             json.member("maxZnodes", maxZnodes)
-            json.member("maxBytes", maxBytes)
+            json.member("maxBytes", maxBytes?.bytes)
         }
         let quota = try await client.send(isSetting ? write : read).json()
         if format.json { return output(json: quota) }

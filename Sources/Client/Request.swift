@@ -8,7 +8,7 @@ struct Endpoint: Equatable, Sendable, CustomStringConvertible {
     var hasTLS: Bool
     var address: PeerAddress
 
-    /// Parses `host`, `host:port` or a URL without a path. Without a scheme, the port is 7181 by
+    /// Parses `host`, `host:port` or a URL with no path but `/v1`. Without a scheme, the port is 7181 by
     /// default, and only a loopback host is used without TLS. So a token is never sent over a
     /// network in plain text by mistake.
     init?(_ text: some StringProtocol, prefersTLS: Bool = false) {
@@ -17,6 +17,7 @@ struct Endpoint: Equatable, Sendable, CustomStringConvertible {
         guard parts.count <= 2, [nil, "http", "https"].contains(scheme), var host = parts.last
         else { return nil }
         if host.hasSuffix("/") { host.removeLast() }
+        if host.hasSuffix("/v1") { host.removeLast(3) }
         let port = scheme == nil ? 7181 : scheme == "https" ? 443 : 80
         guard !host.contains("/"),
             let address = PeerAddress(parsing: host) ?? PeerAddress(parsing: "\(host):\(port)")

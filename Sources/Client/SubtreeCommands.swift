@@ -4,6 +4,7 @@ import JSON
 import Jute
 import NIOHTTP1
 import Synchronization
+import Text
 
 /// Prints the answer to a dry run, as a list of changes.
 ///
@@ -52,7 +53,9 @@ struct RollbackCommand: ClientCommand {
             """)
 
     @Argument(help: "The top of the subtree.") var path: PathArgument
-    @Option(help: .init("The moment: \(MomentArgument.forms).", valueName: "moment"))
+    @Option(
+        help: .init("The moment: \(Point.forms).", valueName: "moment"),
+        transform: MomentArgument.init)
     var to: MomentArgument
     @Flag(help: "Only show what would change.") var dryRun = false
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
@@ -90,7 +93,7 @@ struct RollbackCommand: ClientCommand {
 
     private func request(dryRun: Bool) -> Request {
         Request(.POST, "/v1/rollbacks").slow().with { json in
-            if let time = to.milliseconds {
+            if case .milliseconds(let time) = to.point {
                 json.member("to", time)
             } else {
                 json.member("to", to.text)
@@ -129,7 +132,7 @@ struct ExportCommand: ClientCommand {
         request.sink = { piece in
             unfinishedLine.withLock { line in
                 guard let end = piece.lastIndex(of: 0x0A) else { return line += piece }
-                output(jsonLines: line + piece[...end])
+                output(line + piece[...end])
                 line = Array(piece[(end + 1)...])
             }
             let total = firstLine.withLock { line -> Int64? in

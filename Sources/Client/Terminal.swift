@@ -2,10 +2,14 @@ import Foundation
 import JSON
 import Jute
 import Synchronization
+import Text
+
+private let isTerminal: Bool = isatty(STDOUT_FILENO) == 1
 
 /// Writes to standard output. If that fails, the program ends, so that no script continues with
-/// incomplete output.
+/// incomplete output. A terminal gets only printable text.
 func output(_ bytes: [UInt8]) {
+    let bytes = isTerminal ? Array(String(decoding: bytes, as: UTF8.self).printable.utf8) : bytes
     if writeAll(bytes, to: STDOUT_FILENO) { return }
     // The reader has all that it wants, as in `aviary ls / | head`.
     if errno == EPIPE { exit(128 + SIGPIPE) }
@@ -15,29 +19,19 @@ func output(_ bytes: [UInt8]) {
 
 func output(line: String) { output(Array((line + "\n").utf8)) }
 
-func output(json: JSONValue) { output(jsonLines: json.encoded + [0x0A]) }
-
-/// Prints whole lines of JSON. JSON may contain the control characters U+0080 to U+009F, which a
-/// terminal would obey. So a terminal gets them as escapes.
-func output(jsonLines: [UInt8]) {
-    guard isatty(STDOUT_FILENO) == 1 else { return output(jsonLines) }
-    let escaped = String(decoding: jsonLines, as: UTF8.self).unicodeScalars.map {
-        (0x80...0x9F).contains($0.value) ? String(format: "\\u%04x", $0.value) : String($0)
-    }
-    output(Array(escaped.joined().utf8))
-}
+func output(json: JSONValue) { output(json.encoded + [0x0A]) }
 
 /// Prints a value and a newline. A terminal gets no control characters, which could change its
 /// settings.
 func output(value: [UInt8]) {
-    guard isatty(STDOUT_FILENO) == 1 else { return output(value + [0x0A]) }
+    guard isTerminal else { return output(value + [0x0A]) }
     let lines = value.split(separator: 0x0A, omittingEmptySubsequences: false)
     output(line: lines.map { oneLine(Array($0), keeping: "\t\\") }.joined(separator: "\n"))
 }
 
 /// Prints a message to standard error.
 func note(_ text: String) {
-    _ = writeAll(Array("aviary: \(text)\n".utf8), to: STDERR_FILENO)
+    _ = writeAll(Array("aviary: \(text.printable)\n".utf8), to: STDERR_FILENO)
 }
 
 /// - Returns: False after an error, which is in `errno`.

@@ -14,6 +14,11 @@ package enum TimeText {
         text(time, format, withMilliseconds: withMilliseconds, localtime_r)
     }
 
+    /// `2026-01-31 13:00:00.250+0100`. As a moment, it means the same on every machine.
+    static func exact(_ time: Int64) -> String {
+        local(time, withMilliseconds: true) + local(time, "%z")
+    }
+
     private static func text(
         _ time: Int64, _ format: String, withMilliseconds: Bool,
         _ split: (UnsafePointer<Int>, UnsafeMutablePointer<tm>) -> UnsafeMutablePointer<tm>?

@@ -3,6 +3,7 @@ import Jute
 import Node
 import Replica
 import Synchronization
+import Text
 
 /// A request whose head has been parsed and checked.
 ///

@@ -36,8 +36,8 @@ package final class ProblemCode: Equatable, Sendable {
     package static let badPath = ProblemCode(
         "bad-path", 400, "Bad path",
         """
-        The path is not valid: it has an empty segment, a segment . or .., an encoded \
-        slash, invalid UTF-8, or a character that ZooKeeper refuses.
+        The path is not valid: it has an empty segment, a segment . or .., invalid UTF-8, \
+        or a character that ZooKeeper refuses.
         """)
     package static let badSession = ProblemCode(
         "bad-session", 400, "Bad session token",
@@ -55,7 +55,10 @@ package final class ProblemCode: Equatable, Sendable {
         "forbidden", 403, "Forbidden", "The client's credentials do not permit this.")
     package static let noRoute = ProblemCode(
         "no-route", 404, "No such resource",
-        "The server has nothing at this address. Znodes are below /v1/znodes.")
+        """
+        The server has nothing at this address. Znodes are below /v1/znodes, /v1/openapi.json \
+        describes all resources, and the dashboard is at /.
+        """)
     package static let noNode = ProblemCode(
         "no-node", 404, "No such znode", "The znode does not exist.")
     package static let noParent = ProblemCode(

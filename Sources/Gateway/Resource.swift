@@ -37,7 +37,9 @@ package struct Resource: Sendable {
         for place in all.indices {
             if let parameter = all[place].pattern.match(address) { return (place, parameter) }
         }
-        return nil
+        let slash = UInt8(ascii: "/")
+        let hasLastSlash = address.last == slash && address.dropLast().last != slash
+        return hasLastSlash ? find(address.dropLast()) : nil
     }
 
     /// The traits of the operation that a request asks for; none if there is no such operation.
@@ -186,6 +188,14 @@ package struct MatchedRequest: Sendable {
             try query.check(
                 known: operation.parameters + ["timeout"],
                 lists: operation.traits.contains(.severalPaths) ? ["path"] : [])
+            // This is how `/app/$name` looks if the variable is not set.
+            if head.rawPath.last == UInt8(ascii: "/"), target != .path(.root),
+                try query.flag("recursive") || query.flag("prune")
+            {
+                throw Problem(
+                    .badPath,
+                    "This request deletes a subtree, so its path must not end with a slash.")
+            }
         }
         for name: StaticString in ["Idempotency-Key", "Aviary-Fence"]
         where head.headers.contains(name) && !operation.traits.contains(.fenced) {

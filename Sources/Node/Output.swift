@@ -1,4 +1,5 @@
 import Glibc
+import Text
 
 /// Writes one line to standard output or standard error.
 ///
@@ -8,7 +9,7 @@ import Glibc
 package func writeLine(_ line: String, to descriptor: Int32) {
     var ready = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
     guard poll(&ready, 1, longestWait) > 0 else { return }
-    let bytes = Array((line + "\n").utf8)
+    let bytes = Array((line.printable + "\n").utf8)
     write(descriptor, bytes, bytes.count)
 }
 

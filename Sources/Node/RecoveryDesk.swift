@@ -3,6 +3,7 @@ package import Jute
 package import Logging
 package import Storage
 import Synchronization
+import Text
 package import Zab
 
 /// Why a member is held, and which transactions it would lose if the quorum's state replaced its
@@ -148,8 +149,7 @@ package final class RecoveryDesk: Sendable {
         guard try disk.exists(flagPath), let bytes = try disk.content(of: flagPath) else {
             return nil
         }
-        let line = String(decoding: bytes, as: UTF8.self).prefix { !$0.isNewline }
-        return String(line.filter { !$0.isWhitespace })
+        return SavedText.value(in: bytes)
     }
 
     /// Removes the file `flags/force_recovery`, so that it is used only once.

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Text
 
 /// A file with certificates, a private key, or both. Its format is PEM or PKCS #12.
 package struct KeyFile: Equatable, Sendable {
@@ -23,7 +24,7 @@ package struct KeyFile: Equatable, Sendable {
         while content.count <= KeyFile.largest {
             let count = Glibc.read(descriptor, &piece, piece.count)
             guard count >= 0 else { throw systemError }
-            if count == 0 { return content }
+            if count == 0 { return try isPEM(content) ? SavedText.utf8(of: content) : content }
             content += piece[..<count]
         }
         throw TLSError("\(path) is too large for a file with keys")

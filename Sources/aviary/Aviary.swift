@@ -64,10 +64,26 @@ enum Program {
             )
         }
         Task {
-            await Aviary.main()
+            await run()
             exit(0)
         }
         dispatchMain()
+    }
+
+    /// Like ArgumentParser's `main`, which would repeat the control characters of a wrong argument.
+    private static func run() async {
+        do {
+            var command = try await Aviary.asyncParseAsRoot()
+            guard var waiting = command as? any AsyncParsableCommand else {
+                return try command.run()
+            }
+            try await waiting.run()
+        } catch {
+            let (status, message) = (Aviary.exitCode(for: error), Aviary.fullMessage(for: error))
+            if status.isSuccess || message.isEmpty { Aviary.exit(withError: error) }
+            writeLine(message, to: STDERR_FILENO)
+            exit(status.rawValue)
+        }
     }
 }
 

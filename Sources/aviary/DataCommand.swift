@@ -1,6 +1,9 @@
 import ArgumentParser
+import Client
 import Foundation
+import Jute
 import Storage
+import Text
 
 /// Works on data directories and snapshot files, without a running node.
 struct DataCommand: ParsableCommand {
@@ -79,32 +82,20 @@ extension DataCommand {
         @OptionGroup var source: SourceOptions
 
         @Option(
-            help: """
-                A zxid (16 hex digits, or 0x and fewer), milliseconds since 1970, or a time such \
-                as 2026-11-24T18:15:26Z. Without it: the newest state.
-                """)
-        var to: String?
+            help: "The moment: \(Point.forms). Without it: the newest state.",
+            transform: MomentArgument.init)
+        var to: MomentArgument?
 
         @Option(help: "The new data directory. It must be missing or empty.")
         var output: String
 
         func run() throws {
-            let point = try point()
             let lines = answer { () throws(StorageError) in
-                let restoration = try Restoration(to: point, from: source.open())
+                let restoration = try Restoration(to: to?.point, from: source.open())
                 try restoration.write(to: output)
                 return restoration.lines(output: output)
             }
-            for line in lines { print(line) }
-        }
-
-        private func point() throws -> Point? {
-            guard let to else { return nil }
-            if let point = Point(parsing: to) { return point }
-            guard let date = try? Date(to, strategy: .iso8601) else {
-                throw ValidationError("--to takes a zxid, milliseconds since 1970 or a time")
-            }
-            return .milliseconds(Int64((date.timeIntervalSince1970 * 1_000).rounded()))
+            for line in lines { print(line.printable) }
         }
     }
 
@@ -147,10 +138,10 @@ private func answer<Answer>(
 
 private func show(_ value: some Encodable, _ lines: [String], asJSON: Bool) throws {
     guard asJSON else {
-        for line in lines { print(line) }
+        for line in lines { print(line.printable) }
         return
     }
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-    print(String(decoding: try encoder.encode(value), as: UTF8.self))
+    print(String(decoding: try encoder.encode(value), as: UTF8.self).printable)
 }

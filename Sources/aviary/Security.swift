@@ -6,6 +6,7 @@ import PeerTransport
 import Storage
 import Synchronization
 import TLS
+import Text
 import Zab
 
 /// The files that protect a node: its certificates, the trusted authorities and the tokens. They
@@ -87,7 +88,7 @@ final class Security: Sendable {
     }
 
     private static func firstLine(_ content: [UInt8]) -> String {
-        String(decoding: content.prefix { $0 != 0x0A && $0 != 0x0D }, as: UTF8.self)
+        String(decoding: SavedText.lines(of: content).first ?? [], as: UTF8.self)
     }
 
     private var contexts: [(use: String, context: TLSContext)] {
@@ -160,7 +161,7 @@ final class Security: Sendable {
         let disk = PosixDisk()
         do {
             if let content = try disk.content(of: path) {
-                return try ValueFormat<String>.token(firstLine(content))
+                return try ValueFormat<String>.token(SavedText.value(in: content))
             }
             let token = (0..<4).map { _ in hexadecimal(UInt64.random(in: .min ... .max)) }.joined()
             try disk.replaceContent(of: path, with: Array((token + "\n").utf8))

@@ -1,4 +1,5 @@
 package import Jute
+import Text
 
 /// What a client may do at all. Each role includes the roles before it. ACLs apply in addition.
 package enum Role: String, CaseIterable, Comparable, Sendable {
@@ -55,11 +56,11 @@ package struct Principals: Equatable, Sendable {
     /// neither do two lines with the same proof. The other lines still count, so a mistake cannot
     /// prevent a revocation.
     package init(parsing content: [UInt8]) {
-        let lines = content.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        let lines = SavedText.lines(of: content)
         var firstLines: [Principal.Proof: Int] = [:]
         for (number, line) in zip(1..., lines) {
             do throws(Mistake) {
-                let words = try Principals.words(of: line)
+                let words = try Principals.words(of: line[...])
                 if words.isEmpty { continue }
                 let principal = try Principals.principal(words)
                 if let first = firstLines[principal.proof] {
@@ -83,10 +84,13 @@ package struct Principals: Equatable, Sendable {
     package subscript(proof: Principal.Proof) -> Principal? { byProof[proof] }
 
     private static func principal(_ words: [[UInt8]]) throws(Mistake) -> Principal {
+        guard words.allSatisfy({ String(validating: $0, as: UTF8.self) != nil }) else {
+            throw Mistake(description: "the line is not valid UTF-8; save the file as UTF-8")
+        }
         guard 3...4 ~= words.count, let name = String(validating: words[0], as: UTF8.self) else {
             throw Mistake(description: "a line must be: name role proof [subtree]")
         }
-        guard let role = Role(rawValue: String(decoding: words[1], as: UTF8.self)) else {
+        guard let role = Role(anyCase: String(decoding: words[1], as: UTF8.self)) else {
             throw Mistake(description: "the role must be none, read, write or admin")
         }
         var principal = Principal(name: name, role: role, proof: try proof(words[2]))
@@ -95,7 +99,7 @@ package struct Principals: Equatable, Sendable {
             throw Mistake(description: "an administrator cannot be limited to a subtree")
         }
         do throws(Problem) {
-            principal.subtree = try ZnodePath.checked(words[3])
+            principal.subtree = try ZnodePath.typed(words[3])
         } catch {
             throw Mistake(description: "the subtree is not a valid path")
         }

@@ -166,7 +166,7 @@ struct EventFilter: Sendable {
                 "The query must have 1 to \(EventFilter.mostPaths) path parameters.")
         }
         paths = Set(
-            try texts.map { text throws(Problem) in try ZnodePath.checked(Array(text.utf8)) })
+            try texts.map { text throws(Problem) in try ZnodePath.typed(Array(text.utf8)) })
         fewPaths = paths.count <= 8 ? Array(paths) : []
         scope = try query.choice("scope", Interest.Scope.self) ?? .node
         var subtrees = SubtreeTable<Void>()

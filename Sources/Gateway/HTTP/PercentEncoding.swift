@@ -62,7 +62,7 @@ extension ZnodePath {
         guard let bytes = PercentEncoding.decode(text, plusIsSpace: false) else {
             throw Problem(.badPath, "A percent sign must have two hex digits after it.")
         }
-        self = try ZnodePath.checked(bytes)
+        self = try ZnodePath.typed(bytes)
     }
 
     /// A fast check for the usual names of printable ASCII. If the result is true, `text` is a
@@ -100,7 +100,13 @@ extension ZnodePath {
         guard String(validating: name, as: UTF8.self) != nil else {
             throw Problem(.badPath, "A name must be valid UTF-8.")
         }
-        throw Problem(.badPath, "The name has a character that ZooKeeper refuses.")
+        throw Problem(
+            .badPath, "A name must have no control character, emoji or private character.")
+    }
+
+    /// Like `checked`, but ignores a slash after the last name.
+    package static func typed(_ bytes: [UInt8]) throws(Problem) -> ZnodePath {
+        try checked(bytes.count > 2 && bytes.last == UInt8(ascii: "/") ? bytes.dropLast() : bytes)
     }
 
     /// Checks a whole path that a client has sent in JSON or in a header.

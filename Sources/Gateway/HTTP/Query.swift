@@ -1,4 +1,5 @@
 import Jute
+import Text
 
 /// The parameters of a query, which is form-encoded.
 package struct Query: Sendable {
@@ -45,11 +46,23 @@ package struct Query: Sendable {
             guard known.contains(name) else {
                 let list = known.isEmpty ? "none" : known.joined(separator: ", ")
                 throw Problem(
-                    .badParameter, "The query has an unknown parameter. Known are: \(list).")
+                    .badParameter,
+                    "The query has an unknown parameter. Known are: \(list)." + Self.hint(name))
             }
             if !lists.contains(name), parameters[..<index].contains(where: { $0.name == name }) {
                 throw Problem(.badParameter, "The query has the parameter \(name) twice.")
             }
+        }
+    }
+
+    /// Advice about parameters that people know from other services.
+    private static func hint(_ name: String) -> String {
+        switch name {
+        case "recurse", "recursive":
+            " /v1/tree/{path} reads a subtree, and /v1/children/{path}?include=data one level."
+        case "pretty": " To indent an answer, pipe it through jq."
+        case "token", "access_token": " A token belongs in the header Authorization: Bearer."
+        default: ""
         }
     }
 
@@ -90,15 +103,14 @@ package struct Query: Sendable {
         return value
     }
 
-    /// A parameter that is true or false. `?name`, `?name=`, `?name=true` and `?name=1` mean true.
-    /// `?name=false` and `?name=0` mean false.
+    /// A parameter that is true or false. `?name` and `?name=` mean true.
     package func flag(_ name: String, default missing: Bool = false) throws(Problem) -> Bool {
         guard let parameter = parameters.first(where: { $0.name == name }) else { return missing }
-        switch String(ascii: (parameter.value ?? "").utf8) {
-        case "", "true", "1": return true
-        case "false", "0": return false
-        default: throw Problem(.badParameter, "The parameter \(name) must be true or false.")
+        guard let value = parameter.value, !value.isEmpty else { return true }
+        guard let flag = Bool(parsing: value) else {
+            throw Problem(.badParameter, "The parameter \(name) must be true or false.")
         }
+        return flag
     }
 
     package func integer(
@@ -127,7 +139,7 @@ package struct Query: Sendable {
         guard let duration = Duration(parsing: text) else {
             throw Problem(
                 .badParameter,
-                "The parameter \(name) must be a duration, such as 30s, 500ms, 5m, 2h, 7d or 30.")
+                "The parameter \(name) must be a duration, such as 500ms, 30s, 1h30m or 7d.")
         }
         return duration
     }
@@ -138,7 +150,7 @@ package struct Query: Sendable {
         _ name: String, _ type: Choice.Type
     ) throws(Problem) -> Choice? where Choice.RawValue == String {
         guard let text = try text(name) else { return nil }
-        guard let choice = Choice(rawValue: text) else {
+        guard let choice = Choice(anyCase: text) else {
             let list = Choice.allCases.map(\.rawValue).joined(separator: ", ")
             throw Problem(.badParameter, "The parameter \(name) must be one of \(list).")
         }

@@ -1,5 +1,6 @@
 import JSON
 import Jute
+import Text
 
 extension JSONValue {
     /// Parses the body of a request.
@@ -8,7 +9,7 @@ extension JSONValue {
     /// - Throws: `bad-request`, with the error and its position in the body.
     package init(body: [UInt8]) throws(Problem) {
         do throws(JSONError) {
-            self = try JSONParser.parse(body)
+            self = try JSONParser.parse(SavedText.utf8(of: body))
         } catch {
             throw Problem(.badRequest, "The body cannot be read as JSON: \(error).")
         }
@@ -48,7 +49,7 @@ extension JSONObject {
         guard case .string(let text)? = self["path"] else {
             throw Problem(.badRequest, "path must be the path of a znode.")
         }
-        return try ZnodePath.checked(text)
+        return try ZnodePath.typed(text)
     }
 
     /// Refuses an object with unknown members. If an unknown member were ignored, a misspelt

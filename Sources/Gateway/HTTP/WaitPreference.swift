@@ -1,5 +1,6 @@
 import HTTPServer
 import Jute
+import Text
 
 /// How long a request may wait for a change: `Prefer: wait=30` or `?wait=30s`.
 ///

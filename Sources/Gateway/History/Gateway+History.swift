@@ -68,7 +68,7 @@ extension Gateway {
         guard let text = try call.query.text("path", isASCII: false) else {
             throw Problem(.badParameter, "The parameter path is missing.")
         }
-        let path = try ZnodePath.checked(Array(text.utf8))
+        let path = try ZnodePath.typed(Array(text.utf8))
         let stated = try call.query.choice("scope", Interest.Scope.self)
         let scope: HistorySubject.Scope =
             switch stated {
@@ -115,11 +115,9 @@ extension Gateway {
             try checkHistory(of: cursor)
             return .zxid(cursor.zxid)
         }
-        guard let point = Point(parsing: text) else {
-            throw Problem(
-                .badParameter, "since must be a cursor, a zxid or a time in milliseconds.")
-        }
-        return point
+        // Programs ask for all history with a small number. Here this does no harm.
+        if let number = Int(decimal: text), number < 1_000_000_000 { return .milliseconds(0) }
+        return try Point(text, parameter: "since")
     }
 
     /// Checks that a cursor belongs to the history of this ensemble. The check compares two names

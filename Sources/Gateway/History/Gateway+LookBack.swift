@@ -6,6 +6,7 @@ import Node
 import Replica
 import Storage
 import Synchronization
+import Text
 import ZnodeTree
 
 /// Reads earlier states, which are computed from the present tree and the history.
@@ -206,10 +207,17 @@ extension Query {
     /// - Throws: `bad-parameter` for any other value.
     func point(_ name: String) throws(Problem) -> Point? {
         guard let text = try text(name) else { return nil }
-        guard let point = Point(parsing: text) else {
-            throw Problem(
-                .badParameter, "The parameter \(name) must be a zxid or a time in milliseconds.")
+        return try Point(text, parameter: name)
+    }
+}
+
+extension Point {
+    /// - Throws: `bad-parameter` if the text names no moment.
+    init(_ text: String, parameter name: String) throws(Problem) {
+        do {
+            try self.init(parsing: text, now: Node.wallClock)
+        } catch {
+            throw Problem(.badParameter, "The parameter \(name) \(error).")
         }
-        return point
     }
 }

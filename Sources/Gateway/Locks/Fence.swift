@@ -31,7 +31,7 @@ struct Fence: Equatable, Sendable {
         guard EntryName.isShared(token[...]) != nil, ZnodePath.isValidName(token) else {
             throw malformed
         }
-        return Fence(lock: try ZnodePath.checked(lock), contender: token)
+        return Fence(lock: try ZnodePath.typed(lock), contender: token)
     }
 }
 

@@ -7,6 +7,7 @@ import Node
 import Replica
 import Storage
 import Synchronization
+import Text
 import ZnodeTree
 
 /// What an import does with a znode that already exists with another value, mode or ACL.
@@ -282,11 +283,11 @@ struct RollbackRequest: Sendable {
         let object = try JSONObject(
             body, ["to", "path", "dryRun", "restoreAcl", "atomic", "limit"],
             else: #"The body must be {"to":…,"path":…}."#)
-        guard let to = RollbackRequest.point(object["to"]) else {
-            throw Problem(
-                .badRequest, "to must be a zxid as text or a time in milliseconds as a number.")
+        do {
+            to = try RollbackRequest.point(object["to"])
+        } catch {
+            throw Problem(.badRequest, "to \(error).")
         }
-        self.to = to
         path = try object.path()
         try SystemPath.checkTree(path)
         guard path.bytes.count <= RollbackRequest.longestPath else {
@@ -302,12 +303,11 @@ struct RollbackRequest: Sendable {
         limit = Int(stated)
     }
 
-    private static func point(_ value: JSONValue?) -> Point? {
+    private static func point(_ value: JSONValue?) throws(MomentError) -> Point {
         switch value {
-        case .string(let text)?:
-            String(ascii: text).flatMap { Zxid(parsing: $0) }.map { .zxid($0) }
-        case .integer(let time)? where time >= 0: .milliseconds(time)
-        default: nil
+        case .integer(let time)?: try Point(number: "\(time)")
+        case .number(let time)?: try Point(number: time)
+        default: try Point(parsing: value?.text ?? "", now: Node.wallClock)
         }
     }
 }

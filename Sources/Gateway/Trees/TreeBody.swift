@@ -2,6 +2,7 @@ import JSON
 import Jute
 import Node
 import Storage
+import Text
 import ZnodeTree
 
 /// The state that a client sends for an import: JSON lines, as in an export, or a snapshot file.
@@ -48,6 +49,9 @@ struct TreeBody {
                 throw Problem(.badSnapshot, "The body is not an intact snapshot: \(error).")
             }
         }
+        if magic.starts(with: [0x1F, 0x8B]) {
+            throw Problem(.badRequest, "The body is compressed with gzip: unpack it first.")
+        }
         var body = TreeBody(top, mostBytes: mostBytes)
         do throws(Problem) {
             try body.read(file)
@@ -79,23 +83,19 @@ struct TreeBody {
     }
 
     private mutating func read(_ file: any DiskFile) throws(Problem) {
-        var rest: [UInt8] = []
+        var text = SavedText()
         var offset = 0
         while true {
             let piece = try Self.reading { () throws(StorageError) in
                 try file.read(Self.pieceBytes, at: offset)
             }
             offset += piece.count
-            var start = piece.startIndex
-            while let end = piece[start...].firstIndex(of: UInt8(ascii: "\n")) {
-                try take(rest + piece[start..<end])
+            for line in text.lines(in: piece, isLast: piece.isEmpty) {
+                try take(line)
                 completeLines += 1
-                rest = []
-                start = end + 1
             }
-            rest += piece[start...]
-            guard rest.count <= Self.longestLine else { throw Problem(.tooLarge) }
-            if piece.isEmpty { return try take(rest) }
+            guard text.pendingBytes <= Self.longestLine else { throw Problem(.tooLarge) }
+            if piece.isEmpty { return }
         }
     }
 
@@ -114,7 +114,12 @@ struct TreeBody {
     }
 
     private mutating func take(_ line: [UInt8]) throws(Problem) {
-        if line.allSatisfy({ $0 == 0x20 || $0 == 0x0D }) { return }
+        if line.allSatisfy({ $0 == 0x20 || $0 == 0x09 }) { return }
+        if lineCount == 0, line.first == UInt8(ascii: "[") || line.last == UInt8(ascii: "{") {
+            throw Problem(
+                .badRequest,
+                "Each znode must be one object on one line, not indented and not in an array.")
+        }
         let object = try JSONObject(
             line, ["path", "text", "base64", "mode", "ttlMs", "acl", "znodes"],
             else: #"A line must be {"path":…}."#)

@@ -3,6 +3,7 @@ import JSON
 import Jute
 import Node
 import Replica
+import Text
 import ZnodeTree
 
 // Hard quotas. They are ordinary znodes below `/zookeeper/quota`, in ZooKeeper's layout.
@@ -54,7 +55,8 @@ extension Gateway {
         let body = try JSONObject(call.request.body, ["maxZnodes", "maxBytes"], else: form)
         func limit(_ name: StaticString) throws(Problem) -> Int64? {
             guard let value = body[name], value != .null else { return nil }
-            guard let number = value.integer, number >= 0 else {
+            let size = "\(name)" == "maxBytes" ? value.text.flatMap { Int(size: $0) } : nil
+            guard let number = value.integer ?? size.map({ Int64($0) }), number >= 0 else {
                 throw Problem(.badRequest, "A limit must be a whole number, and not negative.")
             }
             return number

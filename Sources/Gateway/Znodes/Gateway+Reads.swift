@@ -18,7 +18,7 @@ private struct ReadOperation: Sendable {
             throw Problem(.badRequest, #"An operation must be {"op":"get"|"children","path"}."#)
         }
         try object.checkNames(["op", "path"])
-        path = try ZnodePath.checked(bytes)
+        path = try ZnodePath.typed(bytes)
         switch name {
         case "get": listsChildren = false
         case "children": listsChildren = true

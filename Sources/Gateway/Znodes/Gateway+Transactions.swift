@@ -136,7 +136,9 @@ struct TransactionRequest: Sendable {
                 .badRequest,
                 #"An operation must be {"op":"check"|"create"|"set"|"delete","path",…}."#)
         }
-        let path = try ZnodePath.checked(pathBytes)
+        // In ZooKeeper, a last slash before a sequence number would name a child.
+        let isNumbered = object["sequential"] == .bool(true)
+        let path = try isNumbered ? ZnodePath.checked(pathBytes) : ZnodePath.typed(pathBytes)
         try SystemPath.checkWritable(path, by: call)
         try call.credentials.requireWithinSubtree(path)
         switch kind {

@@ -1,6 +1,7 @@
 package import HTTPServer
 package import JSON
 package import Jute
+import Text
 
 /// The modes that a client can ask for.
 package enum RequestedMode: String, CaseIterable, Sendable {
@@ -96,7 +97,7 @@ extension JSONObject {
 
     package func mode() throws(Problem) -> RequestedMode? {
         guard let value = self["mode"] else { return nil }
-        guard let text = value.text, let mode = RequestedMode(rawValue: text) else {
+        guard let text = value.text, let mode = RequestedMode(anyCase: text) else {
             let list = RequestedMode.allCases.map(\.rawValue).joined(separator: ", ")
             throw Problem(.badRequest, "mode must be one of \(list).")
         }

@@ -1,5 +1,6 @@
 package import Jute
 import Synchronization
+import Text
 
 /// A member's data on the disk: its log, its snapshots, its epochs and the files that were set
 /// aside.
@@ -364,12 +365,11 @@ extension Disk {
         throw .layout("\(folder) is the folder of a dataLogDir: correct dataDir")
     }
 
-    fileprivate func myID(in directory: String) throws(StorageError) -> PeerID? {
+    /// The number in the file `myid`; nil if there is no such file.
+    package func myID(in directory: String) throws(StorageError) -> PeerID? {
         let path = directory + "/" + FileNames.myID
         guard let bytes = try content(of: path) else { return nil }
-        let text = String(decoding: bytes, as: UTF8.self)
-        let line = text.prefix { !$0.isNewline }
-        guard let id = PeerID(line.filter { !$0.isWhitespace }), id >= 0 else {
+        guard let id = PeerID(SavedText.value(in: bytes)), id >= 0 else {
             throw .damagedFile(path: path, problem: "the first line must be the server's number")
         }
         return id

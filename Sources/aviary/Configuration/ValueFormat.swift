@@ -1,5 +1,6 @@
 import Foundation
 import Jute
+import Text
 import Zab
 
 /// How to read one kind of value, and how to describe it in an error message.
@@ -22,13 +23,7 @@ struct ValueFormat<Value>: Sendable {
 
 extension ValueFormat where Value == Bool {
     static var flag: Self {
-        ValueFormat(allowed: "true or false") { text in
-            switch text.lowercased() {
-            case "true", "yes", "on", "1": true
-            case "false", "no", "off", "0": false
-            default: nil
-            }
-        }
+        ValueFormat(allowed: "true or false") { Bool(parsing: $0) }
     }
 }
 
@@ -61,15 +56,8 @@ extension ValueFormat where Value == Int {
     }
 
     static var bytes: Self {
-        let units = [
-            ("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("TiB", 1 << 40), ("", 1),
-        ]
-        return ValueFormat(allowed: "a size such as 512MiB or 4GiB, or a number of bytes") { text in
-            guard let (suffix, factor) = units.first(where: { text.hasSuffix($0.0) }),
-                let count = Int(decimal: text.dropLast(suffix.count))
-            else { return nil }
-            let (result, overflow) = count.multipliedReportingOverflow(by: factor)
-            return overflow ? nil : result
+        ValueFormat(allowed: "a size such as 512MiB or 4GiB, or a number of bytes") {
+            Int(size: $0)
         }
     }
 }
@@ -84,7 +72,7 @@ extension ValueFormat where Value == Int? {
 extension ValueFormat where Value == Duration? {
     static var silence: Self {
         ValueFormat(allowed: "off, or a duration from 100ms to 1m") { text in
-            if text == "off" { return .some(nil) }
+            if text.lowercased() == "off" { return .some(nil) }
             guard let limit = Duration(parsing: text), limit >= .milliseconds(100),
                 limit <= .seconds(60)
             else { return nil }
