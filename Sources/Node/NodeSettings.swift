@@ -16,6 +16,8 @@ package struct NodeSettings: Sendable {
     /// Whether the members can change (`reconfigEnabled`). After the first change, the data have
     /// newer members than the configuration.
     package var allowsChanges = false
+    /// Whether a single member calls itself standalone (`standaloneEnabled`).
+    package var mayStandAlone = true
     package var directory: DataDirectory.Configuration
     package var timing = Timing()
     package var retention = RetentionPolicy()

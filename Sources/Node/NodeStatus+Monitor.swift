@@ -4,7 +4,9 @@ package import ZnodeTree
 
 // The status in the words of ZooKeeper's command `mntr`.
 extension NodeStatus {
-    package var isStandalone: Bool { membership.servers.isEmpty }
+    package var isStandalone: Bool {
+        membership.servers.count <= (mayStandAlone && !allowsChanges ? 1 : 0)
+    }
     package var serverState: String { isStandalone ? "standalone" : role.rawValue }
     package var peerState: String { "\(role) - \(protocolStatus.phase.rawValue)" }
 

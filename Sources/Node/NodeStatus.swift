@@ -11,6 +11,7 @@ package struct NodeStatus: Sendable {
     package var membership: Membership
     package var quorum: QuorumVerifier
     package var allowsChanges: Bool
+    package var mayStandAlone: Bool
     /// Where this node listens, if the members can change.
     package var own: Server?
     /// The last transaction of the served state.

@@ -49,7 +49,8 @@ struct Opening {
                 "restored data need the lines server.N of all members of the new ensemble")
         }
         directory = try OpenedNode.openDirectory(settings, saved: saved, on: disk, logger: logger)
-        try Self.check(directory, belongsTo: settings.id)
+        try directory.check(belongsTo: settings.id)
+        if settings.directory.mayLackSnapshot { try directory.addFirstSnapshot() }
         var options = DataTree.Options()
         options.extendedTypes = settings.replica.extendedTypes
         // Every process has its own seed. So an attacker cannot know which paths have the same
@@ -72,20 +73,6 @@ struct Opening {
         }
     }
 
-    private static func check(_ directory: DataDirectory, belongsTo id: PeerID) throws(StorageError)
-    {
-        if let stored = directory.myID, stored != id {
-            throw .layout("myid says \(stored), but the node is configured as \(id)")
-        }
-        if let owner = directory.owner, owner != id {
-            throw .layout(
-                """
-                the data belong to node \(owner), and this is node \(id): correct \
-                myid, or empty dataDir and dataLogDir to join as a new member
-                """)
-        }
-    }
-
     /// Applies the transactions that are known to be committed.
     ///
     /// - Returns: How much was applied, and the part of the log that the protocol needs.
@@ -96,6 +83,8 @@ struct Opening {
             logger.error("the log does not fit the state before it: transactions are missing")
             try noteUnknownLoss()
         }
+        if let finding = try directory.unappliedLog(before: floor) { logger.error("\(finding)") }
+        var (isExact, exactAfter) = (true, exactAfter)
         var amount = SnapshotSchedule.Amount()
         var recent = History(
             floor: floor, ends: EpochEnds(try directory.epochEnds(through: floor)),
@@ -106,6 +95,15 @@ struct Opening {
             guard isCommitted else { return }
             amount.add(proposal.payload)
             let result = tree.apply(try Self.record(of: proposal))
+            if result.digestMatches == false, proposal.zxid > exactAfter,
+                exchange(&isExact, with: false)
+            {
+                logger.error(
+                    """
+                    after transaction \(proposal.zxid), the tree does not match the digest in the \
+                    log: \(DataDirectory.remedyForMixedLogs)
+                    """)
+            }
             history?.applied(result)
             history?.waitIfBehind()
         }

@@ -61,7 +61,7 @@ final class Credentials: @unchecked Sendable {
             }
         }
         let paths = file.path == keyFile.path ? file.path : "\(file.path) and \(keyFile.path)"
-        try check(code, "\(paths) must contain a certificate and its private key")
+        try check(code, decrypting: "\(paths) must contain a certificate and its private key")
         var first = gnutls_datum_t()
         try check(gnutls_certificate_get_crt_raw(keys, 0, 0, &first), file.path)
         certificate = try Certificate(first)
@@ -99,7 +99,8 @@ final class Credentials: @unchecked Sendable {
             if code == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE { break }
             try check(code, file.path)
             if gnutls_pkcs12_bag_get_type(bag, 0) == GNUTLS_BAG_ENCRYPTED.rawValue {
-                try check(gnutls_pkcs12_bag_decrypt(bag, file.password ?? ""), file.path)
+                try check(
+                    gnutls_pkcs12_bag_decrypt(bag, file.password ?? ""), decrypting: file.path)
             }
             for element in 0..<UInt32(max(0, gnutls_pkcs12_bag_get_count(bag)))
             where gnutls_pkcs12_bag_get_type(bag, element) == GNUTLS_BAG_CERTIFICATE.rawValue {

@@ -17,6 +17,18 @@ package struct TLSError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 }
 
+/// Like `check`, for a function that reads a file with a password.
+func check(_ code: Int32, decrypting path: String) throws(TLSError) {
+    guard code == GNUTLS_E_MAC_VERIFY_FAILED || code == GNUTLS_E_DECRYPTION_FAILED else {
+        return try check(code, path)
+    }
+    throw TLSError(
+        """
+        \(path): the password is missing or wrong; a node takes it from http.tls.password, or from \
+        the password of its key store
+        """)
+}
+
 /// Throws if the result of a GnuTLS function is an error code.
 func check(_ code: Int32, _ subject: @autoclosure () -> String) throws(TLSError) {
     if code < 0 { throw TLSError(code, subject()) }

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Foundation
 import Jute
-import Logging
 import Node
+import Text
 import Zab
 
 /// Works on configuration files, without starting a node.
@@ -13,11 +13,13 @@ struct ConfigCommand: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Check a configuration, and the certificates and tokens that it names.",
+            abstract:
+                "Check a configuration, and the certificates, tokens and folders that it names.",
             discussion: """
                 Reads the file and the environment as `aviary serve` would, and changes nothing. \
-                Run it as the node's user, in the node's working directory. The exit status is 0 \
-                if a node would accept the configuration, and otherwise 1.
+                Run it as the node's user, in the node's working directory. If dataDir belongs to \
+                the user aviary, root checks as that user. The exit status is 0 if a node would \
+                work with the configuration, and otherwise 1.
 
                   aviary config check /etc/aviary/aviary.cfg
                 """)
@@ -29,22 +31,33 @@ struct ConfigCommand: ParsableCommand {
         var settings: [String] = []
 
         func run() {
-            let configuration = Configuration.loadOrExit(file: file, arguments: settings)
-            OutputLogHandler.configure(Configuration.Output(format: .text))
-            do {
-                let logger = Logger(label: "aviary") { _ in OutputLogHandler() }
-                try Security(configuration).checkOwnCertificate(logger: logger)
-            } catch {
-                fail(error)
+            var draft = Preflight.draft(file: file, arguments: settings)
+            if becomeServiceUser(ifOwning: draft.configuration.dataDirectory) {
+                draft = Preflight.draft(file: file, arguments: settings)
             }
+            let preflight = Preflight(draft)
+            let configuration = preflight.configuration
+            // A node only warns of this, because it can load another certificate while it runs.
+            preflight.report(adding: Security.problemsAmongMembers(of: configuration))
             let count = configuration.members.servers.count
             let place = count > 1 ? "node \(configuration.myID) of \(count)" : "a single node"
             let scheme = configuration.http.certificate == nil ? "http" : "https"
             print(
                 """
                 \(file) is valid: \(place), at \(scheme)://\(configuration.http.address), with its \
-                data in \(configuration.dataDirectory)
-                """)
+                data in \(configuration.dataDirectory)\(preflight.isEmpty ? " (none yet)" : "")
+                """.printable)
+        }
+
+        /// Root can read files that the package's service cannot.
+        private func becomeServiceUser(ifOwning folder: String) -> Bool {
+            var status = stat()
+            guard geteuid() == 0, let user = getpwnam("aviary")?.pointee,
+                stat(folder, &status) == 0,
+                status.st_uid == user.pw_uid
+            else { return false }
+            return initgroups("aviary", user.pw_gid) == 0 && setgid(user.pw_gid) == 0
+                && setuid(user.pw_uid) == 0
         }
     }
 
@@ -62,8 +75,8 @@ struct ConfigCommand: ParsableCommand {
                 A setting can be a line `key=value` in the configuration file, a flag, or an \
                 environment variable. For the key `http.tls.clientCA`, the flag is \
                 `--http-tls-client-ca` and the variable is `AVIARY_HTTP_TLS_CLIENT_CA`. A flag \
-                overrides a variable, and both override the file. Durations are written as `500ms`, \
-                `30s`, `5m`, `2h` or `7d`, unless the meaning names another unit.
+                overrides a variable, and both override the file. [Values and files](values.md) has the \
+                forms of durations and sizes, and the format of the file.
 
                 SIGHUP applies new values of the keys that begin with `log.`. All other keys need a \
                 restart.
@@ -77,21 +90,6 @@ struct ConfigCommand: ParsableCommand {
                             + " |")
                 }
             }
-        }
-    }
-}
-
-extension Configuration {
-    /// Like `load`, with the environment of this process. Prints the warnings. After an error, ends
-    /// the program.
-    static func loadOrExit(file: String?, arguments: [String]) -> Configuration {
-        do throws(ConfigurationError) {
-            let (configuration, warnings) = try load(
-                file: file, environment: ProcessInfo.processInfo.environment, arguments: arguments)
-            for warning in warnings { writeLine("aviary: warning: \(warning)", to: STDERR_FILENO) }
-            return configuration
-        } catch {
-            fail(error)
         }
     }
 }

@@ -94,20 +94,11 @@ struct Member {
         let description: String
     }
 
-    /// Refuses two mistakes at the first start with ZooKeeper's data, before any file is changed.
+    /// Refuses to open ZooKeeper's data while it seems to run. It takes no lock.
     private static func checkTakeover(_ configuration: Configuration) throws {
         let folder = configuration.dataDirectory + "/" + FileNames.version
-        var status = stat()
-        guard stat(folder, &status) == 0, access(folder, R_OK) == 0 else { return }
-        let names = try PosixDisk().names(in: folder)
-        guard !names.isEmpty, !names.contains(where: { $0.hasPrefix("aviary.") }) else { return }
-        guard status.st_uid == geteuid() else {
-            throw Refusal(
-                description: """
-                    \(folder) belongs to the user \(status.st_uid): start Aviary as this user, or \
-                    ZooKeeper cannot read its files later
-                    """)
-        }
+        guard access(folder, R_OK) == 0, try Preflight.isZooKeepers(PosixDisk().names(in: folder))
+        else { return }
         if let port = configuration.clients.port, !Loopback.isFree(port) {
             throw Refusal(description: "port \(port) is in use: is ZooKeeper still running?")
         }

@@ -34,12 +34,7 @@ final class Security: Sendable {
     /// - Throws: `TLSError` or `Failure`, if a file cannot be used.
     init(_ configuration: Configuration) throws {
         let http = configuration.http
-        https = try http.certificate.map { certificate in
-            let settings = TLSContext.Settings(
-                certificate: KeyFile(certificate), key: http.key.map { KeyFile($0) },
-                authorities: http.clientAuthorities.map { KeyFile($0) })
-            return TLSProfile(try TLSContext(settings), http.clientCheck)
-        }
+        https = try Security.httpsProfile(http)
         members = try Security.memberTLS(configuration)
         clients = try Security.clientTLS(configuration.clients)
         tokensFile = http.tokensFile
@@ -50,6 +45,38 @@ final class Security: Sendable {
         if let tokensFile, let mistake = principals.mistakes.first {
             throw Failure(description: "\(tokensFile): \(mistake)")
         }
+    }
+
+    /// Why `init` would fail, for all files at once.
+    static func problems(of configuration: Configuration) -> [String] {
+        var problems: [String] = []
+        func attempt(_ read: () throws -> Void) {
+            do { try read() } catch { problems.append("\(error)") }
+        }
+        attempt { _ = try httpsProfile(configuration.http) }
+        attempt { _ = try memberTLS(configuration) }
+        attempt { _ = try clientTLS(configuration.clients) }
+        guard let path = configuration.http.tokensFile else { return problems }
+        var mistakes: [String] = []
+        attempt { mistakes = Principals(parsing: try content(of: path)).mistakes }
+        return problems + mistakes.prefix(100).map { "\(path): \($0)" }
+    }
+
+    /// Why the other members would refuse this node's certificate.
+    static func problemsAmongMembers(of configuration: Configuration) -> [String] {
+        // `problems` reports the files that cannot be used.
+        guard let members = try? memberTLS(configuration) else { return [] }
+        return problem(of: members, at: configuration.me?.host).map { [$0] } ?? []
+    }
+
+    private static func httpsProfile(_ http: Configuration.HTTP) throws -> TLSProfile? {
+        guard let certificate = http.certificate else { return nil }
+        let password = try http.passwordPath.map { firstLine(try content(of: $0)) } ?? http.password
+        let settings = TLSContext.Settings(
+            certificate: KeyFile(certificate, password: password),
+            key: http.key.map { KeyFile($0, password: password) },
+            authorities: http.clientAuthorities.map { KeyFile($0) })
+        return TLSProfile(try TLSContext(settings), http.clientCheck)
     }
 
     private static func memberTLS(_ configuration: Configuration) throws -> MemberTLS? {
@@ -102,14 +129,22 @@ final class Security: Sendable {
     }
 
     /// Why the other members will refuse this member's certificate; nil if they will accept it.
-    var problemOfOwnCertificate: String? {
+    var problemOfOwnCertificate: String? { Self.problem(of: members, at: ownHost) }
+
+    private static func problem(of members: MemberTLS?, at ownHost: String?) -> String? {
         guard let members, let ownHost else { return nil }
         let check = PeerCheck.server(hosts: members.hosts == nil ? nil : [ownHost])
         do {
             try TLSProfile(members.context, check).checkOwnCertificate()
             return nil
         } catch {
+            let names = members.context.certificate?.hosts ?? []
+            let remedy = """
+                ; addresses are not looked up in the DNS, so use one of its names in the server \
+                line (\(names.joined(separator: ", "))), or add \(ownHost) to the certificate
+                """
             return "ssl.quorum.keyStore: other members will refuse this node: \(error)"
+                + (error.description.hasSuffix(ownHost) ? remedy : "")
         }
     }
 

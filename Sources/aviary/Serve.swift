@@ -50,11 +50,16 @@ struct Serve: AsyncParsableCommand {
     ) async {
         var task = task
         let (signals, hangups) = (Signals(SIGINT, SIGTERM), Signals(SIGHUP))
-        var configuration = Configuration.loadOrExit(file: file, arguments: settings)
+        let preflight = Preflight(Preflight.draft(file: file, arguments: settings))
+        preflight.report()
+        var configuration = preflight.configuration
         OutputLogHandler.configure(configuration.output)
         LoggingSystem.bootstrap { _ in OutputLogHandler() }
         let logger = Logger(label: "aviary")
         Allocator.returnUnusedMemory(logger)
+        if preflight.isEmpty {
+            logger.info("\(URL(fileURLWithPath: configuration.dataDirectory).path) has no data yet")
+        }
         let (stream, told) = AsyncStream.makeStream(of: Order.self)
         var orders = stream.makeAsyncIterator()
         let watching = Task {

@@ -281,9 +281,9 @@ import Zab
         let expected = [
             Array("ann".utf8): Array("}".utf8), Array("bob".utf8): Array(#"a"b//c"#.utf8),
         ]
-        #expect(try Draft.passwords(inLoginFile: text) == expected)
-        #expect(throws: BadValue.self) {
-            try Draft.passwords(inLoginFile: "Server { a.Krb5LoginModule required; };")
+        #expect(try passwords(inLoginFile: text) == expected)
+        #expect(throws: ConfigurationError.self) {
+            try passwords(inLoginFile: "Server { a.Krb5LoginModule required; };")
         }
     }
 

@@ -54,3 +54,8 @@ func refusal(
         return "the test could not write its files: \(error)"
     }
 }
+
+func passwords(inLoginFile text: String) throws -> [[UInt8]: [UInt8]] {
+    let lines = Array(text.utf8).split(separator: 0x0A, omittingEmptySubsequences: false)
+    return try LoginFile("jaas", lines: lines.map(Array.init)).passwords(in: "Server")
+}

@@ -384,7 +384,7 @@ final class NodeLoop {
                 id: peer.state.id, protocolStatus: protocolStatus,
                 membership: peer.state.memberships?.committed ?? settings.membership,
                 quorum: quorum, allowsChanges: peer.state.memberships != nil,
-                own: peer.state.memberships?.own,
+                mayStandAlone: settings.mayStandAlone, own: peer.state.memberships?.own,
                 committed: served.read { $0.lastApplied },
                 logged: peer.state.history.lastLogged, durable: peer.state.history.durable,
                 acceptedEpoch: peer.state.acceptedEpoch, currentEpoch: peer.state.currentEpoch,

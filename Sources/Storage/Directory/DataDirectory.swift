@@ -21,6 +21,8 @@ package final class DataDirectory: Sendable {
         /// Whether other voters have the data too. If so, a damaged log is cut even if the disk has
         /// no space for a copy of the log.
         package var isReplicated = false
+        /// The setting `snapshot.trust.empty`.
+        package var mayLackSnapshot = false
 
         package init(dataDirectory: String, logDirectory: String? = nil) {
             self.dataDirectory = dataDirectory
@@ -119,15 +121,7 @@ package final class DataDirectory: Sendable {
         let disk = self.disk
         try disk.checkLayout(logs: logPath, snapshots: snapshotPath)
         if !readOnly {
-            if let missing = try disk.missingLogFolder(folders) {
-                throw .layout(
-                    """
-                    the logs of \(snapshotPath) are in \(missing), but dataLogDir is not set: set \
-                    it again. If the logs are lost, set it to an empty folder
-                    """)
-            }
-            try disk.checkIsNoLogFolder(snapshotPath)
-            try disk.checkSameOwner(snapshotPath, logPath)
+            try disk.checkBelongTogether(folders)
             try disk.finishInstall(snapshotPath, logPath)
             try disk.finishRebuild(snapshotPath, folders)
             try disk.syncCopiedData(in: snapshotPath, of: dataDirectory)
@@ -165,6 +159,23 @@ package final class DataDirectory: Sendable {
         // identity is damaged. No other file is missing.
         let isWhole = identity != nil || (folders.count == 1 && isUsed)
         openingLoss = isOurs && !isWhole ? .unknown : nil
+    }
+
+    /// Refuses folders with which the node `id` could not start. Changes nothing.
+    ///
+    /// - Throws: `.layout`, `.disk`.
+    package func check(belongsTo id: PeerID) throws(StorageError) {
+        if isReadOnly { try disk.checkBelongTogether(folders) }
+        if let myID, myID != id {
+            throw .layout("myid says \(myID), but the node is configured as \(id)")
+        }
+        if let owner, owner != id {
+            throw .layout(
+                """
+                the data belong to node \(owner), and this is node \(id): correct \
+                myid, or empty dataDir and dataLogDir to join as a new member
+                """)
+        }
     }
 
     /// Checks that no folder was emptied or replaced after it was opened.
@@ -331,9 +342,32 @@ extension Disk {
         }
     }
 
+    /// - Parameter folders: That of the snapshots, and that of the logs if it is another one.
+    /// - Throws: `.layout`, `.disk`.
+    fileprivate func checkBelongTogether(_ folders: [String]) throws(StorageError) {
+        if let missing = try missingLogFolder(folders) {
+            throw .layout(
+                """
+                the logs of \(folders[0]) are in \(missing), but dataLogDir is not set: set \
+                it again. If the logs are lost, set it to an empty folder
+                """)
+        }
+        try checkIsNoLogFolder(folders[0])
+        try checkSameOwner(folders[0], folders[folders.count - 1])
+    }
+
     fileprivate func checkLayout(logs: String, snapshots: String) throws(StorageError) {
         if logs == snapshots { return }
         if let name = try names(in: snapshots).first(where: FileNames.belongsToLogs) {
+            if try exists(logs), try !logsWithoutSidecar(in: logs).isEmpty,
+                try exists(snapshots + "/" + FileNames.begun)
+            {
+                throw .layout(
+                    """
+                    both \(snapshots) and \(logs) have logs: \(DataDirectory.remedyForMixedLogs). \
+                    Otherwise move log.*, aviary.log.* and \(FileNames.begun) to \(logs)
+                    """)
+            }
             throw .layout(
                 """
                 \(snapshots)/\(name) belongs in dataLogDir: move all files log.*, aviary.log.* and \
@@ -365,8 +399,7 @@ extension Disk {
         throw .layout("\(folder) is the folder of a dataLogDir: correct dataDir")
     }
 
-    /// The number in the file `myid`; nil if there is no such file.
-    package func myID(in directory: String) throws(StorageError) -> PeerID? {
+    fileprivate func myID(in directory: String) throws(StorageError) -> PeerID? {
         let path = directory + "/" + FileNames.myID
         guard let bytes = try content(of: path) else { return nil }
         guard let id = PeerID(SavedText.value(in: bytes)), id >= 0 else {

@@ -65,7 +65,7 @@ extension Disk {
         try content(of: directory + "/" + FileNames.begun).flatMap { ChecksummedText($0) }
     }
 
-    private func logsWithoutSidecar(in directory: String) throws(StorageError) -> [Zxid] {
+    func logsWithoutSidecar(in directory: String) throws(StorageError) -> [Zxid] {
         let names = Set(try names(in: directory))
         return names.compactMap(FileNames.log(named:)).filter {
             !names.contains(FileNames.sidecar($0))

@@ -34,6 +34,8 @@ package struct Check: Codable, Equatable, Sendable {
                 }
             }
         case .directory(let directory):
+            for problem in source.location?.problems ?? [] { report(problem) }
+            notes += source.location?.warnings ?? []
             try check(directory)
         }
     }
@@ -54,6 +56,8 @@ package struct Check: Codable, Equatable, Sendable {
                 synced, and the next start removes them
                 """)
         }
+        let newest = try directory.snapshots.names().first?.zxid ?? .zero
+        if let finding = try directory.unappliedLog(before: newest) { report(finding) }
         try checkEpochs(of: directory, last: last)
         if directory.isOurs, directory.identity == nil {
             report("the identity is damaged, or its two copies differ")
@@ -176,7 +180,13 @@ package struct Check: Codable, Equatable, Sendable {
             problems.append(
                 Problem(file: path, zxid: isNamed ? "\(name.zxid)" : nil, what: problem))
         } catch .compressedSnapshot {
-            notes.append("\(path): it is compressed, and Aviary cannot read it")
+            let what = "it is compressed, and Aviary cannot read it"
+            // A start needs only the newest snapshot.
+            if try store.names().first == name || self.path == path {
+                problems.append(Problem(file: path, what: what))
+            } else {
+                notes.append("\(path): \(what)")
+            }
         }
         return nil
     }

@@ -12,6 +12,8 @@ package struct DataSource: Sendable {
     /// The path as the user wrote it.
     package let path: String
     let kind: Kind
+    /// What a start would say about the folders; nil for a snapshot file.
+    private(set) var location: DataLocation?
     let disk: any Disk
 
     /// Opens a source for reading.
@@ -38,12 +40,16 @@ package struct DataSource: Sendable {
             kind = .snapshot(store, name)
             return
         }
-        guard names.contains(FileNames.version) else {
-            throw .refused(
-                "\(path): not a data directory of Aviary or ZooKeeper: no \(FileNames.version)")
-        }
         let configuration = DataDirectory.Configuration(
             dataDirectory: path, logDirectory: logDirectory)
+        let location = DataLocation(configuration, on: disk)
+        self.location = location
+        guard names.contains(FileNames.version) else {
+            let hints = (location.problems + location.warnings).map { "; " + $0 }.joined()
+            throw .refused(
+                "\(path): not a data directory of Aviary or ZooKeeper: no \(FileNames.version)\(hints)"
+            )
+        }
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
         if let logs = try disk.missingLogFolder(directory.folders) {
             throw .refused(

@@ -94,6 +94,11 @@ package struct Restoration: Sendable {
                     this
                     """)
             }
+            if try directory.snapshots.names().isEmpty,
+                let problem = source.location?.problems.first
+            {
+                throw .refused(problem)
+            }
             let history = try LogSurvey(of: directory, path: source.path)
             // ZooKeeper's folder does not show whether its logs are in another folder.
             if point == nil, !history.hasLog, try !directory.isWrittenByAviary() {

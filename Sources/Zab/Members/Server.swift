@@ -78,7 +78,7 @@ extension Server: CustomStringConvertible {
             }
             role = named
         }
-        guard halves.count == 2 else { return }
+        guard halves.count == 2, !halves[1].isEmpty else { return }
         clientAddress = Self.clientAddress(halves[1])
         if clientAddress == nil { throw error("must have [host:]clientPort after the semicolon") }
     }

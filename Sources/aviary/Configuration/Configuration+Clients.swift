@@ -1,5 +1,4 @@
 import ClientProtocol
-import Foundation
 import Jute
 import Zab
 
@@ -25,6 +24,7 @@ extension Configuration {
         var allowsReadOnly = false
         /// The JAAS file with the passwords for SASL.
         var loginFile: String?
+        var loginSection = "Server"
         var enforcesSchemes = false
         var requiresSASL = false
         /// The options that have their own keys. `ClientPort.Settings` computes the others.
@@ -78,6 +78,9 @@ extension ConfigurationKey {
             "java.security.auth.login.config", .path, \.clients.loginFile,
             "JAAS file with the passwords for SASL's DIGEST-MD5"),
         .init(
+            "sasl.serverconfig", .name, \.clients.loginSection, default: "Server",
+            "section of that file"),
+        .init(
             "superUser", .text, \.clients.options.saslSuperUser,
             "SASL user to whom ACLs do not apply"),
         .init(
@@ -117,21 +120,18 @@ extension ConfigurationKey {
             .init(
                 "ssl.enabledProtocols", .tlsVersions, \.clients.versions.enabled,
                 default: "TLSv1.2,TLSv1.3", "versions of TLS for these clients"),
-            .init("ssl.ciphersuites", onlySupporting: nil, "other ciphers than the default"),
-            .init("ssl.crl", onlySupporting: "false", "lists of revoked certificates"),
-            .init("ssl.ocsp", onlySupporting: "false", "asking whether one is revoked"),
-        ]
+        ] + unsupportedTLS("ssl")
 }
 
 extension Draft {
-    mutating func finishClientPort() throws(ConfigurationError) {
-        if let address = configuration.me?.clientAddress {
+    mutating func finishClientPort() {
+        if let address = (configuration.me ?? lines.servers[configuration.myID])?.clientAddress {
             configuration.clients.port = configuration.clients.port ?? address.port
             configuration.clients.host = configuration.clients.host ?? address.host
         }
         guard configuration.clients.isServed else { return }
-        try finishAuthentication()
-        try checkClientTLS()
+        check { draft throws(ConfigurationError) in try draft.finishAuthentication() }
+        check { draft throws(ConfigurationError) in try draft.checkClientTLS() }
         limitPlainPort()
     }
 
@@ -161,8 +161,8 @@ extension Draft {
         let clients = configuration.clients
         guard clients.usesTLS else { return }
         let key = clients.securePort == nil ? "client.portUnification" : "secureClientPort"
-        try require("ssl.keyStore.location", for: key)
-        if clients.clientAuth != .none { try require("ssl.trustStore.location", for: key) }
+        require("ssl.keyStore.location", for: key)
+        if clients.clientAuth != .none { require("ssl.trustStore.location", for: key) }
         if clients.versions.usable.isEmpty {
             throw error("ssl.enabledProtocols", "has no version up to ssl.protocol")
         }
@@ -179,7 +179,7 @@ extension Draft {
         let clients = configuration.clients
         let loginKey = "java.security.auth.login.config"
         if clients.requiresSASL {
-            try require(loginKey, for: "sessionRequireClientSASLAuth")
+            require(loginKey, for: "sessionRequireClientSASLAuth")
             configuration.clients.options.requiredSchemes = ["sasl"]
         } else if !clients.enforcesSchemes {
             configuration.clients.options.requiredSchemes = []
@@ -187,12 +187,8 @@ extension Draft {
             throw error("enforce.auth.enabled", "needs enforce.auth.schemes")
         }
         guard let path = clients.loginFile else { return }
-        let text = try reading(path) { try String(contentsOfFile: path, encoding: .utf8) }
-        do throws(BadValue) {
-            configuration.clients.options.saslPasswords = try Self.passwords(inLoginFile: text)
-        } catch {
-            throw self.error(loginKey, "\(path) \(error.problem)")
-        }
+        let file = try LoginFile(path, lines: textLines(of: path))
+        configuration.clients.options.saslPasswords = try file.passwords(in: clients.loginSection)
     }
 
     /// Checks the value of a key `authProvider.N`. ZooKeeper's own schemes need no such key here.
@@ -203,31 +199,5 @@ extension Draft {
         guard known.contains(name) else {
             throw BadValue("is not supported: the schemes are digest, ip, sasl and x509")
         }
-    }
-
-    /// Reads the options `user_NAME="password"` in the section `Server` of a JAAS file.
-    static func passwords(inLoginFile text: String) throws(BadValue) -> [[UInt8]: [UInt8]] {
-        // Comments, texts in quotes, words, and single signs.
-        let token = /\/\/[^\n]*|\/\*(?s:.*?)\*\/|"((?:[^"\\]|\\.)*)"|([\w.$@-]+|\S)/
-        var words: [(text: String, isQuoted: Bool)] = []
-        for match in text.matches(of: token) {
-            if let word = match.output.2 { words.append((String(word), false)) }
-            guard let quoted = match.output.1 else { continue }
-            words.append((String(quoted).replacing(/\\(.)/) { String($0.output.1) }, true))
-        }
-        let start = words.indices.dropLast().first {
-            words[$0].text == "Server" && words[$0 + 1].text == "{"
-        }
-        guard let start else { throw BadValue("has no section Server") }
-        let section = words[start...].prefix { $0.isQuoted || $0.text != "}" }.map { $0.text }
-        guard section.contains(where: { $0.hasSuffix(".DigestLoginModule") }) else {
-            throw BadValue("has no DigestLoginModule; Kerberos is not supported")
-        }
-        var passwords: [[UInt8]: [UInt8]] = [:]
-        for index in section.indices.dropLast(2)
-        where section[index].hasPrefix("user_") && section[index + 1] == "=" {
-            passwords[Array(section[index].utf8.dropFirst(5))] = Array(section[index + 2].utf8)
-        }
-        return passwords
     }
 }

@@ -15,7 +15,7 @@ extension Configuration {
     ///   - arguments: The flags, such as `--http-port 7182` or `--http-port=7182`. If a Boolean
     ///     flag such as `--http-insecure` has no value, it means true.
     /// - Returns: The configuration, and warnings for the operator.
-    /// - Throws: The first error, with its place: the file and line, the variable, or the flag.
+    /// - Throws: All problems, each with its place: the file and line, the variable, or the flag.
     static func load(
         file: String? = nil, environment: [String: String] = [:], arguments: [String] = []
     ) throws(ConfigurationError) -> (configuration: Configuration, warnings: [String]) {
@@ -55,28 +55,36 @@ extension Draft {
     init(
         file: String?, environment: [String: String], arguments: [String]
     ) throws(ConfigurationError) {
-        if let file { try read(PropertiesFile(reading: file), named: file) }
-        try read(environment: environment)
-        try read(arguments: arguments)
+        home = environment["HOME"]
+        if let file { read(try PropertiesFile(reading: file), named: file) }
+        read(environment: environment)
+        check { draft throws(ConfigurationError) in try draft.read(arguments: arguments) }
     }
 
-    mutating func read(_ properties: PropertiesFile, named file: String) throws(ConfigurationError)
-    {
-        var seen: [String: Int] = [:]
+    private mutating func read(_ properties: PropertiesFile, named file: String) {
+        let last = Dictionary(properties.lines.map { ($0.key, $0.number) }) { $1 }
         for line in properties.lines {
             let origin = "\(file):\(line.number)"
-            if let earlier = seen.updateValue(line.number, forKey: line.key) {
+            if let later = last[line.key], later != line.number {
                 warnings.append(
-                    "\(origin): \(line.key) is also on line \(earlier); the last value is used")
+                    "\(file):\(later): \(line.key) is also on line \(line.number); the last value is used"
+                )
+                continue
             }
-            if try !apply(line.key, line.value, from: origin) {
+            if line.isLatin1 {
+                warnings.append("\(origin): is not UTF-8, so it is read as ISO 8859-1, as in Java")
+            }
+            // An invisible character or a quote must not hide a key.
+            let visible = line.key.utf8.filter { 0x21...0x7E ~= $0 && !"\"'".utf8.contains($0) }
+            let key = String(decoding: visible, as: UTF8.self)
+            if !apply(key, line.value, from: origin) {
                 warnings.append(
-                    "\(origin): \(line.key) is not used by Aviary" + Self.suggestion(for: line.key))
+                    "\(origin): \(line.key) is not used by Aviary" + Self.suggestion(for: key))
             }
         }
     }
 
-    mutating func read(environment: [String: String]) throws(ConfigurationError) {
+    mutating func read(environment: [String: String]) {
         // Sort the variables, so that every start reports the same error first.
         let services = environment.keys.filter { $0.hasSuffix("_SERVICE_HOST") }
             .map { $0.dropLast("_SERVICE_HOST".count) }
@@ -88,12 +96,12 @@ extension Draft {
             let origin = "environment variable \(variable)"
             let spelling = ConfigurationKey.environmentVariable(of:)
             if let name = Self.name(of: variable, spelling) {
-                _ = try apply(name, value, from: origin)
+                _ = apply(name, value, from: origin)
             } else if let prefix = ConfigurationKey.ownPrefixes.first(where: {
                 variable.hasPrefix(spelling($0))
             }) {
-                throw ConfigurationError(
-                    origin: origin, problem: Self.known(below: prefix, \.environmentVariable))
+                let problem = Self.known(below: prefix, \.environmentVariable)
+                problems.append(ConfigurationError(origin: origin, problem: problem))
             } else {
                 warnings.append("\(origin) is not used by Aviary")
             }
@@ -131,38 +139,73 @@ extension Draft {
             } else {
                 throw ConfigurationError(origin: flag, problem: "needs a value")
             }
-            _ = try apply(name, value, from: flag)
+            _ = apply(name, value, from: flag)
         }
     }
 
-    /// Applies one value.
+    /// Applies one value, or notes its problem.
     ///
     /// - Returns: False for an unknown key. It may be a key of ZooKeeper, so it is ignored.
-    private mutating func apply(
-        _ name: String, _ value: String, from origin: String
-    ) throws(ConfigurationError) -> Bool {
-        let key = Self.key(name)
-        do throws(BadValue) {
-            if let key {
-                try key.apply(value, &configuration)
-            } else if name.hasPrefix("authProvider.") {
-                try Self.checkProvider(value)
-            } else if try !applyFamily(name, value) {
-                guard let prefix = ConfigurationKey.ownPrefixes.first(where: name.hasPrefix) else {
-                    return false
-                }
-                let suggestion = Self.suggestion(for: name)
-                throw BadValue(
-                    suggestion.isEmpty
-                        ? Self.known(below: prefix, \.name) : "there is no such key" + suggestion)
-            }
-        } catch {
-            throw ConfigurationError(
+    private mutating func apply(_ name: String, _ value: String, from origin: String) -> Bool {
+        func message(_ problem: String) -> ConfigurationError {
+            ConfigurationError(
                 origin: origin, key: name, value: Self.mayBeSecret(name) ? nil : value,
-                problem: error.problem)
+                problem: problem)
         }
+        var refusal = ""
+        for (text, remark) in readings(of: TypedValue(value), for: name) {
+            do throws(BadValue) {
+                if let text, try !store(name, text) { return false }
+            } catch {
+                refusal = error.problem
+                continue
+            }
+            let remarks = [remark, text.flatMap { Self.key(name)?.warning($0) }]
+            warnings += remarks.compactMap { $0.map { "\(message($0))" } }
+            if text != nil { (origins[name], configuration.texts[name]) = (origin, value) }
+            return true
+        }
+        problems.append(message(refusal))
         origins[name] = origin
-        configuration.texts[name] = value
+        return true
+    }
+
+    /// What a value may mean, with a warning for each meaning. The first one that its key accepts
+    /// counts. Nil leaves the key as it is.
+    private func readings(of value: TypedValue, for name: String) -> [(String?, String?)] {
+        var readings: [(String?, String?)] = [(value.literal, nil)]
+        if Self.key(name)?.isPath == true {
+            let (path, warning) = value.path(home: home)
+            readings = [(path, warning)]
+        } else if value.bare != value.literal {
+            readings = [
+                (value.literal, "quotes, blanks and # are a part of this value"),
+                (value.bare, "is read without the quotes, blanks or comment around it"),
+            ]
+        }
+        guard Self.key(name) != nil, let other = ZooKeeperReading.of(name, value.bare) else {
+            return readings
+        }
+        return readings + [(other.value, other.warning)]
+    }
+
+    /// - Returns: False for a key that is not Aviary's.
+    private mutating func store(_ name: String, _ text: String) throws(BadValue) -> Bool {
+        if let key = Self.key(name) {
+            try key.apply(text, &configuration)
+        } else if name.hasPrefix("authProvider.") {
+            try Self.checkProvider(text)
+        } else if try !applyFamily(name, text) {
+            let suggestion = Self.suggestion(for: name)
+            // Files that come with Kafka often have its keys, such as `log.dirs`.
+            guard
+                let prefix = ConfigurationKey.ownPrefixes.first(where: name.hasPrefix),
+                prefix != "log." || !suggestion.isEmpty
+            else { return false }
+            throw BadValue(
+                suggestion.isEmpty
+                    ? Self.known(below: prefix, \.name) : "there is no such key" + suggestion)
+        }
         return true
     }
 
@@ -170,7 +213,7 @@ extension Draft {
     /// `http.tokn` is hidden too, because the key may be a misspelled `http.token`.
     private static func mayBeSecret(_ name: String) -> Bool {
         if let key = key(name) { return key.isSecret }
-        let family = name.prefix { $0 != "." } + "."
+        let family = name.lowercased().prefix { $0 != "." } + "."
         return ConfigurationKey.all.contains { $0.isSecret && $0.name.hasPrefix(family) }
     }
 
@@ -210,14 +253,19 @@ extension Draft {
         return "there is no such key; known keys: " + names.joined(separator: ", ")
     }
 
-    /// Names a key that differs only by capital letters, or by one wrong, missing or moved letter.
+    /// Names a key that differs only by capital letters, by one wrong, missing or moved letter, or
+    /// by the prefix that it has as a property of Java.
     private static func suggestion(for name: String) -> String {
-        let typed = Array(name.lowercased().utf8)
+        let typed = Array(name.lowercased().trimmingPrefix("zookeeper.").utf8)
         let similar = ConfigurationKey.all.first { key in
             let letters = Array(key.name.lowercased().utf8)
             guard abs(letters.count - typed.count) <= 1 else { return false }
             return letters.difference(from: typed).count <= 2
         }
-        return similar.map { "; did you mean \($0.name)?" } ?? ""
+        let counterparts = [
+            "requireClientAuthScheme": "sessionRequireClientSASLAuth",
+            "admin.serverPort": "http.port", "metricsProvider.httpPort": "http.port",
+        ]
+        return (similar?.name ?? counterparts[name]).map { "; did you mean \($0)?" } ?? ""
     }
 }

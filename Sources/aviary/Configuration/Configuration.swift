@@ -41,7 +41,7 @@ struct Configuration: Sendable {
     /// The value of each key that was set, as it was written.
     var texts: [String: String] = [:]
 
-    /// The value of `peerType`. It must be the same as the role in this member's server line.
+    /// The value of `peerType`. If it differs from this member's server line, the line counts.
     var peerType: Server.Role?
 
     /// This member's entry in the ensemble; nil for a single node.
@@ -53,6 +53,8 @@ extension Configuration {
     struct Ensemble: Sendable {
         /// Whether the members can change at run time (`reconfigEnabled`).
         var allowsChanges = false
+        /// `standaloneEnabled`.
+        var mayStandAlone = true
         /// A file with the lines `server.N` (`dynamicConfigFile`).
         var membersFile: String?
         /// Whether to listen on every address of the machine, not only on the address in the server
@@ -118,6 +120,9 @@ extension Configuration {
         /// The paths of the files for HTTPS.
         var certificate: String?
         var key: String?
+        /// The password of the key, or a file whose first line replaces it.
+        var password: String?
+        var passwordPath: String?
         var clientAuthorities: String?
         /// Nil for the default.
         var clientAuth: ClientAuth?
@@ -214,6 +219,8 @@ extension Configuration {
         /// The largest number of bytes between two snapshots (`snapSizeLimitInKb`). Nil means no
         /// limit.
         var mostBytes: Int? = 4_194_304 * 1024
+        /// `snapshot.trust.empty`.
+        var mayLackSnapshot = false
     }
 
     /// Scheduled backups: copies of snapshots in another folder.

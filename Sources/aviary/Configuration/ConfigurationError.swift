@@ -1,4 +1,4 @@
-/// Why a configuration is refused: one line for the operator.
+/// Why a configuration is refused: one line for each problem.
 struct ConfigurationError: Error, Equatable, Sendable {
     /// Where the bad value comes from: `zoo.cfg:7`, `environment variable AVIARY_MYID`, `--myid`.
     var origin: String?
@@ -7,12 +7,15 @@ struct ConfigurationError: Error, Equatable, Sendable {
     var value: String?
     /// What is wrong, and what is allowed.
     var problem: String
+    /// The problems that were found after this one.
+    var others: [ConfigurationError] = []
 }
 
 extension ConfigurationError: CustomStringConvertible {
     var description: String {
         let setting = key.map { key in value.map { "\(key)=\($0)" } ?? key }
-        return [origin, setting, problem].compactMap(\.self).joined(separator: ": ")
+        let line = [origin, setting, problem].compactMap(\.self).joined(separator: ": ")
+        return ([line] + others.map(\.description)).joined(separator: "\n")
     }
 }
 

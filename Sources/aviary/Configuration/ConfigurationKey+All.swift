@@ -3,6 +3,7 @@ import Jute
 import Logging
 import Node
 import Storage
+import Text
 
 extension ConfigurationKey {
     /// Every key with a fixed name, in the order of `--help`. The keys `server.N`, `group.G` and
@@ -18,12 +19,14 @@ extension ConfigurationKey {
 
     private static let output: [ConfigurationKey] = [
         .init(
-            "log.format", ValueFormat(allowed: "auto, text or json") { .init(rawValue: $0) },
+            "log.format", ValueFormat(allowed: "auto, text or json") { .init(anyCase: $0) },
             \.output.format, default: "auto",
             "text or json; auto: text on a terminal, and otherwise json"),
         .init(
             "log.level",
-            ValueFormat(allowed: "debug, info, warning or error") { .init(rawValue: $0) },
+            ValueFormat(allowed: "debug, info, warning or error") {
+                $0.lowercased() == "warn" ? .warning : .init(anyCase: $0)
+            },
             \.output.level, default: "info",
             "debug, info, warning or error; debug prints every request"),
         .init(
@@ -48,6 +51,9 @@ extension ConfigurationKey {
         .init(
             "reconfigEnabled", .flag, \.ensemble.allowsChanges, default: "false",
             "whether the members can change at run time; must be the same on all members"),
+        .init(
+            "standaloneEnabled", .flag, \.ensemble.mayStandAlone, default: "true",
+            "whether a node with a single server line calls itself standalone, and needs no myid"),
         .init(
             "dynamicConfigFile", .path, \.ensemble.membersFile,
             "file with the server lines, as ZooKeeper writes it; it is only read"),
@@ -118,6 +124,9 @@ extension ConfigurationKey {
             "autopurge.snapRetainCount", .number(atLeast: 3), \.retention.snapshots, default: "3",
             "snapshots that a purge leaves"),
         .init(
+            "snapshot.trust.empty", .flag, \.log.mayLackSnapshot, default: "false",
+            "start from logs without a snapshot, as ZooKeeper 3.4 leaves them"),
+        .init(
             "extendedTypesEnabled", .flag, \.gateway.extendedTypes, default: "true",
             "znodes with a time to live"),
         .init(
@@ -187,23 +196,5 @@ extension ConfigurationKey {
         .init(
             "backup.keep", .number(atLeast: 1), \.backup.keep, default: "24",
             "scheduled backups that are kept"),
-    ]
-
-    private static let unsupported: [ConfigurationKey] = [
-        .init("quorum.auth.enableSasl", onlySupporting: "false", "SASL between servers"),
-        .init("multiAddress.enabled", onlySupporting: "false", "several addresses of a server"),
-        .init("oraclePath", onlySupporting: nil, "oracle of an ensemble of two"),
-        .init("localSessionsEnabled", onlySupporting: "false", "sessions known to one server only"),
-        .init("electionAlg", onlySupporting: "3", "election algorithm; 3: fast leader election"),
-        .init("observerMasterPort", onlySupporting: nil, "port for observers on a follower"),
-        .init("jute.maxbuffer", onlySupporting: "1048575", "largest packet of a client, bytes"),
-        .init("snapshot.compression.method", onlySupporting: nil, "compressed snapshots"),
-        .init(
-            "DigestAuthenticationProvider.digestAlg", onlySupporting: "sha1", "hash of passwords"),
-        .init("DigestAuthenticationProvider.enabled", onlySupporting: "true", "the scheme digest"),
-        .init("X509AuthenticationProvider.superUser", onlySupporting: nil, "super user's subject"),
-        .init("skipACL", onlySupporting: "no", "no access control"),
-        .init("digest.enabled", onlySupporting: "true", "digests of the tree in transactions"),
-        .init("forceSync", onlySupporting: "yes", "sync the log before a write is acknowledged"),
     ]
 }

@@ -27,10 +27,14 @@ extension ConfigurationKey {
     private static let https: [ConfigurationKey] = [
         .init(
             "http.tls.certificate", .path, \.http.certificate,
-            "PEM file with the certificate of the HTTP port; turns HTTPS on"),
+            "PEM or PKCS12 file with the certificate of the HTTP port; turns HTTPS on"),
         .init(
             "http.tls.key", .path, \.http.key, default: "the file of http.tls.certificate",
             "PEM file with the key of that certificate"),
+        .init(
+            "http.tls.password", .text, \.http.password, secret: true,
+            "password of an encrypted key, or of a PKCS12 file"),
+        .init("http.tls.passwordPath", .path, \.http.passwordPath, "file with that password"),
         .init(
             "http.tls.clientCA", .path, \.http.clientAuthorities,
             "PEM file with the authorities that sign certificates of clients"),
@@ -66,11 +70,10 @@ extension ConfigurationKey {
             .init(
                 "ssl.quorum.enabledProtocols", .tlsVersions, \.quorumTLS.versions.enabled,
                 default: "TLSv1.2,TLSv1.3", "versions of TLS between members"),
-            .init("ssl.quorum.clientAuth", onlySupporting: "need", "certificates on both sides"),
-            .init("ssl.quorum.ciphersuites", onlySupporting: nil, "other ciphers than the default"),
-            .init("ssl.quorum.crl", onlySupporting: "false", "lists of revoked certificates"),
-            .init("ssl.quorum.ocsp", onlySupporting: "false", "asking whether one is revoked"),
-        ]
+            .init(
+                "ssl.quorum.clientAuth", onlySupporting: "need", "certificates on both sides",
+                instead: "remove the line, because every member has a certificate"),
+        ] + unsupportedTLS("ssl.quorum")
 
     /// ZooKeeper's keys for a key store or a trust store.
     static func store(
@@ -81,12 +84,14 @@ extension ConfigurationKey {
             _ part: String, _ format: ValueFormat<Value>, _ summary: String,
             take: @escaping @Sendable (Value, inout Configuration.Store) -> Void
         ) -> ConfigurationKey {
-            ConfigurationKey(
+            var key = ConfigurationKey(
                 name: "\(name).\(part)", defaultText: nil, summary: summary, note: nil,
                 isSecret: part == "password", isFlag: false
             ) { text, configuration throws(BadValue) in
                 take(try format(text), &configuration[keyPath: store])
             }
+            key.isPath = format.isPath
+            return key
         }
         return [
             key("location", .path, "PEM or PKCS12 file with \(content)") { $1.path = $0 },

@@ -14,6 +14,9 @@ struct ConfigurationKey: Sendable {
     /// Whether the flag can be used without a value. It then means true.
     let isFlag: Bool
     let apply: @Sendable (String, inout Configuration) throws(BadValue) -> Void
+    var isPath = false
+    /// What the operator should know about a value that was accepted.
+    var warning: @Sendable (String) -> String? = { _ in nil }
 
     /// `--http-tls-client-ca` for `http.tls.clientCA`.
     var flag: String { Self.flag(of: name) }
@@ -56,6 +59,7 @@ extension ConfigurationKey {
         ) { text, configuration throws(BadValue) in
             configuration[keyPath: place] = try format(text)
         }
+        (isPath, warning) = (format.isPath, format.warning)
     }
 
     /// A key whose value is stored in an optional property. Without the key, the property is nil.
@@ -66,22 +70,5 @@ extension ConfigurationKey {
     ) {
         self.init(
             name, format.map(Optional.some), place, default: defaultText, secret: isSecret, summary)
-    }
-
-    /// A key that Aviary supports only with one value, or not at all.
-    ///
-    /// The node does not start with any other value, because the operator would expect a behaviour
-    /// that Aviary does not have.
-    init(_ name: String, onlySupporting supported: String?, _ summary: String) {
-        self.init(
-            name: name, defaultText: supported, summary: summary,
-            note: supported.map { "only \($0) is supported yet" } ?? "not supported yet",
-            isSecret: false, isFlag: false
-        ) { text, _ throws(BadValue) in
-            guard let supported else { throw BadValue("is not supported yet") }
-            guard text.lowercased() == supported else {
-                throw BadValue("is not supported yet with a value other than \(supported)")
-            }
-        }
     }
 }

@@ -6,23 +6,23 @@ import Zab
 // A node is safe by default. It starts without TLS only if no other machine can reach it, or if the
 // operator has said so.
 extension Draft {
-    mutating func checkSecurity() throws(ConfigurationError) {
-        try checkHTTPS()
-        try checkQuorumTLS()
-        try checkHTTPAddress()
-        try checkQuorumAddresses()
+    mutating func checkSecurity() {
+        check { draft throws(ConfigurationError) in try draft.checkHTTPS() }
+        check { draft throws(ConfigurationError) in try draft.checkQuorumTLS() }
+        check { draft throws(ConfigurationError) in try draft.checkHTTPAddress() }
+        check { draft throws(ConfigurationError) in try draft.checkQuorumAddresses() }
     }
 
-    func require(_ needed: String, for key: String) throws(ConfigurationError) {
-        if origins[needed] == nil { throw error(key, "needs \(needed)") }
+    mutating func require(_ needed: String, for key: String) {
+        if origins[needed] == nil { problems.append(error(key, "needs \(needed)")) }
     }
 
-    private func checkHTTPS() throws(ConfigurationError) {
+    private mutating func checkHTTPS() throws(ConfigurationError) {
         for key in ["http.tls.key", "http.tls.clientCA"] where origins[key] != nil {
-            try require("http.tls.certificate", for: key)
+            require("http.tls.certificate", for: key)
         }
         if configuration.http.clientCheck != .none {
-            try require("http.tls.clientCA", for: "http.tls.clientAuth")
+            require("http.tls.clientCA", for: "http.tls.clientAuth")
         }
         if configuration.http.clientAuth == .need, configuration.members.servers.count > 1,
             !configuration.quorumTLS.isOn
@@ -33,11 +33,11 @@ extension Draft {
         }
     }
 
-    private func checkQuorumTLS() throws(ConfigurationError) {
+    private mutating func checkQuorumTLS() throws(ConfigurationError) {
         let tls = configuration.quorumTLS
         guard tls.isUsed else { return }
         for store in ["keyStore", "trustStore"] {
-            try require(
+            require(
                 "ssl.quorum.\(store).location", for: tls.isOn ? "sslQuorum" : "portUnification")
         }
         if tls.versions.usable.isEmpty {
@@ -79,7 +79,7 @@ extension Draft {
 
     private mutating func checkQuorumAddresses() throws(ConfigurationError) {
         let (ensemble, tls) = (configuration.ensemble, configuration.quorumTLS)
-        guard configuration.me != nil, !tls.isOn || tls.acceptsBoth else { return }
+        guard !configuration.members.servers.isEmpty, !tls.isOn || tls.acceptsBoth else { return }
         let remote = configuration.members.servers.first { !$0.quorumAddress.isLoopback }
         guard remote != nil || ensemble.listensOnAllAddresses else { return }
         let danger =

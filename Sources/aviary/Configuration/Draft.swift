@@ -2,6 +2,7 @@ import Foundation
 import Gateway
 import Jute
 import Storage
+import Text
 import Zab
 
 /// A configuration that is being read. Some values can only be computed or checked when all keys
@@ -13,22 +14,47 @@ struct Draft {
     /// this is the origin of the value that is used.
     var origins: [String: String] = [:]
     var warnings: [String] = []
+    var problems: [ConfigurationError] = []
+    /// What `~` stands for in a path.
+    var home: String?
 }
 
 extension Draft {
     /// Completes and checks the configuration, after all values were read.
     ///
-    /// - Throws: An error if the values do not fit together, or do not fit `dataDir/myid`.
+    /// - Throws: All problems.
     mutating func finished() throws(ConfigurationError) -> Configuration {
+        finish()
+        guard var first = problems.first else { return configuration }
+        first.others = Array(problems.dropFirst())
+        throw first
+    }
+
+    /// Like `finished`, but leaves the problems in `problems`.
+    mutating func finish() {
         if origins["dataLogDir"] == nil {
             configuration.dataLogDirectory = configuration.dataDirectory
         }
-        try finishSessions()
-        try finishEnsemble()
-        try finishClientPort()
-        try checkSecurity()
-        try checkOwnPorts()
-        return configuration
+        check { draft throws(ConfigurationError) in try draft.finishSessions() }
+        check { draft throws(ConfigurationError) in try draft.finishEnsemble() }
+        finishClientPort()
+        checkSecurity()
+        check { draft throws(ConfigurationError) in try draft.checkOwnPorts() }
+    }
+
+    /// Runs a step, and notes its problem, so that one run names all of them.
+    mutating func check(_ step: (inout Draft) throws(ConfigurationError) -> Void) {
+        do {
+            try step(&self)
+        } catch {
+            problems.append(error)
+        }
+    }
+
+    /// Whether a key that begins in one of these ways was refused. Checks that depend on it would
+    /// only report the consequences.
+    func hasRefused(_ prefixes: [String]) -> Bool {
+        problems.contains { prefixes.contains(where: ($0.key ?? "").hasPrefix) }
     }
 
     func error(_ key: String, _ problem: String) -> ConfigurationError {
@@ -66,6 +92,8 @@ extension Draft {
 
     private mutating func finishEnsemble() throws(ConfigurationError) {
         let savedLine = try readMembersFiles()
+        if hasRefused(MembershipLines.families + ["myid", "dataDir"]) { return }
+        if try standsAloneWithoutNumber() { return }
         do throws(MembershipError) {
             if !lines.isEmpty { configuration.members = try lines.membership() }
         } catch {
@@ -99,10 +127,21 @@ extension Draft {
         if let peerType = configuration.peerType, configuration.savedLine == nil,
             peerType != me.role
         {
-            throw error(
-                "peerType",
-                "is \(peerType.rawValue), but server.\(me.id) is a \(me.role.rawValue)")
+            let problem = "is ignored, because server.\(me.id) has the role \(me.role.rawValue)"
+            warnings.append("\(error("peerType", problem))")
         }
+    }
+
+    /// A single server line needs no `myid`. As in ZooKeeper, its ports then stay closed.
+    private mutating func standsAloneWithoutNumber() throws(ConfigurationError) -> Bool {
+        guard lines.servers.count == 1, let only = lines.servers.values.first,
+            only.role == .participant, configuration.ensemble.mayStandAlone,
+            !configuration.ensemble.allowsChanges, try givenIdentity() == nil
+        else { return false }
+        configuration.myID = only.id
+        let problem = "is the only server, and there is no myid: this node stands alone"
+        warnings.append("\(error("server.\(only.id)", problem))")
+        return true
     }
 
     /// Reads `dynamicConfigFile`. If there are no server lines at all, takes those that the node has
@@ -111,9 +150,12 @@ extension Draft {
     /// - Returns: The node's own saved line, if the saved lines are used.
     private mutating func readMembersFiles() throws(ConfigurationError) -> String? {
         if let path = configuration.ensemble.membersFile {
-            let text = try reading(path) { try String(contentsOfFile: path, encoding: .utf8) }
-            let used = text.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("#") }
-            try readLines(Array(used.joined(separator: "\n").utf8), from: path)
+            for line in try PropertiesFile(reading: path).lines {
+                let text = Array("\(line.key)=\(TypedValue(line.value).bare)".utf8)
+                check { draft throws(ConfigurationError) in
+                    try draft.readLines(text, from: "\(path):\(line.number)")
+                }
+            }
             // Static members always have the version 0.
             if !configuration.ensemble.allowsChanges {
                 lines.version = .zero
@@ -191,10 +233,9 @@ extension Draft {
 
     private static func storedIdentity(_ path: String) throws(ConfigurationError) -> PeerID? {
         guard FileManager.default.fileExists(atPath: path) else { return nil }
-        let text = try reading(path) { try String(contentsOfFile: path, encoding: .utf8) }
-        let trimmed = text.trimmingCharacters(in: .whitespacesAndNewlines)
+        let text = SavedText.value(in: Array(try textLines(of: path).joined(separator: [0x0A])))
         do throws(BadValue) {
-            return try ValueFormat<PeerID>.id(trimmed)
+            return try ValueFormat<PeerID>.id(text)
         } catch {
             throw ConfigurationError(origin: "\(path):1", problem: error.problem)
         }

@@ -39,6 +39,8 @@ extension NodeSettings {
         allowsChanges = configuration.ensemble.allowsChanges
         directory.preallocationBytes = configuration.log.preallocationBytes
         directory.reserveBytes = configuration.log.reserveBytes
+        directory.mayLackSnapshot = configuration.log.mayLackSnapshot
+        mayStandAlone = configuration.ensemble.mayStandAlone
 
         timing.tickTime = configuration.timing.tick.milliseconds
         timing.initLimit = Int64(configuration.timing.initLimit)

@@ -8,6 +8,20 @@ struct ValueFormat<Value>: Sendable {
     /// The end of the error message "must be …".
     let allowed: String
     let read: @Sendable (String) -> Value?
+    var isPath = false
+    /// What the operator should know about a valid text.
+    var warning: @Sendable (String) -> String? = { _ in nil }
+
+    fileprivate var warningWithoutUnit: Self {
+        Self(allowed: allowed, read: read, warning: { Duration.warning(about: $0) })
+    }
+
+    /// Also accepts a text that ends with a unit, which `count` converts to this format's number.
+    fileprivate func orWithUnit(_ count: @escaping @Sendable (String) -> Int?) -> Self {
+        ValueFormat(allowed: allowed) { text in
+            text.last?.isLetter == true ? count(text).flatMap { read("\($0)") } : read(text)
+        }
+    }
 
     func callAsFunction(_ text: String) throws(BadValue) -> Value {
         guard let value = read(text) else { throw BadValue("must be \(allowed)") }
@@ -17,7 +31,8 @@ struct ValueFormat<Value>: Sendable {
     func map<Other>(
         _ transform: @escaping @Sendable (Value) -> Other
     ) -> ValueFormat<Other> {
-        ValueFormat<Other>(allowed: allowed) { read($0).map(transform) }
+        ValueFormat<Other>(
+            allowed: allowed, read: { read($0).map(transform) }, isPath: isPath, warning: warning)
     }
 }
 
@@ -47,7 +62,17 @@ extension ValueFormat where Value == Int {
 
     static var ticks: Self { number(1...1_000_000, of: "ticks") }
 
-    static var kibibytes: Self { number(0...Int(Int32.max), of: "KiB").map { $0 * 1024 } }
+    static var kibibytes: Self {
+        number(0...Int(Int32.max), of: "KiB").orWithUnit { Int(size: $0).map { $0 / 1024 } }
+            .map { $0 * 1024 }
+    }
+
+    static func bytes(_ range: ClosedRange<Int>) -> Self {
+        let (lowest, highest) = (range.lowerBound >> 10, range.upperBound >> 10)
+        return ValueFormat(allowed: "a size from \(lowest)KiB to \(highest)KiB") { text in
+            Int(size: text).flatMap { range.contains($0) ? $0 : nil }
+        }
+    }
 
     static func bytes(atLeast minimum: Int) -> Self {
         ValueFormat(allowed: "a size of at least \(minimum >> 20)MiB") { text in
@@ -77,7 +102,7 @@ extension ValueFormat where Value == Duration? {
                 limit <= .seconds(60)
             else { return nil }
             return limit
-        }
+        }.warningWithoutUnit
     }
 }
 
@@ -91,28 +116,31 @@ extension ValueFormat where Value == Duration {
     static var duration: Self {
         ValueFormat(allowed: "a duration such as 500ms, 30s, 5m, 2h or 7d") { text in
             Duration(parsing: text).flatMap { $0 > .zero ? $0 : nil }
-        }
+        }.warningWithoutUnit
     }
 
     /// The time between two runs of a repeated task, at least 1 s.
     static var interval: Self {
         ValueFormat(allowed: "a duration of at least 1s, such as 30m, 6h or 1d") { text in
             duration.read(text).flatMap { $0 >= .seconds(1) ? $0 : nil }
-        }
+        }.warningWithoutUnit
     }
 
     static func milliseconds(atLeast minimum: Int) -> Self {
         // The upper bound is low, so that sums and products of timeouts cannot overflow.
-        ValueFormat<Int>.number(minimum...Int(Int32.max), of: "milliseconds").map {
-            .milliseconds($0)
-        }
+        ValueFormat<Int>.number(minimum...Int(Int32.max), of: "milliseconds")
+            .orWithUnit { Duration(parsing: $0).map { Int($0.milliseconds) } }
+            .map { .milliseconds($0) }
     }
 }
 
 extension ValueFormat where Value == Duration? {
     static var hoursOrNone: Self {
-        ValueFormat<Int>.number(0...1_000_000, of: "hours").map {
-            $0 == 0 ? nil : .seconds($0 * 3600)
+        ValueFormat(allowed: "a whole number of hours from 0 to 1000000") { text in
+            guard let time = Duration(parsing: text.last?.isLetter == true ? text : text + "h"),
+                time <= .seconds(3_600_000_000)
+            else { return nil }
+            return .some(time == .zero ? nil : time)
         }
     }
 }
@@ -134,7 +162,8 @@ extension ValueFormat where Value == String {
     }
 
     static var path: Self {
-        ValueFormat(allowed: "a path") { $0.isEmpty || $0.utf8.contains(0) ? nil : $0 }
+        ValueFormat(
+            allowed: "a path", read: { $0.isEmpty || $0.utf8.contains(0) ? nil : $0 }, isPath: true)
     }
 
     /// A text that fits into an `Authorization` header.
@@ -176,12 +205,14 @@ extension ValueFormat where Value == [String] {
     }
 
     static var origins: Self {
-        list(of: "origins such as https://example.org:8443") { origin in
+        @Sendable func bare(_ url: String) -> String { url.last == "/" ? "\(url.dropLast())" : url }
+        return list(of: "origins such as https://example.org:8443") { text in
+            let origin = bare(text)
             guard let scheme = ["http://", "https://"].first(where: origin.hasPrefix),
                 let address = HostPort.split(origin.dropFirst(scheme.count)[...]),
                 address.rest.count <= 1
             else { return false }
             return address.rest.allSatisfy { HostPort.port($0) != nil }
-        }
+        }.map { $0.map(bare) }
     }
 }

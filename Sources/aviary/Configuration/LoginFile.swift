@@ -1,0 +1,79 @@
+/// A JAAS file: sections such as `Server { module flag key="value" …; };`.
+///
+/// The grammar is Java's. Beyond it, a semicolon may be missing beside a closing brace or stand
+/// between options, a line may begin with `#`, and a word may begin with a digit or contain `@`.
+/// Messages never repeat a word, because it may be a password.
+///
+/// - Source: the JDK's `sun.security.provider.ConfigFile`.
+struct LoginFile {
+    struct Module {
+        var name: String
+        var options: [(key: String, value: String, line: Int)] = []
+    }
+
+    private let path: String
+    private var sections: [String: [Module]] = [:]
+
+    init(_ path: String, lines: [[UInt8]]) throws(ConfigurationError) {
+        self.path = path
+        var words = try LoginWords(path, lines: lines)
+        while !words.isAtEnd {
+            let line = words.line
+            let name = try words.text("the name of a section")
+            try words.require("{")
+            var modules: [Module] = []
+            while !words.skip("}") { modules.append(try Self.module(&words)) }
+            _ = words.skip(";")
+            guard sections.updateValue(modules, forKey: name) == nil else {
+                throw ConfigurationError(origin: "\(path):\(line)", problem: "repeats a section")
+            }
+        }
+    }
+
+    private static func module(_ words: inout LoginWords) throws(ConfigurationError) -> Module {
+        var module = Module(name: try words.text("the name of a login module, or }"))
+        let flags = ["required", "requisite", "sufficient", "optional"]
+        _ = try words.text("a flag such as required") {
+            flags.contains($0.lowercased())
+        }
+        while !words.skip(";") || words.isAtOption, !words.isNext("}") {
+            let key = try words.text("an option, or ;")
+            try words.require("=")
+            let line = words.line
+            module.options.append((key, try words.text("a value in double quotes"), line))
+        }
+        return module
+    }
+
+    func modules(in section: String) throws(ConfigurationError) -> [Module] {
+        guard let modules = sections[section] else {
+            throw ConfigurationError(origin: path, problem: "has no section \(section)")
+        }
+        return modules
+    }
+
+    /// The value of an option, unless Java would replace a part of it.
+    func literal(_ value: String, line: Int) throws(ConfigurationError) -> String {
+        guard let start = value.firstRange(of: "${"), value[start.upperBound...].contains("}")
+        else {
+            return value
+        }
+        throw ConfigurationError(
+            origin: "\(path):\(line)",
+            problem: "${…} names a property of Java, which Aviary lacks: write the value itself")
+    }
+
+    /// The options `user_NAME="password"`. As in ZooKeeper, those of every module count.
+    func passwords(in section: String) throws(ConfigurationError) -> [[UInt8]: [UInt8]] {
+        var passwords: [[UInt8]: [UInt8]] = [:]
+        let modules = try modules(in: section)
+        for (key, value, line) in modules.flatMap(\.options) where key.hasPrefix("user_") {
+            passwords[Array(key.utf8.dropFirst(5))] = Array(try literal(value, line: line).utf8)
+        }
+        if passwords.isEmpty, modules.contains(where: { $0.name.hasSuffix(".Krb5LoginModule") }) {
+            throw ConfigurationError(
+                origin: path, problem: "Kerberos is not supported: use passwords or certificates")
+        }
+        return passwords
+    }
+}
