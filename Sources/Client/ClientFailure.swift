@@ -61,7 +61,10 @@ package struct ClientFailure: Error, CustomStringConvertible {
             // Probably a proxy has answered. It does not know what the node has done.
             self.init(
                 answer.status >= 500 ? .outcomeUnknown : .other,
-                "\(endpoint) has answered with the status \(answer.status); is it an Aviary node?")
+                "\(endpoint) has answered with the status \(answer.status); "
+                    + (answer.status >= 502
+                        ? "it may be a proxy that finds no node with a leader"
+                        : "is it an Aviary node?"))
             mayBeApplied = status == .outcomeUnknown
             return
         }
@@ -92,6 +95,7 @@ package struct ClientFailure: Error, CustomStringConvertible {
         let detail = problem["detail"]?.string ?? ""
         switch (code, problem["stat"]?["version"]?.integer) {
         case ("not-empty", _): return "The znode has children; -r deletes them too."
+        case ("no-parent", _): return detail.replacing("?parents=true", with: "--parents")
         case ("precondition-failed", let version?):
             return "The znode exists with the version \(version)."
         case ("unauthenticated", _):

@@ -26,12 +26,16 @@ private func show(difference: JSONValue, changesACLs: Bool) -> Bool {
     if difference["fits"] == .bool(false) {
         output(line: "This is too large for one transaction, so it needs --in-steps.")
     }
+    if difference[all: "delete"].first?["path"] == difference["path"] {
+        output(line: "\(difference[cell: "path"]) did not exist in that state, so all of it goes.")
+    }
     let changesAnything = counts.contains { $0 > 0 }
     if !changesAnything { output(line: "There is nothing to change.") }
     return changesAnything
 }
 
 private func show(change: JSONValue, asJSON: Bool) {
+    if let warning = change["warning"]?.string { note("warning: \(warning)") }
     if asJSON { return output(json: change) }
     output(
         line: """
@@ -163,6 +167,7 @@ struct ImportCommand: ClientCommand {
     @Argument(help: "The file; - for standard input.", completion: .file()) var file = "-"
     @Option(help: "What happens to znodes that exist and differ.") var onConflict = Conflict.fail
     @Flag(help: "Delete the znodes that the file does not have.") var prune = false
+    @Flag(help: "Create the missing ancestors of the path.") var parents = false
     @Flag(help: "Only show what would change.") var dryRun = false
     @OptionGroup var size: SizeOptions
     @OptionGroup var format: FormatOptions
@@ -179,7 +184,7 @@ struct ImportCommand: ClientCommand {
             .PUT, "/v1/tree", path.path,
             [
                 "onConflict": onConflict.rawValue, "prune": "\(prune)", "dryRun": "\(dryRun)",
-                "atomic": "\(!size.inSteps)",
+                "atomic": "\(!size.inSteps)", "parents": parents ? "true" : nil,
             ]
         ).slow()
         request.body = .file(descriptor, size: bytes) { progress.advance(by: $0) }

@@ -83,7 +83,7 @@ extension Resource {
                 Gateway.readTree, ["consistency", "maxStale", "at", "depth"],
                 [.administrative, .unconditional, .audited]),
             .put(
-                Gateway.putTree, ["onConflict", "prune", "dryRun", "atomic"],
+                Gateway.putTree, ["onConflict", "prune", "dryRun", "atomic", "parents"],
                 [.uploads, .administrative])),
 
         // MARK: Operation

@@ -83,6 +83,7 @@ extension Gateway {
         let approved = try call.approvedDifferences(isDryRun: isDryRun)
         let rule = try call.query.choice("onConflict", ConflictRule.self) ?? .fail
         let prunes = try call.query.flag("prune")
+        let createsParents = try call.query.flag("parents")
         let isAtomic = try call.query.flag("atomic", default: true)
         guard let upload = call.request.receiver as? UploadFile else {
             throw Problem(.badRequest, "The body is empty.")
@@ -104,7 +105,7 @@ extension Gateway {
                 call: call, gateway: self, path: path, target: target,
                 rules: .init(replaces: rule == .replace, prunes: prunes),
                 skipsConflicts: rule == .skip, isAtomic: isAtomic, isDryRun: isDryRun,
-                approved: approved)
+                createsParents: createsParents, approved: approved)
             return try await change.run()
         }
         return nil

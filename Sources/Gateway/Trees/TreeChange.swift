@@ -29,10 +29,15 @@ struct TreeChange: Sendable {
     var changesACL = true
     var isAtomic = true
     var isDryRun = false
+    /// Whether missing ancestors of `path` are created.
+    var createsParents = false
     /// The tags of the differences that the client has approved. Nil if it approves any difference.
     var approved: [EntityTag]?
     /// The largest number of znodes that a dry run lists for each kind of change.
     var limit = 1_000
+    /// Called before each transaction, with the numbers of applied and of remaining steps. It can end
+    /// the change.
+    var willApply: @Sendable (_ done: Int, _ left: Int) throws(Problem) -> Void = { _, _ in }
 
     /// Counts what has been applied.
     struct Progress: Sendable {
@@ -42,6 +47,8 @@ struct TreeChange: Sendable {
         var acl = 0
         /// The last transaction that was applied.
         var zxid: Zxid?
+        /// A parent whose counter is below the numbers of its restored children.
+        var disorderedQueue: ZnodePath?
 
         mutating func add(_ step: TreeDifference.Step) {
             switch step.effect {
@@ -78,6 +85,7 @@ struct TreeChange: Sendable {
                 json.member("zxid", zxid)
                 for (name, count) in progress.counts { json.member(name, count) }
                 json.member("kept", plan.difference.kept.count)
+                json.member("warning", ifPresent: progress.disorderedQueue.map(Self.warning))
             }
         } catch {
             guard progress.zxid != nil else { throw error }
@@ -89,9 +97,16 @@ struct TreeChange: Sendable {
         }
     }
 
+    private static func warning(about queue: ZnodePath) -> String {
+        """
+        New sequential children of \(queue) may get lower numbers than the restored ones, because \
+        the leader is ZooKeeper or an older Aviary. Empty such a queue before you add to it.
+        """
+    }
+
     // MARK: Applying
 
-    private func apply(_ progress: inout Progress) async throws(Problem) -> TreePlan {
+    func apply(_ progress: inout Progress) async throws(Problem) -> TreePlan {
         var attempts = 0
         while attempts < Self.mostAttempts {
             // First wait until this node has applied all acknowledged writes. A change that is
@@ -141,8 +156,19 @@ struct TreeChange: Sendable {
         var index = 0
         while index < difference.stepCount {
             let batch = isAtomic ? plan.all : plan.batch(from: index)
-            guard let zxid = try await submit(.transaction(batch.conditions)) else { return false }
-            for step in batch.steps { progress.add(step) }
+            try willApply(index, difference.stepCount - index)
+            let parents = index == 0 ? missingParents(in: difference.currentTree) : []
+            let steps = parents.map { TransactionStep(.create(CreateOperation(path: $0))) }
+            guard let zxid = try await submit(.transaction(steps + batch.conditions)) else {
+                return false
+            }
+            let tree = gateway.node.served.view()
+            for step in batch.steps {
+                progress.add(step)
+                if case .create(let create) = step.operation, tree.mayBeOvertaken(create.path) {
+                    progress.disorderedQueue = create.path.parent
+                }
+            }
             progress.zxid = zxid
             index += batch.steps.count
         }
@@ -166,7 +192,9 @@ struct TreeChange: Sendable {
     /// - Returns: The zxid. Nil if the transaction was refused because something has changed after
     ///   the comparison.
     private func submit(_ write: Write) async throws(Problem) -> Zxid? {
-        switch await gateway.submitted(write, call.administrator, call) {
+        var caller = call.administrator
+        caller.identities.append(.restorer)
+        switch await gateway.submitted(write, caller, call) {
         case .committed(let committed): return committed.zxid
         case .refused(let refusal) where refusal.reason == .code(.throttledOp):
             // The leader refuses a new quota if it has spent too much time on counting the znodes
@@ -197,6 +225,11 @@ struct TreeChange: Sendable {
         return plan
     }
 
+    /// The ancestors of `path` that do not exist, top down.
+    private func missingParents(in tree: DataTree) -> [ZnodePath] {
+        sequence(first: path, next: \.parent).dropFirst().prefix { tree.find($0) == nil }.reversed()
+    }
+
     /// Checks that the top of the subtree exists or can be created.
     ///
     /// - Throws: `no-node` if the top exists neither now nor in the target; `no-parent` and
@@ -204,8 +237,12 @@ struct TreeChange: Sendable {
     private func checkPlace(_ difference: TreeDifference) throws(Problem) {
         let (path, now) = (difference.path, difference.currentTree)
         guard now.find(path) == nil else { return }
-        if let parent = path.parent {
-            guard let above = now.find(parent) else { throw Problem(.noParent, path: path) }
+        let missing = missingParents(in: now)
+        if let highest = missing.first, !createsParents {
+            let advice = "The parent does not exist; create it first, or roll back \(highest)."
+            throw Problem(.noParent, moment == nil ? nil : advice, path: path)
+        }
+        if let above = (missing.first ?? path).parent.flatMap({ now.find($0) }) {
             if case .ephemeral = now.mode(of: above) { throw Problem(.ephemeralParent, path: path) }
         }
         guard difference.targetTree.find(path) != nil else { throw Problem(.noNode, path: path) }

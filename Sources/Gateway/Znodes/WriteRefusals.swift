@@ -80,7 +80,11 @@ extension Gateway {
             return .transactionTooLarge(operations: operations, bytes: bytes, path: path)
         case .sessionExpired: return sessionOver(call.session)
         case .fenceLost: return Problem(.fenceLost, path: call.fence?.lock)
-        case .missingParent: return Problem(.noParent, path: path, zxid: refusal.zxid)
+        case .missingParent:
+            let hasParameter = call.match.operation?.parameters.contains("parents") == true
+            return Problem(
+                .noParent, hasParameter ? nil : "The parent does not exist; create it first.",
+                path: path, zxid: refusal.zxid)
         case .modeMismatch: return Problem(.modeMismatch, path: path)
         case .owned: return Problem(.owned, path: path)
         case .contended: return Problem(.contended, path: path)

@@ -27,6 +27,8 @@ extension RequestPreparer {
         if operation.mode.isSequential {
             number = try freeNumber(after: operation.path, in: parent, request, tree)
             path.appendSequence(number)
+        } else if let restored = path.sequenceNumber, request.input.identities.contains(.restorer) {
+            number = max(number, restored)
         }
         guard path.isValid, !Guard.isReserved(path) else { throw .badArguments }
         guard outstanding.znode(at: path.bytes[...], over: tree) == nil else { throw .nodeExists }

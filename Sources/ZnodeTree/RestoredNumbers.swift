@@ -1,0 +1,30 @@
+package import Jute
+
+// A restored queue has children with numbers, and a parent that has counted only these children. A
+// new job would get a lower number than the old ones. So a restore moves the parent's counter.
+
+extension Identity {
+    /// Marks the writes of a rollback or an import. No client can prove this identity, and a leader
+    /// that does not know it ignores it.
+    package static let restorer = Identity(scheme: "aviary", id: "restore")
+}
+
+extension ZnodePath {
+    /// The number at the end of a sequential znode's name. Nil from a billion on, because ten such
+    /// digits are more likely a time, and would bring the counter near its end.
+    var sequenceNumber: Int32? {
+        let digits = bytes.suffix(10)
+        guard digits.count == 10, digits.first == 0x30, digits.allSatisfy({ 0x30...0x39 ~= $0 })
+        else { return nil }
+        return digits.reduce(0) { $0 * 10 + Int32($1 - 0x30) }
+    }
+}
+
+extension DataTree {
+    /// Whether a new sequential sibling of this znode could get a lower number than it has.
+    package func mayBeOvertaken(_ path: ZnodePath) -> Bool {
+        guard let number = path.sequenceNumber, let parent = path.parent.flatMap({ find($0) })
+        else { return false }
+        return store[parent.number].stat.cversion < number
+    }
+}
