@@ -11,6 +11,7 @@ extension Replica {
         if wasSynchronized, status.isSynchronized { return }
         if wasSynchronized { leaderExpectedBy = now + 1_000 }
         canPropose = false
+        expiries = nil
         prepared.removeAll()
         revalidations = [:]
         answered = [:]
@@ -61,6 +62,10 @@ extension Replica {
             tracker.track(session.id, timeoutMs: session.timeoutMs, now: start)
         }
         nextSweep = now + options.sweepIntervalMs
+        if options.expiresPromptly {
+            expectWork(microseconds: served.read { $0.sweepableCount } / 4)
+            expiries = ExpirySchedule(served.view())
+        }
         let missing = missingSystemZnodes()
         if !missing.isEmpty { proposeInternally(.multi(missing), now) }
         for path in openSystemZnodes {

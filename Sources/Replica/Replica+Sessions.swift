@@ -428,17 +428,19 @@ extension Replica {
         let mustWait = environment.isHistoryFull
         closings.refill(onlySmall: mustWait)
         proposeClosings(now)
-        guard !mustWait, now >= nextSweep, peer.state.history.lastCommitted >= lastSwept else {
-            return
+        guard !mustWait, peer.state.history.lastCommitted >= lastSwept else { return }
+        let (most, time) = (1_000, environment.wallClock)
+        let candidates: [ZnodePath]
+        if now >= nextSweep {
+            candidates = served.read { $0.sweepCandidates(now: time, limit: most) }
+            // If there are more candidates, the next call deletes them.
+            if candidates.reduce(0, { $0 + $1.sweepCost }) < most {
+                nextSweep = now + options.sweepIntervalMs
+            }
+        } else {
+            candidates = expiries?.due(at: time, in: served.view(), limit: most) ?? []
         }
-        let most = 1_000
-        let candidates = served.read {
-            $0.sweepCandidates(now: environment.wallClock, limit: most)
-        }
-        // If there are more candidates, the next call deletes them.
-        if candidates.reduce(0, { $0 + $1.sweepCost }) < most {
-            nextSweep = now + options.sweepIntervalMs
-        }
+        if candidates.isEmpty { return }
         for path in candidates {
             proposeInternally(.deleteContainer(path: path), now)
         }

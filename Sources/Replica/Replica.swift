@@ -26,6 +26,8 @@ package final class Replica {
         package var keyRetentionMs: Milliseconds = 600_000
         /// The time between two searches for empty containers and expired TTL znodes.
         package var sweepIntervalMs: Milliseconds = 60_000
+        /// Whether TTL znodes are deleted when they expire, and not only by these searches.
+        package var expiresPromptly = true
 
         package init() {}
     }
@@ -45,6 +47,7 @@ package final class Replica {
     var tracker: SessionTracker
     var closings: ClosingQueue
     var nextSweep: Milliseconds = 0
+    var expiries: ExpirySchedule?
     /// The last transaction of the previous sweep. A sweep deletes empty containers and expired TTL
     /// znodes. The next sweep does not begin before this transaction is committed.
     var lastSwept = Zxid.zero
@@ -190,7 +193,7 @@ package final class Replica {
         peer.step(.tick, now: now)
         useAnswers(now)
         if now >= nextHousekeeping {
-            nextHousekeeping = now + Int64(options.tickMs) / 8
+            nextHousekeeping = now + min(500, Int64(options.tickMs) / 8)
             listedBytes = 0
             keepSessions(now)
             openGateway(now)

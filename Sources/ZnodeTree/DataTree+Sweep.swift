@@ -24,6 +24,51 @@ extension DataTree {
     }
 }
 
+/// When the TTL of one znode ends, if it does not change before.
+package struct Expiry: Comparable, Sendable {
+    /// Milliseconds since 1970.
+    package var time: Int64
+    /// The numbers of deleted znodes are used again, so it takes both to name a znode.
+    fileprivate let number: UInt32
+    fileprivate let czxid: Int64
+
+    package var znode: ZnodeID { ZnodeID(number: number) }
+
+    package static func < (one: Expiry, other: Expiry) -> Bool {
+        (one.time, one.czxid, one.number) < (other.time, other.czxid, other.number)
+    }
+}
+
+extension DataTree {
+    /// How many containers and TTL znodes there are.
+    package var sweepableCount: Int { sweepable.count }
+
+    package var expiries: [Expiry] {
+        var all: [Expiry] = []
+        sweepable.forEach { number in
+            if let expiry = expiry(of: ZnodeID(number: number)) { all.append(expiry) }
+            return true
+        }
+        return all
+    }
+
+    /// Nil unless the znode has a TTL and no children.
+    package func expiry(of znode: ZnodeID) -> Expiry? {
+        let record = store[znode.number]
+        guard record.childCount == 0, case .ttl(let ttl) = mode(of: znode) else { return nil }
+        return Expiry(
+            time: record.stat.mtime &+ ttl, number: znode.number, czxid: record.stat.czxid)
+    }
+
+    /// The present expiry of the same znode; nil if it has none, or is gone.
+    package func updated(_ earlier: Expiry) -> Expiry? {
+        guard sweepable.contains(earlier.number), let present = expiry(of: earlier.znode) else {
+            return nil
+        }
+        return present.czxid == earlier.czxid ? present : nil
+    }
+}
+
 extension ZnodePath {
     /// 1 for an ordinary path, and more for a long one. Many long paths could fill the memory,
     /// although the tree stores their common part only once.

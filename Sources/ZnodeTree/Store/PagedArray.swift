@@ -90,6 +90,10 @@ struct NumberSet: Sendable {
         count -= 1
     }
 
+    func contains(_ number: UInt32) -> Bool {
+        Int(number >> 6) < words.count && words[Int(number >> 6)] & 1 << UInt64(number & 63) != 0
+    }
+
     /// Calls `body` with the members in ascending order until it returns false.
     func forEach(_ body: (UInt32) -> Bool) {
         guard count > 0 else { return }

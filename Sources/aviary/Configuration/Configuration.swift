@@ -83,7 +83,7 @@ extension Configuration {
         /// The timeout of one attempt to connect to an election port (`cnxTimeout`).
         var electionConnectTimeout = Duration.seconds(5)
         /// `znode.container.checkIntervalMs`.
-        var sweepInterval = Duration.seconds(60)
+        var sweepInterval: Duration?
 
         var syncTimeout: Duration { tick * syncLimit }
         var connectToLeaderTimeout: Duration? { connectToLeaderLimit.map { tick * $0 } }

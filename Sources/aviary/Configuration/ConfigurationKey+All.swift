@@ -96,7 +96,8 @@ extension ConfigurationKey {
             default: "20 ticks", "default timeout of a session, milliseconds"),
         .init(
             "znode.container.checkIntervalMs", .milliseconds(atLeast: 1), \.timing.sweepInterval,
-            default: "60000", "milliseconds between searches for empty containers and expired TTLs"),
+            default: "60000",
+            "milliseconds between searches for empty containers; if set, TTLs wait for them too"),
     ]
 
     private static let storage: [ConfigurationKey] = [

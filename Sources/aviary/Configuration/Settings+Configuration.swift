@@ -60,7 +60,9 @@ extension NodeSettings {
         replica.snapshots.transactions = configuration.log.mostTransactions
         replica.snapshots.bytes = configuration.log.mostBytes
         replica.keyRetentionMs = configuration.gateway.keyRetention.milliseconds
-        replica.sweepIntervalMs = configuration.timing.sweepInterval.milliseconds
+        if let interval = configuration.timing.sweepInterval {
+            (replica.sweepIntervalMs, replica.expiresPromptly) = (interval.milliseconds, false)
+        }
         replica.extendedTypes = configuration.gateway.extendedTypes
 
         election = me.map { me in
