@@ -48,7 +48,7 @@ struct Contender: Sendable {
     private func acquire(
         _ session: ClientSession, until deadline: ContinuousClock.Instant?
     ) async throws(ClientFailure) -> JSONValue? {
-        var wait = Duration.zero
+        var (wait, hasWaited) = (Duration.zero, false)
         do throws(ClientFailure) {
             while true {
                 let request = session.own(self.request.waiting(wait))
@@ -60,15 +60,35 @@ struct Contender: Sendable {
                     while session.remaining < session.timeout / 2 { try await session.renew() }
                     return try answer.json()
                 }
-                let remaining = deadline.map { $0 - .now } ?? .seconds(10)
-                guard remaining > .zero else {
+                guard nextWait(until: deadline) > .zero else {
                     throw ClientFailure(.lockBusy, "\(path): another client holds the lock")
                 }
-                if wait == .zero, isatty(STDERR_FILENO) == 1 { note("waiting for \(path)") }
-                wait = min(remaining, .seconds(10))
+                if !exchange(&hasWaited, with: true), isatty(STDERR_FILENO) == 1 {
+                    note("waiting for \(path)")
+                }
+                await waitForTurn(try answer.json(), until: deadline)
+                wait = nextWait(until: deadline)
             }
         } catch  where error.code == "session-expired" {
             return nil
+        }
+    }
+
+    private func nextWait(until deadline: ContinuousClock.Instant?) -> Duration {
+        max(.zero, min(deadline.map { $0 - .now } ?? .seconds(10), .seconds(10)))
+    }
+
+    /// Reads an entry until it is first. Asking for the lock again would be a write.
+    private func waitForTurn(_ entry: JSONValue, until deadline: ContinuousClock.Instant?) async {
+        let read = Request(.GET, "/v1/locks", path.appending(Array(entry[cell: "token"].utf8)))
+            .with(header: "Aviary-Min-Zxid", entry[cell: "zxid"])
+        do throws(ClientFailure) {
+            while case let wait = nextWait(until: deadline), wait > .zero {
+                if try await client.send(read.waiting(wait)).json()["position"] == nil { return }
+            }
+        } catch {
+            // The entry is gone, no node answers, or the node is too old for this read. The next
+            // request for the lock deals with each of these.
         }
     }
 

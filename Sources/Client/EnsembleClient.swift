@@ -80,7 +80,7 @@ final class EnsembleClient: Sendable {
     ) async throws(ClientFailure) -> Answer {
         let start = ContinuousClock.now
         var reasons = [String?](repeating: nil, count: endpoints.count)
-        var hasReachedNode = false
+        var (hasReachedNode, lacksLeader) = (false, false)
         for round in 0... {
             let first = preferred.load(ordering: .relaxed)
             for index in endpoints.indices.map({ ($0 + first) % endpoints.count }) {
@@ -98,6 +98,7 @@ final class EnsembleClient: Sendable {
                     }
                     reasons[index] = "\(endpoints[index]): \(error)"
                     hasReachedNode = hasReachedNode || error.hasReachedNode
+                    lacksLeader = lacksLeader || ["electing", "no-quorum"].contains(error.code)
                     if let limit, .now - start > limit { break }
                 }
             }
@@ -105,8 +106,20 @@ final class EnsembleClient: Sendable {
             guard .now - start < allowed, await pause(.milliseconds(200)) else { break }
         }
         let lines = reasons.compactMap { $0.map { "\n  " + $0 } }.joined()
-        let hint = hasReachedNode ? "`aviary status` says why." : Self.addressHint
-        throw ClientFailure(.unavailable, "no node can serve the request:\(lines)\n\(hint)")
+        // If an attempt may be applied, `send` reports this failure only after it has cancelled it.
+        let isUnchanged = !mayBeApplied || request.key != nil || request.method == .GET
+        let summary =
+            lacksLeader
+            ? "no leader" + (isUnchanged ? ", nothing was changed" : "")
+            : "no node can serve the request"
+        let hint = hasReachedNode ? Self.hint(for: request) : Self.addressHint
+        throw ClientFailure(.unavailable, "\(summary):\(lines)\n\(hint)")
+    }
+
+    private static func hint(for request: Request) -> String {
+        if request.target == "/v1/cluster" { return "The logs of the nodes may say why." }
+        return "`aviary status` says why."
+            + (request.hasLocalForm ? " With --local, a node answers from its own state." : "")
     }
 
     private static var addressHint: String {
@@ -143,7 +156,7 @@ final class EnsembleClient: Sendable {
         // A node answers a write within its own deadline, which is 10 s by default.
         let usual = request.isRepeatable ? .seconds(2 + 4 * round) : timeout + .seconds(5)
         var (request, endpoint) = (request, endpoint)
-        if request.key != nil {
+        if request.key != nil || request.method == .GET && request.patience == nil {
             // The node answers before the client gives up. It can then say that nothing has changed.
             let limit = min(timeout, usual - .seconds(1))
             request = request.with(header: "Request-Timeout", "\(limit.milliseconds)ms")

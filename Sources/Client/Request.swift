@@ -49,6 +49,11 @@ struct Request: Sendable {
     var body = Body.bytes([])
     /// Whether the request may be sent again if its outcome is unknown.
     var isRepeatable: Bool
+    /// Whether `--local` would make this request work without a leader.
+    var hasLocalForm: Bool {
+        target.contains("consistency=linearizable")
+            && ["/v1/znodes", "/v1/children", "/v1/tree"].contains(where: target.hasPrefix)
+    }
     /// The idempotency key of a write.
     private(set) var key: String?
     /// For how long the node may be silent. Nil for the client's default.

@@ -48,8 +48,9 @@ struct StatusCommand: ClientCommand {
         let rows = cluster[all: "members"].map { member in
             let phase = member["phase"]?.string.flatMap { $0 == "broadcast" ? nil : " (\($0))" }
             let traffic = member["traffic"] ?? .null
+            let isHeld = member[all: "alarms"].contains { $0.string == "held" }
             return [
-                member[cell: "id"], member[cell: "role"] + (phase ?? ""),
+                member[cell: "id"], isHeld ? "held" : member[cell: "role"] + (phase ?? ""),
                 member["addresses"]?[cell: "url"] ?? "-", member[cell: "zxid"], member[cell: "lag"],
                 traffic[cell: "readsPerSecond"], traffic[cell: "writesPerSecond"],
                 member["disk"]?["freeBytes"]?.integer.map(sizeText) ?? "-", member[cell: "version"],

@@ -247,7 +247,7 @@ package final class ProblemCode: Equatable, Sendable {
         isRetryable: true)
     package static let electing = ProblemCode(
         "electing", 503, "Electing",
-        "The ensemble is electing a leader, or this node is synchronizing with it.",
+        "This node has no leader: the ensemble is electing one, or too few members run.",
         isRetryable: true)
     package static let nodeBehind = ProblemCode(
         "node-behind", 503, "Node is behind", "This node did not reach the requested zxid in time.",

@@ -44,7 +44,7 @@ async function nodeView(id, heading, pageSignal) {
   const received = status.progress?.receivedBytes
   const view = [
     heading(levels[status.state], status.state),
-    h('p', causes[status.cause] ?? status.cause ?? 'The node has all committed writes.', received && ` It has received ${size(received)}.`),
+    h('p', causes[status.cause] ?? status.cause ?? 'The node takes part in the ensemble.', received && ` It has received ${size(received)}.`),
   ]
   if (status.state !== 'held') return view
   const signIn = h('p.notice.warning', 'Sign in as an administrator to decide.')

@@ -80,12 +80,8 @@ extension Gateway {
         let path = call.path
         let condition = try ReadCondition(headers: call.headers)
         if let lock = path.parent, EntryName.isShared(path.name) != nil {
-            guard call.wait == nil else {
-                throw Problem(
-                    .badParameter, "Only a read of the whole queue can wait, not of one entry.")
-            }
             return try whenFresh(call, isShort: { !self.isCrowded(lock) }) { () throws(Problem) in
-                try self.place(of: Array(path.name), in: lock, call)
+                try self.waitForTurn(of: path, in: lock, kind, call)
             }
         }
         // The first interest covers new and deleted entries. The second one covers changes of an
@@ -98,10 +94,28 @@ extension Gateway {
         }
     }
 
-    /// Answers with the position of one entry in the queue.
+    /// Answers with the position of an entry. A request that may wait is answered when the entry
+    /// before it is deleted, so a release wakes only one contender.
+    private func waitForTurn(
+        of entry: ZnodePath, in lock: ZnodePath, _ kind: ContentionKind, _ call: Call
+    ) throws(Problem) -> HTTPResponse? {
+        let name = Array(entry.name)
+        let (answer, blocker) = try place(of: name, in: lock, call)
+        guard call.wait != nil, let blocker else { return answer }
+        let watched = [entry, lock.appending(blocker)]
+        return try hold(call, kind.rawValue, watched.map { Interest($0, .node, .deleted) }) {
+            occasion throws(Problem) in
+            guard occasion.isLast || !watched.allSatisfy(self.exists) else { return nil }
+            return .maker(isLong: self.isCrowded(lock)) { () throws(Problem) in
+                try self.place(of: name, in: lock, call).answer
+            }
+        }
+    }
+
+    /// The position of one entry in the queue, and the name of the last entry that blocks it.
     private func place(
         of name: [UInt8], in lock: ZnodePath, _ call: Call
-    ) throws(Problem) -> HTTPResponse {
+    ) throws(Problem) -> (answer: HTTPResponse, blocker: [UInt8]?) {
         let tree = node.served.view()
         let zxid = tree.lastApplied
         guard let own = Contention.Contender(named: name, at: lock, in: tree),
@@ -109,7 +123,7 @@ extension Gateway {
         else { throw Problem(.noNode, "There is no such entry.", path: lock, zxid: zxid) }
         try check(.read, on: lock, acl, call.credentials)
         let blockers = Blockers(at: lock, in: tree, isShared: own.isShared, before: own)
-        return json(call, zxid: zxid) { $0.place(own, blockers.count) }
+        return (json(call, zxid: zxid) { $0.place(own, blockers.count) }, blockers.last)
     }
 
     private func contention(
