@@ -139,7 +139,9 @@ package final class Gateway: HTTPHandler {
     package func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {
         let problem = Problem(refusal)
         var response = response(to: problem, requestIDs.id(for: head?.headers ?? HTTPHeaders()))
-        if let head { account(for: &response, problem.code, head, Credentials()) }
+        guard let head else { return response }
+        account(for: &response, problem.code, head, Credentials())
+        gate.allow(head.headers, to: &response)
         return response
     }
 
@@ -311,7 +313,7 @@ package final class Gateway: HTTPHandler {
     }
 
     private func dispatch(_ call: Call) throws(Problem) -> HTTPResponse? {
-        guard let operation = call.match.operation else { return options(call) }
+        guard let operation = call.match.operation else { return try options(call) }
         if replayIfCopy(call) { return nil }
         guard let fence = call.fence else { return try run(operation, call) }
         return try answer(call, aside: isCrowded(fence.lock)) { () throws(Problem) in
@@ -471,7 +473,13 @@ package final class Gateway: HTTPHandler {
             adding: headers(requestID, zxid: problem.zxid ?? servedZxid, isHeld: isHeld))
     }
 
-    private func options(_ call: Call) -> HTTPResponse {
+    private func options(_ call: Call) throws(Problem) -> HTTPResponse {
+        // HAProxy checks health with this method.
+        if call.match.resource.address == "/readyz",
+            !call.headers.contains("Access-Control-Request-Method")
+        {
+            _ = try ready(call)
+        }
         var headers = headers(call, zxid: servedZxid)
         headers.add("Allow", call.match.resource.allow(call.match.target))
         return HTTPResponse(status: 204, headers: headers)

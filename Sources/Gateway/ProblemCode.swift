@@ -219,7 +219,8 @@ package final class ProblemCode: Equatable, Sendable {
         "misdirected", 421, "Not a name of this server",
         """
         The server accepts only its own names and addresses, those of the members, and those in \
-        http.hosts, so that no web page can reach it under another name.
+        http.hosts, so that no web page can reach it under another name. A proxy must pass on \
+        such a name in the header Host.
         """)
     package static let preconditionRequired = ProblemCode(
         "precondition-required", 428, "Condition required",
@@ -234,8 +235,8 @@ package final class ProblemCode: Equatable, Sendable {
     package static let headersTooLarge = ProblemCode(
         "headers-too-large", 431, "Header fields too large",
         """
-        A request has at most 100 header fields. Together with the target, they have at most 16 \
-        KiB. Cookies count twice.
+        A request has at most 100 header fields. Together with the target, they must fit into \
+        http.head.max (16 KiB by default). Cookies count twice.
         """)
     package static let internalError = ProblemCode(
         "internal", 500, "Internal error", "This is an error of the server. See its log.")

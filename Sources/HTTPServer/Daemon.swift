@@ -23,7 +23,7 @@ struct Daemon {
         settings.listenSocket = socket
         settings.connectionLimit = UInt32(clamping: connectionLimit)
         settings.timeoutSeconds = UInt32(clamping: idleTimeoutSeconds)
-        settings.memoryLimitBytes = Daemon.memoryBytesPerConnection
+        settings.memoryLimitBytes = Daemon.memoryBytes(forHead: loop.configuration.headLimitBytes)
         settings.strictness = Daemon.keepsLayout ? 0 : 1
         settings.access = access
         settings.completed = completed
@@ -36,12 +36,14 @@ struct Daemon {
         self.daemon = daemon
     }
 
-    /// How much memory libmicrohttpd has for each connection. The library needs 16 KiB for the head
+    /// How much memory libmicrohttpd has for each connection. By default, it needs 16 KiB for the head
     /// of a request and a copy of its cookies, 7 KiB for a list of 100 fields, and 8 KiB for the
     /// head of the answer, which may repeat the target in `Location`. With less memory, the library
     /// would send its own error message, or nothing. With more memory, the library would be slower:
     /// after each request, it fills the whole memory with zeros.
-    fileprivate static let memoryBytesPerConnection = 32 * 1024
+    private static func memoryBytes(forHead limit: Int) -> Int {
+        max(2 * limit, limit * 3 / 2 + 8 * 1024)
+    }
 
     static var libraryVersion: String { String(cString: MHD_get_version()) }
 

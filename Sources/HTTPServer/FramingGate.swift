@@ -90,12 +90,12 @@ struct FramingGate: Sendable {
         return length
     }
 
-    /// Accepts the asterisk of `OPTIONS *`, or a path. A path is printable ASCII without `#` and
-    /// `\`.
+    /// Accepts the asterisk of `OPTIONS *`, a path, or a URL. These are printable ASCII without `#`
+    /// and `\`.
     private func checkTarget(_ head: RawHead) throws(HTTPRefusal) {
         let target = head.target
         if target == [UInt8(ascii: "*")], head.method.elementsEqual("OPTIONS".utf8) { return }
-        guard target.first == UInt8(ascii: "/") else {
+        guard target.first == UInt8(ascii: "/") || head.absoluteTarget != nil else {
             throw .target("The request target does not begin with a slash.")
         }
         for (index, byte) in target.enumerated() {

@@ -40,7 +40,11 @@ package struct HTTPRefusal: Error, Hashable, Sendable {
     static let targetTooLong = HTTPRefusal(
         414, "uri-too-long", "The request target is longer than the server accepts.")
     static let headersTooLarge = HTTPRefusal(
-        431, "headers-too-large", "There are too many header fields, or they are too long.")
+        431, "headers-too-large",
+        """
+        There are too many header fields, or they are too long. Delete this host's cookies, or raise \
+        the setting http.head.max.
+        """)
     static let bodyTooLarge = HTTPRefusal(
         413, "too-large", "The body is longer than this resource accepts.")
     static let expectation = HTTPRefusal(

@@ -23,6 +23,21 @@ struct RawHead {
         ("HTTP/1.1" as StaticString).withUTF8Buffer { version.elementsEqual($0) }
     }
 
+    /// The parts of a target such as `http://host/path`; nil for any other target. Its host replaces
+    /// the field `Host` (RFC 9112, section 3.2.2).
+    var absoluteTarget: (host: [UInt8], rest: [UInt8])? {
+        let slash = UInt8(ascii: "/")
+        guard target.first != slash else { return nil }
+        let isPlain = isSame(target.prefix(7), as: "http://")
+        guard isPlain || isSame(target.prefix(8), as: "https://") else { return nil }
+        let host = target.dropFirst(isPlain ? 7 : 8).prefix {
+            $0 != slash && $0 != UInt8(ascii: "?")
+        }
+        guard !host.isEmpty, !host.contains(UInt8(ascii: "@")) else { return nil }
+        let rest = Array(target[host.endIndex...])
+        return (Array(host), rest.first == slash ? rest : [slash] + rest)
+    }
+
     var asksToClose: Bool {
         fields.contains { field in
             field.isNamed("connection")
@@ -72,9 +87,14 @@ struct RawHead {
     func copied(
         peerAddress: String, contentLength: Int?, certificate: ClientCertificate?
     ) -> HTTPRequestHead {
+        let absolute = absoluteTarget
+        let target = absolute?.rest ?? target
         var headers = HTTPHeaders(
             behind: target, reservingBytes: target.count + fieldSizeBytes, fields: fields.count)
-        for field in fields { headers.add(field.name, trimmed(field.value[...])) }
+        for field in fields where absolute == nil || !field.isNamed("host") {
+            headers.add(field.name, trimmed(field.value[...]))
+        }
+        if let absolute { headers.add(Array("Host".utf8), absolute.host) }
         return HTTPRequestHead(
             method: HTTPMethod(rawValue: String(decoding: method, as: UTF8.self)) ?? .other,
             targetLength: target.count, headers: headers, peerAddress: peerAddress,

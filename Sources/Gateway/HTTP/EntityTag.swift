@@ -29,6 +29,11 @@ package struct EntityTag: Hashable, Sendable {
         return EntityTag(opaque: longer)
     }
 
+    static let neverMatches: String = """
+        If-Match has no ETag of this kind of resource, so it can never match. If a proxy changes \
+        ETags, use ?version= instead.
+        """
+
     /// The tag of a znode that does not exist.
     static let missing = EntityTag(opaque: [UInt8(ascii: "0")])
 
@@ -96,7 +101,7 @@ package struct EntityTag: Hashable, Sendable {
     }
 
     package func stronglyMatches(_ current: EntityTag) -> Bool {
-        !isWeak && !current.isWeak && opaque == current.opaque
+        !current.isWeak && opaque == current.opaque
     }
 }
 
@@ -139,16 +144,25 @@ package enum EntityTagCondition: Equatable, Sendable {
     private static let malformed = Problem(
         .badRequest, #"A condition must be * or a list of entity tags in quotes: "…", W/"…"."#)
 
+    /// What proxies append to a tag when they compress an answer.
+    private static let suffixes: [String] = ["-gzip", "-br", "-zstd", "-deflate"]
+
+    /// Reads a tag as this node has sent it. A proxy that compresses makes it weak, or adds a suffix.
+    /// It still names one exact state, so it stays good for `If-Match`.
     private static func tag(in text: [UInt8], at index: inout Int) throws(Problem) -> EntityTag {
-        let isWeak = text[index...].starts(with: "W/".utf8)
-        if isWeak { index += 2 }
+        if text[index...].starts(with: "W/".utf8) { index += 2 }
         let quote = UInt8(ascii: "\"")
         guard index < text.count, text[index] == quote,
             let end = text[(index + 1)...].firstIndex(of: quote)
         else { throw malformed }
-        let opaque = Array(text[(index + 1)..<end])
+        var opaque = Array(text[(index + 1)..<end])
         guard opaque.allSatisfy({ $0 > 0x20 && $0 != 0x7F }) else { throw malformed }
         index = end + 1
-        return EntityTag(opaque: opaque, isWeak: isWeak)
+        if let dash = opaque.lastIndex(of: UInt8(ascii: "-")),
+            suffixes.contains(where: { opaque[dash...].elementsEqual($0.utf8) })
+        {
+            opaque.removeSubrange(dash...)
+        }
+        return EntityTag(opaque: opaque)
     }
 }

@@ -67,7 +67,9 @@ extension Gateway {
         let stated = tags.compactMap(\.aclVersion)
             .filter { [-1, $0.aversion].contains(condition.version) }
         let now = stated.first { $0.czxid == current?.czxid && $0.aversion == current?.aversion }
-        guard let tag = now ?? stated.first else { throw Problem(.preconditionFailed) }
+        guard let tag = now ?? stated.first else {
+            throw Problem(.preconditionFailed, EntityTag.neverMatches)
+        }
         (condition.version, condition.czxid) = (tag.aversion, tag.czxid)
         return condition
     }
@@ -76,7 +78,7 @@ extension Gateway {
 extension EntityTag {
     /// The numbers in a strong tag of an ACL, `a<czxid>.<aversion>`; nil for any other tag.
     fileprivate var aclVersion: (czxid: Zxid, aversion: Int32)? {
-        guard !isWeak, opaque.count >= 19, opaque[0] == UInt8(ascii: "a"),
+        guard opaque.count >= 19, opaque[0] == UInt8(ascii: "a"),
             opaque[17] == UInt8(ascii: "."),
             let czxid = Zxid(parsing: String(decoding: opaque[1..<17], as: UTF8.self)),
             let aversion = Int32(String(decoding: opaque[18...], as: UTF8.self)), aversion >= 0

@@ -25,7 +25,7 @@ extension Condition {
         self = .none
         mustExist = ifMatch != nil
         if case .tags(let tags) = ifMatch {
-            mzxids = tags.compactMap { $0.isWeak ? nil : $0.mzxid }
+            mzxids = tags.compactMap(\.mzxid)
         }
     }
 }
@@ -56,7 +56,7 @@ package struct ReadCondition: Equatable, Sendable {
     /// - Returns: What to answer. `If-Match` is checked first (RFC 9110, section 13.2.2).
     package func verdict(current: EntityTag) -> Verdict {
         if case .tags(let tags) = ifMatch,
-            !tags.contains(where: { !$0.isWeak && $0.weaklyMatches(current) })
+            !tags.contains(where: { $0.weaklyMatches(current) })
         {
             return .failed
         }

@@ -67,7 +67,13 @@ extension Gateway {
             // The answer contains the current state if the client is allowed to read it.
             let state = readableState(of: path, call)
             let tag = isACL ? state?.aclTag : state?.rawTag
-            return failedCondition(path, state, tag, zxid: refusal.zxid)
+            var problem = failedCondition(path, state, tag, zxid: refusal.zxid)
+            // The header was parsed before the write, so this cannot fail.
+            let stated = try? EntityTagCondition.parse(call.headers.values("If-Match"))
+            if !isACL, Condition(ifMatch: stated).mzxids == [] {
+                problem.detail = EntityTag.neverMatches
+            }
+            return problem
         case .forbidden(let permission, let guarded):
             let acl = node.served.read { $0.acl(of: guarded) } ?? []
             return self.refusal(permission, by: acl, path ?? guarded, call.credentials)

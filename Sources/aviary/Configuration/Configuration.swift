@@ -143,6 +143,8 @@ extension Configuration {
         /// second.
         var slowTime = Duration.seconds(30)
         var slowRate = 1_024
+        /// `http.head.max`.
+        var headBytes = 16 << 10
 
         var connectionLimitPerAddress: Int {
             connectionsPerAddress ?? (address.isLoopback ? .max : usualConnectionsPerAddress)

@@ -120,6 +120,9 @@ extension ConfigurationKey {
             default: Configuration.defaultClientBytesText,
             "memory for bodies and unread answers of all clients, half for each"),
         .init(
+            "http.head.max", .bytes(2 << 10...256 << 10), \.http.headBytes, default: "16KiB",
+            "largest target and headers of a request, cookies counted twice"),
+        .init(
             "http.slow.time", .duration, \.http.slowTime, default: "30s",
             "a body or an answer that takes longer must keep http.slow.rate"),
         .init(

@@ -108,6 +108,7 @@ extension HTTPServerConfiguration {
         connectionsPerAddress = http.connectionLimitPerAddress
         bodyMemoryBytes = http.memoryBytes / 2
         answerMemoryBytes = http.memoryBytes / 2
+        headLimitBytes = http.headBytes
         bodyTimeout = http.slowTime
         bodyBytesPerSecond = http.slowRate
         // With the wait in `Member.stop`, a stop takes less than two seconds.
