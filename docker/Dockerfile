@@ -18,13 +18,13 @@ COPY packaging packaging
 RUN make package
 
 FROM debian:bookworm-slim
+COPY --from=build /source/.build/package/*.deb /package/
 # The user gets a fixed number, so that volumes work with every version of the image.
-RUN --mount=from=build,source=/source/.build/package,target=/package \
-    groupadd --gid 7181 aviary \
+RUN groupadd --gid 7181 aviary \
     && useradd --uid 7181 --gid 7181 --home-dir /var/lib/aviary --shell /usr/sbin/nologin aviary \
     && apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends ca-certificates curl /package/aviary_*.deb \
-    && rm -rf /var/lib/apt/lists/*
+    && rm -rf /var/lib/apt/lists/* /package
 COPY docker/healthcheck /usr/local/bin/aviary-healthcheck
 # A number, because Kubernetes cannot tell from a name that the user is not root.
 USER 7181:7181

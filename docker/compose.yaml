@@ -7,11 +7,12 @@
 # Administration needs a token. Each node has its own:
 #   docker compose -f docker/compose.yaml exec node1 cat admin-token
 
+name: aviary
+
+# Only node1 builds the image: builds of one tag at the same time can fail.
 x-node: &node
   image: aviary
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
+  pull_policy: never
   restart: unless-stopped
   stop_grace_period: 15s
 
@@ -27,6 +28,9 @@ x-environment: &environment
 services:
   node1:
     <<: *node
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     environment: { <<: *environment, AVIARY_MYID: 1 }
     ports: ["127.0.0.1:7181:7181"]
     volumes: ["node1:/var/lib/aviary"]
@@ -41,7 +45,8 @@ services:
     ports: ["127.0.0.1:7183:7181"]
     volumes: ["node3:/var/lib/aviary"]
 
+# Earlier versions of this file made volumes with these names.
 volumes:
-  node1:
-  node2:
-  node3:
+  node1: { name: docker_node1 }
+  node2: { name: docker_node2 }
+  node3: { name: docker_node3 }

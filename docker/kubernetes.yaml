@@ -39,7 +39,8 @@ spec:
   replicas: 3
   # The number in a pod's name is its myid.
   ordinals: { start: 1 }
-  # No member becomes ready alone, so they must start together. Updates still go one by one.
+  # No member becomes ready alone, so they must start together. Updates still go one by one, but do
+  # not wait for a pod that was down before: begin one only when all three are ready.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:
@@ -120,7 +121,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # A new pod has a new address, which caches of the DNS may hide from the other members for
+          # 30 s. A rollout must not stop the next pod before, and some versions ignore minReadySeconds.
           readinessProbe:
+            initialDelaySeconds: 40
             httpGet: { scheme: HTTPS, port: https, path: /readyz }
             periodSeconds: 2
             timeoutSeconds: 2

@@ -86,12 +86,10 @@ final class ClientLoop: ReplicaCompanion {
     }
 
     private func accept(_ channel: any Channel, certificate: Certificate?) throws {
-        guard let remote = channel.remoteAddress, var host = remote.ipAddress else {
+        guard let remote = PeerAddress(channel.remoteAddress) else {
             throw ChannelError.unknownLocalAddress
         }
-        // An IPv6 socket shows an IPv4 client with this prefix.
-        if host.hasPrefix("::ffff:"), host.contains(".") { host.removeFirst(7) }
-        let address = HostPort(host: host, port: remote.port ?? 0)
+        let address = HostPort(host: remote.host, port: remote.port)
         // ACLs from ZooKeeper have Java's spelling, and those from HTTP clients have the other one.
         let spellings = Set([certificate?.subjectInJava, certificate?.subject].compactMap(\.self))
         let subjects = spellings.filter { !$0.isEmpty }.sorted()

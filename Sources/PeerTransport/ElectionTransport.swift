@@ -135,7 +135,7 @@ package final class ElectionTransport {
 
     /// The IP address at the other end of the connection to a peer; nil without a connection.
     package func ipAddress(of peer: PeerID) -> String? {
-        links[peer]?.connection?.channel.remoteAddress?.ipAddress
+        PeerAddress(links[peer]?.connection?.channel.remoteAddress)?.host
     }
 
     /// Sends a message. If there is no connection, keeps the message and opens a connection first.

@@ -77,6 +77,15 @@ final class HostNames: Sendable {
     }
 }
 
+/// - Throws: Why a name has no address.
+package func checkResolves(_ host: String) async throws {
+    _ = try await withCheckedThrowingContinuation { continuation in
+        DispatchQueue.global().async {
+            continuation.resume(with: Result { try systemAddresses(of: host) })
+        }
+    }
+}
+
 /// The host name has no address, or could not be looked up.
 struct UnknownHost: Error, CustomStringConvertible {
     let host: String

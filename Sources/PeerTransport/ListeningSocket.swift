@@ -74,7 +74,7 @@ package final class ListeningSocket {
         _ whenBound: @escaping (Result<PeerAddress, BindError>) -> Void
     ) {
         guard !isClosed else { return }
-        resolve(address).assumeIsolated().flatMap { [bootstrap] in bootstrap.bind(to: $0) }
+        bind(address)
             .whenComplete { [self] result in
                 switch result {
                 case .success(let channel) where isClosed:
@@ -182,10 +182,21 @@ package final class ListeningSocket {
             }
     }
 
-    private func resolve(_ address: PeerAddress) -> EventLoopFuture<SocketAddress> {
-        let host = address.host.isEmpty ? "0.0.0.0" : address.host
+    /// As in Java, the wildcard of IPv4 means both families, if the machine has IPv6. SwiftNIO lets
+    /// every socket of IPv6 accept both.
+    private func bind(_ address: PeerAddress) -> EventLoopFuture<any Channel>.Isolated {
+        guard ["", "0.0.0.0"].contains(address.host) else {
+            return bind(address.host, address.port)
+        }
+        return bind("::", address.port).flatMapError { [self] _ in
+            bind("0.0.0.0", address.port).nonisolated()
+        }
+    }
+
+    private func bind(_ host: String, _ port: Int) -> EventLoopFuture<any Channel>.Isolated {
         // Java servers prefer IPv4 if a name has both kinds of addresses.
-        return HostNames.system.addresses(of: host, port: address.port, on: eventLoop)
+        HostNames.system.addresses(of: host, port: port, on: eventLoop)
             .map { found in found.first { $0.protocol == .inet } ?? found[0] }
+            .assumeIsolated().flatMap { [bootstrap] in bootstrap.bind(to: $0) }
     }
 }

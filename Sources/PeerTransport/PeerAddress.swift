@@ -1,5 +1,5 @@
 package import Jute
-internal import NIOCore
+package import NIOCore
 
 /// The address of a server: a host name or IP address, and a port.
 package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
@@ -30,8 +30,10 @@ package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The IP address and port of a socket; nil for other kinds of sockets.
-    init?(_ address: SocketAddress?) {
-        guard let address, let host = address.ipAddress, let port = address.port else { return nil }
+    package init?(_ address: SocketAddress?) {
+        guard let address, var host = address.ipAddress, let port = address.port else { return nil }
+        // An IPv6 socket shows an IPv4 address with this prefix.
+        if host.hasPrefix("::ffff:"), host.contains(".") { host.removeFirst(7) }
         self.init(host: host, port: port)
     }
 

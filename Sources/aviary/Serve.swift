@@ -62,8 +62,10 @@ struct Serve: AsyncParsableCommand {
         }
         let (stream, told) = AsyncStream.makeStream(of: Order.self)
         var orders = stream.makeAsyncIterator()
+        let names = Task { [configuration] in try await configuration.waitForOwnNames(logger) }
         let watching = Task {
             await signals.wait()
+            names.cancel()
             told.yield(.stop)
         }
         let reloading = Task { while await hangups.wait() { told.yield(.reload) } }
@@ -77,6 +79,7 @@ struct Serve: AsyncParsableCommand {
                 told.yield(.stop)
             }
         }
+        guard case .success = await names.result else { return logger.info("stopped") }
         do {
             while true {
                 let member = try await Member.start(

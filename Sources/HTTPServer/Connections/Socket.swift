@@ -13,6 +13,13 @@ func listen(on address: String, port: Int) throws(HTTPServerError) -> (socket: I
     guard (0...65_535).contains(port) else {
         throw .cannotListen(address: address, port: port, reason: "no such port")
     }
+    if address == "0.0.0.0" {
+        do {
+            return try listen(on: "::", port: port)
+        } catch {
+            // This machine has no IPv6. Any other error comes again below.
+        }
+    }
     var hints = addrinfo()
     hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
     hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV
@@ -35,6 +42,7 @@ func listen(on address: String, port: Int) throws(HTTPServerError) -> (socket: I
             continue
         }
         setOption(socket, SOL_SOCKET, SO_REUSEADDR)
+        if info.ai_family == AF_INET6 { setOption(socket, Int32(IPPROTO_IPV6), IPV6_V6ONLY, 0) }
         // Connections inherit these limits. Without them, a client can make the kernel keep
         // megabytes for each connection, which count toward the memory of a container.
         setOption(socket, Int32(IPPROTO_TCP), TCP_NOTSENT_LOWAT, 64 << 10)
