@@ -65,10 +65,13 @@ package final class HTTPRequestHead: Sendable {
 package struct ClientCertificate: Equatable, Sendable {
     /// The owner's name, such as `CN=alice,O=example`.
     package let subject: String
+    /// Its alternative names, such as `URI:spiffe://example.org/web`.
+    package let otherNames: [[UInt8]]
     /// Whether this is the certificate of a member of the ensemble.
     package let isOfMember: Bool
 
-    package init(subject: String, isOfMember: Bool = false) {
+    package init(subject: String, otherNames: [[UInt8]] = [], isOfMember: Bool = false) {
+        self.otherNames = otherNames
         self.subject = subject
         self.isOfMember = isOfMember
     }

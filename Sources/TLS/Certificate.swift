@@ -10,6 +10,9 @@ package struct Certificate: Equatable, Sendable {
     let rawSubject: [UInt8]
     /// The host names and IP addresses for which the certificate is valid.
     package let hosts: [String]
+    /// The alternative names that can stand for a client, as OpenSSL prints them: `URI:…`, `DNS:…`
+    /// and `email:…`.
+    package let otherNames: [[UInt8]]
     /// The end of its validity, in seconds since 1970.
     package let expiry: Int
     /// Whether its key is an RSA key with fewer than 2,048 bits.
@@ -27,20 +30,30 @@ package struct Certificate: Equatable, Sendable {
         rawSubject =
             gnutls_x509_crt_get_raw_dn(certificate, &name) == 0 ? [UInt8](taking: name) : []
         expiry = gnutls_x509_crt_get_expiration_time(certificate)
-        hosts = Certificate.hosts(of: certificate)
+        (hosts, otherNames) = Certificate.names(of: certificate)
         var bits: UInt32 = 0
         let algorithm = gnutls_x509_crt_get_pk_algorithm(certificate, &bits)
         isWeak = algorithm == GNUTLS_PK_RSA.rawValue && bits < 2_048
     }
 
-    private static func hosts(of certificate: gnutls_x509_crt_t?) -> [String] {
-        var hosts: [String] = []
+    private static let prefixes: [UInt32: String] = [
+        GNUTLS_SAN_URI.rawValue: "URI:", GNUTLS_SAN_DNSNAME.rawValue: "DNS:",
+        GNUTLS_SAN_RFC822NAME.rawValue: "email:",
+    ]
+
+    private static func names(of certificate: gnutls_x509_crt_t?) -> (
+        hosts: [String], others: [[UInt8]]
+    ) {
+        var (hosts, others) = ([String](), [[UInt8]]())
         var name = [UInt8](repeating: 0, count: 256)
         for index in UInt32(0)..<1_000 {
             var size = name.count
             let kind = gnutls_x509_crt_get_subject_alt_name(certificate, index, &name, &size, nil)
             if kind == GNUTLS_E_SHORT_MEMORY_BUFFER { continue }
             if kind < 0 { break }
+            if let prefix = prefixes[UInt32(kind)] {
+                others.append(Array(prefix.utf8) + name[..<size])
+            }
             if kind == GNUTLS_SAN_DNSNAME.rawValue {
                 hosts.append(String(decoding: name[..<size], as: UTF8.self))
             } else if kind == GNUTLS_SAN_IPADDRESS.rawValue, size == 4 || size == 16 {
@@ -49,7 +62,7 @@ package struct Certificate: Equatable, Sendable {
                 hosts.append(String(validating: text.prefix { $0 != 0 }, as: UTF8.self) ?? "")
             }
         }
-        return hosts
+        return (hosts, others)
     }
 }
 

@@ -60,6 +60,12 @@ package final class Authenticator: Sendable {
                 credentials.identities.append(Identity(scheme: "x509", id: certificate.subject))
                 credentials.principal = find(Principal.Proof(subject: certificate.subject))
             }
+            // Such a name comes first, because many certificates with names share one subject.
+            if !certificate.isOfMember,
+                let named = certificate.otherNames.compactMap({ find(.otherName($0)) }).first
+            {
+                credentials.principal = named
+            }
         }
         let owner = strongToken(in: head.headers)
         if let owner { credentials.principal = owner }

@@ -24,6 +24,8 @@ package struct Principal: Equatable, Sendable {
         case token(Digest)
         /// The subject of a certificate, as bytes. Different subjects can be equal as `String`s.
         case subject([UInt8])
+        /// An alternative name of a certificate, with its kind in front.
+        case otherName([UInt8])
 
         package init(subject: String) { self = .subject(Array(subject.utf8)) }
         package init(token: some Collection<UInt8>) { self = .token(Digest.sha256(Array(token))) }
@@ -98,8 +100,12 @@ package struct Principals: Equatable, Sendable {
         guard role != .admin else {
             throw Mistake(description: "an administrator cannot be limited to a subtree")
         }
+        // `/teams/$name` with an empty variable must not give all teams.
+        guard words[3].count <= 1 || words[3].last != UInt8(ascii: "/") else {
+            throw Mistake(description: "the subtree must not end with a slash")
+        }
         do throws(Problem) {
-            principal.subtree = try ZnodePath.typed(words[3])
+            principal.subtree = try ZnodePath.checked(words[3])
         } catch {
             throw Mistake(description: "the subtree is not a valid path")
         }
@@ -108,11 +114,16 @@ package struct Principals: Equatable, Sendable {
 
     private static func proof(_ word: [UInt8]) throws(Mistake) -> Principal.Proof {
         if let digest = Digest(sha256: word) { return .token(digest) }
+        if ["URI:", "DNS:", "email:"].contains(where: { word.dropLast().starts(with: $0.utf8) }) {
+            return .otherName(word)
+        }
         guard word.dropLast().dropFirst().contains(UInt8(ascii: "=")),
             let subject = String(validating: word, as: UTF8.self)
         else {
             throw Mistake(
-                description: "the proof must be the SHA-256 of a token, or a subject such as CN=bob"
+                description:
+                    "the proof must be the SHA-256 of a token, or a subject such as CN=bob, "
+                    + "or a name such as URI:spiffe://example.org/bob"
             )
         }
         return Principal.Proof(subject: subject)

@@ -293,7 +293,10 @@ extension Connection {
         isChunked = length == nil
         if isChunked { endsConnection = true }
         let certificate = tls.flatMap { tls in
-            tls.peer.map { ClientCertificate(subject: $0.subject, isOfMember: tls.isOfMember) }
+            tls.peer.map {
+                ClientCertificate(
+                    subject: $0.subject, otherNames: $0.otherNames, isOfMember: tls.isOfMember)
+            }
         }
         let head = raw.copied(
             peerAddress: peerAddress, contentLength: length, certificate: certificate)
