@@ -80,8 +80,8 @@ package protocol DiskFile: AnyObject, Sendable {
     /// Shortens the file, or extends it with zeros that use no disk space.
     func resize(to size: Int) throws(StorageError)
 
-    /// Extends the file with zeros that use disk space. So when the disk is full, this part of the
-    /// file can still be written. Does nothing if the file is long enough.
+    /// Extends the file with bytes that use disk space, and never shortens it. The whole content is
+    /// then unspecified.
     func allocate(to size: Int) throws(StorageError)
 
     /// Makes everything written so far durable (`fdatasync`).

@@ -32,7 +32,11 @@ package final class DiskReserve: Sendable {
             let file = try disk.open(path, .update)
             // A larger file keeps its size until `resize`, because deletes may need it.
             held.store(try file.size(), ordering: .releasing)
-            self.file.withLock { $0 = file }
+            try self.file.withLock { own throws(StorageError) in
+                own = file
+                // A copy of the file may have its size without its blocks.
+                if heldBytes > 0 { try extend(&own, to: heldBytes) }
+            }
         }
         try fill()
     }

@@ -166,6 +166,8 @@ private final class PosixFile: DiskFile, DiskLock {
     private let descriptor: Int32
     private let path: String
     private let poisoned = Atomic(false)
+    /// Up to where `fillHole` has written.
+    private let filledBytes = Atomic(0)
 
     init(_ descriptor: Int32, path: String) {
         self.descriptor = descriptor
@@ -223,6 +225,7 @@ private final class PosixFile: DiskFile, DiskLock {
     func resize(to size: Int) throws(StorageError) {
         try checkTrust(.resize)
         _ = try uninterrupted(.resize, path) { ftruncate(descriptor, off_t(size)) }
+        filledBytes.min(size, ordering: .relaxed)
     }
 
     func allocate(to size: Int) throws(StorageError) {
@@ -230,9 +233,27 @@ private final class PosixFile: DiskFile, DiskLock {
         // `posix_fallocate` returns its error, and does not set `errno`.
         while true {
             let error = posix_fallocate(descriptor, 0, off_t(size))
-            if error == 0 { return }
+            if error == 0 { return try fillHole(upTo: size) }
             errno = error
             if error != EINTR { throw lastError(.resize, path) }
+        }
+    }
+
+    /// ZFS answers `posix_fallocate` with a hole, and would compress zeros. Only random bytes take
+    /// room there.
+    private func fillHole(upTo size: Int) throws(StorageError) {
+        var status = stat()
+        _ = try uninterrupted(.resize, path) { fstat(descriptor, &status) }
+        // ZFS counts written blocks only some seconds later.
+        let start = max(Int(status.st_blocks) * 512, filledBytes.load(ordering: .relaxed))
+        var noise = UInt64.random(in: 1 ... .max)
+        for offset in stride(from: start, to: size, by: 1 << 20) {
+            let piece: [UInt8] = (0..<min(1 << 20, size - offset)).map { _ in
+                noise = noise &* 6_364_136_223_846_793_005 &+ 1
+                return UInt8(truncatingIfNeeded: noise >> 56)
+            }
+            try write(piece, at: offset)
+            filledBytes.store(offset + piece.count, ordering: .relaxed)
         }
     }
 
