@@ -54,6 +54,7 @@ final class ClientLoop: ReplicaCompanion {
     func start() -> EventLoopFuture<Void> {
         let (eventLoop, settings) = (thread.eventLoop, port.settings)
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
+        port.running.withLock { $0 = bound }
         let interval = TimeAmount.milliseconds(500)
         ticker = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
             bound.value.tick()
@@ -98,6 +99,10 @@ final class ClientLoop: ReplicaCompanion {
             return channel.close(promise: nil)
         }
         sockets[connection.number] = try ClientSocket(channel, connection, loop: self)
+    }
+
+    func isOnSecurePort(_ connection: ClientConnection) -> Bool {
+        port.settings.secure.map { $0.port == sockets[connection.number]?.localPort } ?? false
     }
 
     private func tick() {
@@ -161,6 +166,7 @@ final class ClientLoop: ReplicaCompanion {
     }
 
     func stop() {
+        port.running.withLock { $0 = nil }
         ticker.take()?.cancel()
         for listener in exchange(&listeners, with: []) { listener.close() }
         for connection in service.allConnections { service.close(connection) }

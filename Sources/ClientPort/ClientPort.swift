@@ -31,6 +31,8 @@ package final class ClientPort: Sendable {
     let settings: Settings
     let logger: Logger
     let published = Mutex(ClientPortCounts())
+    /// Nil before the start and after the stop.
+    let running = Mutex<NIOLoopBound<ClientLoop>?>(nil)
 
     package init(_ settings: Settings, logger: Logger) {
         self.settings = settings
@@ -39,6 +41,14 @@ package final class ClientPort: Sendable {
 
     /// At most half a second old.
     package var counts: ClientPortCounts { published.withLock { $0 } }
+
+    /// The present numbers. `complete` may be called on the replica's thread.
+    package func report(
+        isDetailed: Bool, complete: @escaping @Sendable (ClientPortReport) -> Void
+    ) {
+        guard let loop = running.withLock({ $0 }) else { return complete(ClientPortReport()) }
+        loop.eventLoop.execute { complete(loop.value.report(isDetailed: isDetailed)) }
+    }
 
     /// Opens the ports. Must be called before the node starts.
     ///

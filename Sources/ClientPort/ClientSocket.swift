@@ -29,6 +29,8 @@ final class ClientSocket: ChannelDuplexHandler {
         try channel.pipeline.syncOperations.addHandler(self)
     }
 
+    var localPort: Int? { channel.localAddress?.port }
+
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard let loop else { return }
         unwrapInboundIn(data).withUnsafeReadableBytes {

@@ -54,11 +54,7 @@ struct FourLetterWords {
         }
     }
 
-    /// Clients choose their requests by the version of ZooKeeper, so that version comes first. Some
-    /// parsers need a date. Aviary does not record when it was built.
-    private var version: String {
-        "3.9.0-aviary-\(settings.version), built on 01/01/1970 00:00 UTC"
-    }
+    private var version: String { ClientPortReport.versionLine(settings.version) }
 
     private var isReadOnly: Bool { service.mode == .readOnly }
     private var tree: DataTree { thread.replica.served.view() }

@@ -179,8 +179,8 @@ package struct PacketStatistics: Sendable {
     package private(set) var shortestMs: Milliseconds = 0
     package private(set) var longestMs: Milliseconds = 0
     package private(set) var latestMs: Milliseconds = 0
-    private var totalMs: Milliseconds = 0
-    private var replies: Int64 = 0
+    package private(set) var totalMs: Milliseconds = 0
+    package private(set) var replies: Int64 = 0
 
     package init() {}
 

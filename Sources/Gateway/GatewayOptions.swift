@@ -47,6 +47,11 @@ package struct GatewayOptions: Sendable {
     package var certificateExpiries: @Sendable () -> [(use: String, time: Int)] = { [] }
     /// Returns the numbers of the port for ZooKeeper's clients; nil without such a port.
     package var clientPortCounts: @Sendable () -> ClientPortCounts? = { nil }
+    /// Asks that port for a report, which is detailed if the first parameter is true.
+    package var clientPortReport:
+        @Sendable (Bool, @escaping @Sendable (ClientPortReport) -> Void) -> Void = {
+            $1(ClientPortReport())
+        }
     package var version = "0"
     /// The versions of the libraries that this program uses.
     package var libraryVersions: [(name: String, version: String)] = []

@@ -49,6 +49,7 @@ struct Member {
             configuration.clients.isServed
             ? ClientPort(ClientPort.Settings(configuration, security), logger: logger) : nil
         options.clientPortCounts = { clientPort?.counts }
+        if let clientPort { options.clientPortReport = clientPort.report }
         let gateway = Gateway(
             node: node, options: options, snapshots: snapshots,
             backups: schedule, disk: disk, logger: logger)

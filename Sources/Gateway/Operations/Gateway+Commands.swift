@@ -8,11 +8,39 @@ import Zab
 import ZnodeTree
 
 // The reading commands of ZooKeeper's AdminServer, with its names and keys, so that existing
-// monitoring works. HTTP requests count as packets, and waiting requests as watches. The lists of
-// connections are empty: ZooKeeper's clients are shown by the four-letter words of their own port.
+// monitoring works. They add up both ports: HTTP requests count as packets, and waiting requests as
+// watches. The lists of connections have only ZooKeeper's clients.
 
 extension Gateway {
-    private typealias Command = @Sendable (Gateway) -> (inout JSONWriter) -> Void
+    /// `GET /commands/{name}`. As in ZooKeeper, the status is 200 even if `error` is set.
+    func runCommand(_ call: Call) throws(Problem) -> HTTPResponse? {
+        guard case .name(let name) = call.match.target else { throw Problem(.noRoute) }
+        options.clientPortReport(AdminCommands.needsDetails(name)) { clients in
+            self.complete(call, aside: true) { () throws(Problem) in
+                let commands = AdminCommands(
+                    gateway: self, clients: clients, showsSessions: call.credentials.role == .admin)
+                return self.json(call, zxid: self.servedZxid, reserving: 1_024) {
+                    commands.write(name, to: &$0)
+                }
+            }
+        }
+        return nil
+    }
+}
+
+private struct AdminCommands {
+    let gateway: Gateway
+    let clients: ClientPortReport
+    /// ZooKeeper computes the password of a session from its id.
+    let showsSessions: Bool
+
+    private var node: any NodeInterface { gateway.node }
+    private var options: GatewayOptions { gateway.options }
+    private var connectionCount: Int {
+        (gateway.serverStatistics?.connections ?? 0) + clients.connectionCount
+    }
+
+    private typealias Command = @Sendable (AdminCommands) -> (inout JSONWriter) -> Void
 
     /// The first name of each command is the one in the answer.
     private static let commands: [(names: [String], write: Command)] = [
@@ -29,31 +57,29 @@ extension Gateway {
         (["zabstate"], { $0.writeZabState }),
     ]
 
-    /// `GET /commands/{name}`. As in ZooKeeper, the status is 200 even if `error` is set.
-    func runCommand(_ call: Call) throws(Problem) -> HTTPResponse? {
-        guard case .name(let name) = call.match.target else { throw Problem(.noRoute) }
-        let command = Self.commands.first { $0.names.contains(name) }
-        return try answer(call, aside: true) { () throws(Problem) in
-            self.json(call, zxid: self.servedZxid, reserving: 1_024) { json in
-                var error = command == nil ? "Unknown command: \(name)" : nil
-                if let command, self.node.status.isSynchronized || name == "zabstate" {
-                    command.write(self)(&json)
-                } else if command != nil {
-                    error = "This ZooKeeper instance is not currently serving requests"
-                }
-                json.member("command", command?.names[0] ?? name)
-                json.member("error", error)
-            }
-        }
+    static func needsDetails(_ name: String) -> Bool {
+        ["stats", "stat", "connections", "cons", "watch_summary", "wchs"].contains(name)
     }
 
-    private var versionLine: String { options.version + "-aviary" }
+    func write(_ name: String, to json: inout JSONWriter) {
+        let command = Self.commands.first { $0.names.contains(name) }
+        var error = command == nil ? "Unknown command: \(name)" : nil
+        if let command, node.status.isSynchronized || name == "zabstate" {
+            command.write(self)(&json)
+        } else if command != nil {
+            error = "This ZooKeeper instance is not currently serving requests"
+        }
+        json.member("command", command?.names[0] ?? name)
+        json.member("error", error)
+    }
+
+    private var versionLine: String { ClientPortReport.versionLine(options.version) }
 
     private func writeMonitor(_ json: inout JSONWriter) {
         json.member("version", versionLine)
         writeRequests(&json)
-        json.member("num_alive_connections", serverStatistics?.connections ?? 0)
-        json.member("watch_count", node.waits.count)
+        json.member("num_alive_connections", connectionCount)
+        json.member("watch_count", node.waits.count + clients.watchCount)
         let status = node.status
         for (key, value) in status.monitoredNumbers(of: node.served.view()) {
             json.key(text: key)
@@ -64,20 +90,27 @@ extension Gateway {
 
     /// The keys that `monitor` and `server_stats` have in common. Times are milliseconds.
     private func writeRequests(_ json: inout JSONWriter) {
-        let (status, (answers, durations)) = (node.status, metrics.totals)
-        let count = durations.map(\.count).reduce(0, +)
-        let average = durations.map(\.seconds).reduce(0, +) * 1_000 / Double(max(1, count))
+        let (status, (answers, durations)) = (node.status, gateway.metrics.totals)
+        let other = clients.latencyMs
+        let count = durations.map(\.count).reduce(other.count, +)
+        let average =
+            durations.map { $0.seconds * 1_000 }.reduce(other.sum, +) / Double(max(1, count))
+        let shortest = durations.map { Int($0.shortest / 1_000_000) }
+        let longest = durations.map { Int($0.longest / 1_000_000) }
         json.member("server_state", status.serverState)
         json.key("avg_latency")
         json.verbatim(Array("\((average * 10_000).rounded() / 10_000)".utf8))
-        json.member("min_latency", (durations.map(\.shortest).min() ?? 0) / 1_000_000)
-        json.member("max_latency", (durations.map(\.longest).max() ?? 0) / 1_000_000)
-        json.member("packets_received", serverStatistics?.requests ?? answers)
-        json.member("packets_sent", answers)
+        json.member(
+            "min_latency", (shortest + (other.count > 0 ? [other.shortest] : [])).min() ?? 0)
+        json.member("max_latency", longest.reduce(other.longest, max))
+        json.member(
+            "packets_received", (gateway.serverStatistics?.requests ?? answers) + clients.received)
+        json.member("packets_sent", answers + clients.sent)
         json.member("outstanding_requests", status.pendingWrites + status.parkedWrites)
         json.member("fsync_threshold_exceed_count", status.slowSyncs)
-        json.member("auth_failed_count", authenticator.guesses.failures.load(ordering: .relaxed))
-        json.member("uptime", (.now - startedAt).milliseconds)
+        let failures = gateway.authenticator.guesses.failures.load(ordering: .relaxed)
+        json.member("auth_failed_count", failures + clients.failedAuthentications)
+        json.member("uptime", (.now - gateway.startedAt).milliseconds)
     }
 
     private func writeServerStatistics(_ json: inout JSONWriter) {
@@ -85,8 +118,8 @@ extension Gateway {
         json.member("read_only", false)
         json.object("server_stats") { json in
             writeRequests(&json)
-            json.member("last_processed_zxid", servedZxid.rawValue)
-            json.member("num_alive_client_connections", serverStatistics?.connections ?? 0)
+            json.member("last_processed_zxid", gateway.servedZxid.rawValue)
+            json.member("num_alive_client_connections", connectionCount)
         }
         json.member("node_count", node.served.read { $0.nodeCount })
     }
@@ -97,8 +130,16 @@ extension Gateway {
     }
 
     private func writeConnections(_ json: inout JSONWriter) {
-        json.array("connections") { _ in }
-        json.array("secure_connections") { _ in }
+        for isSecure in [false, true] {
+            let listed = clients.connections.filter { $0.isSecure == isSecure }
+            json.objects(isSecure ? "secure_connections" : "connections", listed) { json, each in
+                json.member("remote_socket_address", "\(each.address)")
+                for (key, number) in each.numbers where showsSessions || key != "session_id" {
+                    json.key(text: key)
+                    number.write(to: &json)
+                }
+            }
+        }
     }
 
     private func writeConfiguration(_ json: inout JSONWriter) {
@@ -112,8 +153,8 @@ extension Gateway {
     }
 
     private func writeWatchSummary(_ json: inout JSONWriter) {
-        let waits = node.waits.descriptions
-        let paths = waits.flatMap { $0.interests.map(\.path) }
+        let waits = node.waits.descriptions.map { $0.interests.map(\.path) } + clients.watches
+        let paths = waits.flatMap(\.self)
         json.member("num_connections", waits.count)
         json.member("num_paths", Set(paths).count)
         json.member("num_total_watches", paths.count)
