@@ -52,6 +52,7 @@ package final class Gateway: HTTPHandler {
     let downloads = Atomic(0)
     /// For each entry of a lock, how many calls of `Entry.withdraw` are not finished.
     let withdrawals = Mutex<[ZnodePath: Int]>([:])
+    let restores = RestoreRecord()
     let audit: AuditLog
     /// How often a changed file with certificates or tokens could not be used completely.
     let failedReloads = Atomic(0)

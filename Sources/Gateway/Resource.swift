@@ -14,11 +14,14 @@ package struct Resource: Sendable {
     package let operations: [Operation]
     fileprivate let pattern: AddressPattern
 
-    init(_ address: String, metric: String, _ operations: Operation...) {
+    init(
+        _ address: String, parameter: AddressPattern.Parameter? = nil, metric: String,
+        _ operations: Operation...
+    ) {
         self.address = address
         self.metric = metric
         self.operations = operations
-        pattern = AddressPattern(address)
+        pattern = AddressPattern(address, parameter)
     }
 
     /// The value of `Allow`.
@@ -189,8 +192,9 @@ package struct MatchedRequest: Sendable {
                 known: operation.parameters + ["timeout"],
                 lists: operation.traits.contains(.severalPaths) ? ["path"] : [])
             // This is how `/app/$name` looks if the variable is not set.
-            if head.rawPath.last == UInt8(ascii: "/"), target != .path(.root),
-                try query.flag("recursive") || query.flag("prune")
+            if head.rawPath.last == UInt8(ascii: "/") || isSame(head.rawPath.suffix(3), as: "%2f"),
+                target != .path(.root),
+                try [query.flag("recursive"), query.flag("prune")].contains(true)
             {
                 throw Problem(
                     .badPath,
@@ -215,7 +219,7 @@ package struct MatchedRequest: Sendable {
 /// the rest of the URL's path, which can be empty. `{key}` matches a rest that is not empty. A
 /// parameter with another name matches one segment.
 struct AddressPattern: Sendable {
-    private enum Parameter: String {
+    enum Parameter: String {
         case path, id, zxid, code, name, key, member
     }
 
@@ -223,9 +227,10 @@ struct AddressPattern: Sendable {
     private let parameter: Parameter?
     private let tail: [UInt8]
 
-    init(_ text: String) {
+    /// Without `kind`, the name of the parameter says how it is parsed.
+    init(_ text: String, _ kind: Parameter? = nil) {
         let parts = text.split(omittingEmptySubsequences: false) { $0 == "{" || $0 == "}" }
-        parameter = parts.count == 1 ? nil : Parameter(rawValue: String(parts[1]))
+        parameter = parts.count == 1 ? nil : kind ?? Parameter(rawValue: String(parts[1]))
         precondition(parts.count == 1 || (parts.count == 3 && parameter != nil), text)
         // The slash before `{path}` belongs to the parameter. So `/v1/znodes`, without this slash,
         // also matches `/v1/znodes/{path}`.

@@ -5,7 +5,9 @@ extension Resource {
     /// test compares the two.
     ///
     /// The resources with the most requests come first, because the list is searched in this order.
-    package static let all: [Resource] = [
+    package static let all: [Resource] = current + deprecated
+
+    private static let current: [Resource] = [
         Resource(
             "/v1/znodes/{path}", metric: "znodes",
             .get(
@@ -126,10 +128,11 @@ extension Resource {
             .get(Gateway.readRecovery, [], .administrative)),
         Resource(
             "/v1/recovery/report", metric: "recovery-report",
-            .get(Gateway.readReport, [], .administrative)),
+            .get(Gateway.readReport, ["limit", "cursor"], .administrative)),
         Resource(
             "/v1/recovery/flag", metric: "recovery-flag",
-            .put(Gateway.raiseFlag, [], [.json, .administrative])),
+            .put(Gateway.raiseFlag, [], [.json, .administrative]),
+            .delete({ OldRecovery($0).lowerFlag }, [], [.administrative, .unconditional])),
         Resource("/v1/openapi.json", metric: "openapi", .get(Gateway.openAPI)),
         Resource(
             "/v1/problems/{code}", metric: "problems", .get(Gateway.explainProblem)),

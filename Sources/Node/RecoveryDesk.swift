@@ -142,6 +142,15 @@ package final class RecoveryDesk: Sendable {
         if last != line { warn(line) }
     }
 
+    package func detachments() throws(StorageError) -> [Detachment] { try directory.detachments() }
+
+    /// - Returns: False if there is no such detachment.
+    package func removeDetachment(_ number: Int) throws(StorageError) -> Bool {
+        guard try directory.removeDetachment(number) else { return false }
+        try audit("deleted the detached files \(number)")
+        return true
+    }
+
     private var flagPath: String { dataDirectory + "/flags/force_recovery" }
 
     /// The first line of `flags/force_recovery`; nil if the file does not exist.
@@ -154,7 +163,7 @@ package final class RecoveryDesk: Sendable {
 
     /// Removes the file `flags/force_recovery`, so that it is used only once.
     package func removeFileFlag() throws(StorageError) {
-        try disk.remove(flagPath)
+        try disk.removeIfPresent(flagPath)
         try disk.syncDirectory(dataDirectory + "/flags")
     }
 

@@ -122,6 +122,7 @@ extension PrometheusText {
         ]
         family("aviary_zxid_sequence", "The lower half of a zxid: served, logged, on disk.")
         for (state, zxid) in zxids { sample(labels: [("state", state)], zxid.counter) }
+        deprecatedCounters(of: zxids)
         family("aviary_zxid_epoch", "The upper half of a zxid: served, logged, on disk.")
         for (state, zxid) in zxids { sample(labels: [("state", state)], zxid.epoch) }
         single(

@@ -38,6 +38,7 @@ extension Gateway {
             }
             json.object("thresholds") { json in
                 json.member("maxLostTransactions", options.mostLostTransactions)
+                json.member("maxTruncatedTransactions", options.mostLostTransactions)
             }
             json.member("report", view.report)
         }
@@ -47,10 +48,11 @@ extension Gateway {
     func readReport(_ call: Call) throws(Problem) -> HTTPResponse {
         let condition = try ReadCondition(headers: call.headers)
         guard let document = reportDocument() else { throw Problem(.noReport) }
-        let zxid = servedZxid
+        let (zxid, page) = (servedZxid, try OldRecovery.page(call.query))
         if let known = try known(document.tag, condition, call, zxid: zxid) { return known }
         return json(call, zxid: zxid, tag: document.tag, reserving: 1_024) { json in
             document.write(of: node.id, to: &json)
+            OldRecovery.write(document.report, page, to: &json)
         }
     }
 
@@ -73,6 +75,7 @@ extension Gateway {
         try rebuild(document, because: "flag over HTTP: \(reason)")
         return json(call, status: 202, zxid: servedZxid) { json in
             json.member("state", "repairing")
+            json.member("action", "adopt-quorum")
             json.member("report", document.digest)
         }
     }
@@ -80,7 +83,8 @@ extension Gateway {
     private static func reason(_ body: [UInt8]) throws(Problem) -> String {
         if body.isEmpty { return "" }
         let form = #"The body must be {"reason":"…"}."#
-        let object = try JSONObject(body, ["reason"], else: form)
+        let object = try JSONObject(body, ["reason", "action", "dead"], else: form)
+        try OldRecovery.checkAction(of: object)
         guard let reason = object["reason"] else { return "" }
         guard case .string(let text) = reason else { throw Problem(.badRequest, form) }
         return String(decoding: text, as: UTF8.self)

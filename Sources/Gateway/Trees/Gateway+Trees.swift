@@ -89,18 +89,7 @@ extension Gateway {
             throw Problem(.badRequest, "The body is empty.")
         }
         perform(call) { () throws(Problem) in
-            defer { upload.abandon() }
-            do throws(StorageError) {
-                try await upload.finish()
-            } catch {
-                if case .disk(let failure) = error, failure.reason == .notFound {
-                    throw Problem(.badRequest, "The body is empty.")
-                }
-                throw Problem(.noSpace, "The body cannot be stored: \(error)")
-            }
-            let target = try await Self.trees.run { () throws(Problem) in
-                try TreeBody.read(upload.path, on: self.disk, at: path)
-            }
+            let target = try await self.tree(in: upload, at: path)
             let change = TreeChange(
                 call: call, gateway: self, path: path, target: target,
                 rules: .init(replaces: rule == .replace, prunes: prunes),
@@ -109,6 +98,24 @@ extension Gateway {
             return try await change.run()
         }
         return nil
+    }
+
+    /// Reads an uploaded body, and removes its file.
+    func tree(
+        in upload: UploadFile, at path: ZnodePath, mustBeSnapshot: Bool = false
+    ) async throws(Problem) -> DataTree {
+        defer { upload.abandon() }
+        do throws(StorageError) {
+            try await upload.finish()
+        } catch {
+            if case .disk(let failure) = error, failure.reason == .notFound {
+                throw Problem(mustBeSnapshot ? .badSnapshot : .badRequest, "The body is empty.")
+            }
+            throw Problem(.noSpace, "The body cannot be stored: \(error)")
+        }
+        return try await Self.trees.run { () throws(Problem) in
+            try TreeBody.read(upload.path, on: self.disk, at: path, mustBeSnapshot: mustBeSnapshot)
+        }
     }
 
     /// `POST /v1/rollbacks`, for administrators.

@@ -30,17 +30,18 @@ struct TreeBody {
     ///   - path: The path of the file.
     ///   - disk: The disk with the file.
     ///   - top: The znode at which the imported subtree begins.
+    ///   - mustBeSnapshot: Whether JSON lines are refused.
     /// - Returns: A tree with the subtree at `top`. ACLs that are not in the body are empty.
     /// - Throws: `too-large`; `bad-snapshot` for a snapshot file; `bad-request`, `bad-path`,
     ///   `bad-acl` and `forbidden` for JSON lines.
     static func read(
-        _ path: String, on disk: any Disk, at top: ZnodePath
+        _ path: String, on disk: any Disk, at top: ZnodePath, mustBeSnapshot: Bool = false
     ) throws(Problem) -> DataTree {
         let file = try reading { () throws(StorageError) in try disk.open(path, .read) }
         let magic = try reading { () throws(StorageError) in try file.read(4, at: 0) }
         // The tree may use a quarter of the memory. The served tree has the same limit.
         let mostBytes = disk.memoryBytes / 4
-        if magic.elementsEqual("ZKSN".utf8) {
+        if mustBeSnapshot || magic.elementsEqual("ZKSN".utf8) {
             let size = try reading { () throws(StorageError) in try file.size() }
             guard size <= mostBytes else { throw needsTooMuchMemory }
             do throws(StorageError) {

@@ -35,6 +35,8 @@ struct TreeChange: Sendable {
     var approved: [EntityTag]?
     /// The largest number of znodes that a dry run lists for each kind of change.
     var limit = 1_000
+    /// Whether the change goes on without the client's connection and session.
+    var outlivesClient = false
     /// Called before each transaction, with the numbers of applied and of remaining steps. It can end
     /// the change.
     var willApply: @Sendable (_ done: Int, _ left: Int) throws(Problem) -> Void = { _, _ in }
@@ -194,12 +196,13 @@ struct TreeChange: Sendable {
     private func submit(_ write: Write) async throws(Problem) -> Zxid? {
         var caller = call.administrator
         caller.identities.append(.restorer)
+        if outlivesClient { (caller.session, caller.hasLeft) = (nil, { false }) }
         switch await gateway.submitted(write, caller, call) {
         case .committed(let committed): return committed.zxid
         case .refused(let refusal) where refusal.reason == .code(.throttledOp):
             // The leader refuses a new quota if it has spent too much time on counting the znodes
             // of other quotas. Try again after a second.
-            guard !call.caller.hasLeft(), (try? await Task.sleep(for: .seconds(1))) != nil else {
+            guard !caller.hasLeft(), (try? await Task.sleep(for: .seconds(1))) != nil else {
                 throw Problem(.abandoned)
             }
             return try await submit(write)
@@ -215,7 +218,7 @@ struct TreeChange: Sendable {
 
     // MARK: Comparing
 
-    private func compare() async throws(Problem) -> TreePlan {
+    func compare() async throws(Problem) -> TreePlan {
         let now = gateway.node.served.view()
         let options = gateway.options
         let plan = try await Gateway.trees.run { () throws(Problem) in

@@ -171,6 +171,9 @@ struct TreePlan: Sendable {
         if let znode = entry.current {
             json.member("mzxid", difference.currentTree.stat(of: znode).mzxid)
         }
+        // Deprecated. The znodes in JSON lines have no zxids.
+        let then = entry.target.map { difference.targetTree.stat(of: $0).mzxid }
+        json.member("thenMzxid", ifPresent: then == .zero ? nil : then)
         if entry.isRecreated {
             json.member("recreated", true)
         }

@@ -39,6 +39,23 @@ extension DataDirectory {
         return found.values.sorted { $0.number < $1.number }
     }
 
+    /// Deletes the files of one detachment, whatever its cause.
+    ///
+    /// - Returns: False if there is none with this number.
+    /// - Throws: `.refused` while the data are being replaced, `.disk`.
+    package func removeDetachment(_ number: Int) throws(StorageError) -> Bool {
+        var wasFound: Bool?
+        try cleanups.pass(with: cleanups.ticket) { () throws(StorageError) in
+            wasFound = false
+            for folder in folders where try disk.detachments(in: folder).contains(number) {
+                try disk.removeDetachment(at: SetAside.folder(number, in: folder))
+                wasFound = true
+            }
+        }
+        guard let wasFound else { throw .refused("the data are being replaced; try again") }
+        return wasFound
+    }
+
     /// Frees disk space: deletes the files that automatic repairs have set aside, except those of
     /// the newest TRUNC. Does nothing as long as a known loss is not repaired.
     ///
@@ -96,11 +113,15 @@ extension Disk {
                 let place = SetAside.folder(number, in: folder)
                 guard let cause = try cause(of: place), cause.isAutomatic else { continue }
                 if seen.insert(cause).inserted, keepsNewest(cause) { continue }
-                for name in try names(in: place) { try remove(place + "/" + name) }
-                try remove(place)
-                try removeIfPresent(place + FileNames.aboutSuffix)
+                try removeDetachment(at: place)
             }
         }
+    }
+
+    fileprivate func removeDetachment(at place: String) throws(StorageError) {
+        for name in try names(in: place) { try remove(place + "/" + name) }
+        try remove(place)
+        try removeIfPresent(place + FileNames.aboutSuffix)
     }
 
     /// The number for a new detachment. None of the folders uses it yet.

@@ -55,6 +55,7 @@ extension HistoryReader {
             let present = tree.data(of: path) ?? nil
             guard !past.isNearlyFull else { throw HistoryGone(floor: now) }
             past.place(path, attributes.mode, data: data[path] ?? present, acl: attributes.acl)
+            past.setMzxid(of: path, to: attributes.stat.mzxid)
         }
         return past
     }

@@ -38,6 +38,7 @@ struct Configuration: Sendable {
     var retention = RetentionPolicy()
     var backup = Backup()
     var output = Output()
+    var deprecated = Deprecated()
     /// The value of each key that was set, as it was written.
     var texts: [String: String] = [:]
 

@@ -14,7 +14,7 @@ extension ConfigurationKey {
         ("This node", identity), ("Times", timing), ("Storage", storage), ("HTTP", http),
         ("Security", security), ("Messages", output), ("History and recovery", history),
         ("Backups", backup), ("ZooKeeper's clients", clientPort),
-        ("Other keys of ZooKeeper", unsupported),
+        ("Other keys of ZooKeeper", unsupported), ("Deprecated", deprecated),
     ]
 
     private static let output: [ConfigurationKey] = [

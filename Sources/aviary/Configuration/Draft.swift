@@ -37,6 +37,7 @@ extension Draft {
         }
         check { draft throws(ConfigurationError) in try draft.finishSessions() }
         check { draft throws(ConfigurationError) in try draft.finishEnsemble() }
+        applyDeprecated()
         finishClientPort()
         checkSecurity()
         check { draft throws(ConfigurationError) in try draft.checkOwnPorts() }

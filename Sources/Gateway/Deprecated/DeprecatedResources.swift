@@ -1,0 +1,34 @@
+import Jute
+
+// This folder keeps programs for version 0.1 working. It adapts their requests to today's
+// mechanisms, and has none of its own.
+//
+// Source: docs/reference/http/deprecated.md.
+
+extension Resource {
+    static let deprecated: [Resource] = [
+        Resource(
+            "/v1/recovery/detached", metric: "detached",
+            .get({ OldRecovery($0).listDetached }, [], old)),
+        Resource(
+            "/v1/recovery/detached/{id}", parameter: .name, metric: "detachment",
+            .delete({ OldRecovery($0).deleteDetached }, [], old)),
+        Resource(
+            "/v1/recovery/detached/{id}/restore", parameter: .name, metric: "detachment-restore",
+            .post({ OldRecovery($0).restoreDetached }, [], old)),
+        Resource(
+            "/v1/restore", metric: "restore",
+            .get({ OldRestore($0).read }, [], old),
+            .post({ OldRestore($0).begin }, [], [old, .uploads]),
+            .delete({ OldRestore($0).abort }, [], old)),
+    ]
+
+    private static let old: Traits = [.administrative, .unconditional]
+}
+
+extension PrometheusText {
+    mutating func deprecatedCounters(of zxids: [(String, Zxid)]) {
+        family("aviary_zxid_counter", "Deprecated: the same as aviary_zxid_sequence.")
+        for (state, zxid) in zxids { sample(labels: [("state", state)], zxid.counter) }
+    }
+}
