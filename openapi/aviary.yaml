@@ -11,7 +11,7 @@ info:
 
     Any node of the ensemble answers any request. A zxid has 16 lower-case hex digits; in requests,
     `0x100000007` works too. Times are milliseconds since 1970. Durations in requests are `30s`,
-    `500ms`, `5m`, `2h`, `7d` or a number of seconds. Unknown and repeated parameters are refused.
+    `500ms`, `1h30m`, `7d` or a number of seconds. Unknown and repeated parameters are refused.
 
     The operations do not list the statuses that are about HTTP itself: 405, 408, 414, 417, 421, 431
     and 505, and 413 and 415 for an operation without a body. These answers are problems too.
@@ -934,9 +934,9 @@ paths:
               additionalProperties: false
               properties:
                 to:
-                  description: 'The moment: a zxid, or a time in milliseconds since 1970.'
+                  description: The moment. A number means seconds or milliseconds since 1970.
                   oneOf:
-                    - $ref: '#/components/schemas/Zxid'
+                    - $ref: '#/components/schemas/Point'
                     - {type: integer, format: int64, minimum: 0}
                 path: {$ref: '#/components/schemas/Path'}
                 dryRun: {type: boolean, default: false}
@@ -1067,6 +1067,7 @@ paths:
             For znodes that exist with a different value, mode or ACL. `fail`: nothing is changed,
             and the answer is 409. `skip`: they stay as they are. `replace`: they are replaced.
           schema: {enum: [fail, skip, replace], default: fail}
+        - $ref: '#/components/parameters/parents'
         - name: prune
           in: query
           description: Deletes znodes that are not in the body.
@@ -1435,6 +1436,17 @@ paths:
       operationId: getRecoveryReport
       summary: What a held node would lose if it replaced its data with the quorum's state.
       security: [{}, {admin: []}]
+      parameters:
+        - name: limit
+          in: query
+          deprecated: true
+          description: Deprecated. The most `entries`.
+          schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}
+        - name: cursor
+          in: query
+          deprecated: true
+          description: Deprecated. The `next` of the previous page.
+          schema: {type: string}
       responses:
         '200':
           description: The report.
@@ -1479,6 +1491,14 @@ paths:
               additionalProperties: false
               properties:
                 reason: {type: string, description: Is written to `recovery.audit`.}
+                action:
+                  description: Deprecated. `adopt-local` gets 409 `replaced`.
+                  type: string
+                  enum: [adopt-quorum, adopt-local]
+                dead:
+                  description: Deprecated. Only for `adopt-local`.
+                  type: array
+                  items: {type: integer}
       responses:
         '202':
           description: The node restarts and replaces its data with the quorum's state.
@@ -1492,6 +1512,150 @@ paths:
         '412': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
         '428': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+    delete:
+      tags: [recovery]
+      operationId: lowerRecoveryFlag
+      deprecated: true
+      summary: Remove a file `flags/force_recovery` that was not used yet; deprecated.
+      security: [{}, {admin: []}]
+      responses:
+        '204': {description: There is no such file any more.}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/recovery/detached:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [recovery]
+      operationId: listDetached
+      deprecated: true
+      summary: The files that repairs have set aside; deprecated.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: The oldest first.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/DetachedList'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/recovery/detached/{id}:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - {name: id, in: path, required: true, description: The `id` in the list., schema: {type: integer, minimum: 1}}
+    delete:
+      tags: [recovery]
+      operationId: deleteDetached
+      deprecated: true
+      summary: Delete files that were set aside; deprecated.
+      security: [{}, {admin: []}]
+      responses:
+        '204': {description: They are deleted.}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/recovery/detached/{id}/restore:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - {name: id, in: path, required: true, description: The `id` in the list., schema: {type: integer, minimum: 1}}
+    post:
+      tags: [recovery]
+      operationId: restoreDetached
+      deprecated: true
+      summary: Answers 409 `replaced`, with the commands to use; deprecated.
+      security: [{}, {admin: []}]
+      responses:
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+
+  /v1/restore:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [backup]
+      operationId: readRestore
+      deprecated: true
+      summary: This node's running restore, and its last one; deprecated.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: What this node has done since its start.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Restore'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+    post:
+      tags: [backup]
+      operationId: beginRestore
+      deprecated: true
+      summary: Close all sessions, and give the whole tree the state of a snapshot; deprecated.
+      description: |
+        Values, modes, ACLs and quotas become those of the file, in several transactions. The answer
+        comes at the end. Clients are not blocked meanwhile: they see the steps, and what they write
+        may stay. An interrupted restore fails, and is not continued: send it again.
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      security: [{}, {admin: []}]
+      responses:
+        '202':
+          description: The restore is finished.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Location: {$ref: '#/components/headers/location'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/RestoreBegun'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '501': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+    delete:
+      tags: [backup]
+      operationId: abortRestore
+      deprecated: true
+      summary: End this node's running restore after its present step; deprecated.
+      security: [{}, {admin: []}]
+      responses:
+        '204':
+          description: What was changed stays changed.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
 
   /v1/sessions:
@@ -1754,6 +1918,13 @@ paths:
       tags: [recipes]
       operationId: readLockEntry
       summary: An entry, and its position in the queue.
+      description: |
+        With a wait, an entry that has a `position` is answered when the entry before it is gone.
+        Unlike a repeated `POST`, this writes nothing.
+      parameters:
+        - $ref: '#/components/parameters/wait'
+        - $ref: '#/components/parameters/preferWait'
+        - $ref: '#/components/parameters/minZxid'
       responses:
         '200':
           description: The entry. Without a `position`, it holds the lock or leads.
@@ -1903,6 +2074,13 @@ paths:
       tags: [recipes]
       operationId: readCandidacy
       summary: An entry, and its position in the queue.
+      description: |
+        With a wait, an entry that has a `position` is answered when the entry before it is gone.
+        Unlike a repeated `POST`, this writes nothing.
+      parameters:
+        - $ref: '#/components/parameters/wait'
+        - $ref: '#/components/parameters/preferWait'
+        - $ref: '#/components/parameters/minZxid'
       responses:
         '200':
           description: The entry. Without a `position`, it holds the lock or leads.
@@ -2305,7 +2483,7 @@ components:
       name: at
       in: query
       description: |
-        An earlier moment: a zxid, or milliseconds since 1970. A time means the state just before
+        An earlier moment: a zxid, a time or an age. A time means the state just before
         the first transaction with a later time. If the node knows no later transaction, it first
         synchronizes with the leader. If a zxid does not exist yet, the request waits for it. Cannot
         be combined with a wait. Not possible for znodes and children at or below `/zookeeper`,
@@ -2372,7 +2550,8 @@ components:
         `*`: the znode must exist. Tags: one of them must be current. A write or a delete of a znode
         compares only the mzxid in the tag. So this condition protects the data, and does not notice
         changes of the ACL or the children. To protect an ACL, send the tag of the ACL
-        (`GET /v1/acl/{path}`) when you replace it.
+        (`GET /v1/acl/{path}`) when you replace it. A tag still counts if a compressing proxy has
+        made it weak, or has added a suffix such as `-gzip`.
       schema: {type: string}
     ifMembers:
       name: If-Match
@@ -2598,9 +2777,11 @@ components:
 
   schemas:
     Point:
-      description: A zxid, or a time in milliseconds since 1970.
+      description: >-
+        A zxid, a time such as `2026-01-31T12:00:00Z`, seconds or milliseconds since 1970, or an age
+        such as `10m`.
       type: string
-      pattern: '^(0x[0-9a-fA-F]{1,16}|[0-9a-fA-F]{16}|[0-9]+)$'
+      pattern: '^[0-9a-fA-F][0-9A-Za-z:.,+ -]*$'
     HistoryLine:
       type: object
       required: [zxid, time, session, operation, type, path, version]
@@ -2680,6 +2861,9 @@ components:
         mzxid:
           description: The `mzxid` of the existing znode.
           allOf: [{$ref: '#/components/schemas/Zxid'}]
+        thenMzxid:
+          description: Deprecated. Its `mzxid` in the earlier state.
+          allOf: [{$ref: '#/components/schemas/Zxid'}]
         recreated:
           description: >-
             The znode is deleted and created again, because its mode differs, or the mode of a znode
@@ -2708,6 +2892,9 @@ components:
         acl:
           description: How many ACLs were set.
           type: integer
+        warning:
+          description: Present if a restored queue may lose its order, because of the leader's kind.
+          type: string
         kept:
           description: How many znodes still differ. A dry run lists them.
           type: integer
@@ -2749,14 +2936,14 @@ components:
       description: A znode's path, with its first slash.
       pattern: '^/'
     Flag:
-      description: A parameter without a value is true. `1` and `0` work too.
+      description: A parameter without a value is true. `True`, `yes`, `1` and their opposites work too.
       type: boolean
     Duration:
       description: >-
-        `30s`, `500ms`, `5m`, `2h`, `7d`, or a number of seconds. In a JSON body, the node also
+        `30s`, `500ms`, `1h30m`, `7d`, or a number of seconds. In a JSON body, the node also
         accepts this number without quotes.
       type: string
-      pattern: '^[0-9]{1,12}(ms|s|m|h|d)?$'
+      pattern: '^[0-9][0-9A-Za-z. ]*$'
     Mode:
       enum: [persistent, ephemeral, container, persistent-with-ttl]
     Stat:
@@ -3254,8 +3441,11 @@ components:
                       type: [integer, 'null']
             thresholds:
               type: object
-              required: [maxLostTransactions]
+              required: [maxLostTransactions, maxTruncatedTransactions]
               properties:
+                maxTruncatedTransactions:
+                  description: Deprecated. The same as `maxLostTransactions`.
+                  type: integer
                 maxLostTransactions:
                   description: >-
                     How many committed transactions the node may discard without the permission of
@@ -3263,7 +3453,8 @@ components:
                   type: integer
     RecoveryReport:
       type: object
-      required: [node, digest, cause, detail, mine, theirs, common, lost, transactions]
+      required: [node, digest, cause, detail, mine, theirs, common, lost, transactions,
+        droppedTransactions, droppedThrough, conflicting, entries, next]
       properties:
         node: {type: integer}
         digest: {type: string, pattern: '^[0-9a-f]{64}$'}
@@ -3290,12 +3481,83 @@ components:
                 description: The paths that the transaction changed; at most 10.
                 type: array
                 items: {type: string}
+        droppedTransactions:
+          description: Deprecated. `lost`, or else the number of `transactions`.
+          type: integer
+        droppedThrough: {type: [string, 'null'], description: Deprecated. The last of them.}
+        conflicting: {type: integer, description: Deprecated. The number of entries on all pages.}
+        entries:
+          description: Deprecated. One for each path in `transactions`. Trees are not compared.
+          type: array
+          items:
+            type: object
+            required: [kind, path, mine, theirs]
+            properties:
+              kind: {type: string, enum: [conflicting]}
+              path: {type: string}
+              mine: {type: [string, 'null'], description: The last transaction that changed it.}
+              theirs: {type: [string, 'null'], description: Always null.}
+        next: {type: [string, 'null'], description: Deprecated. The `cursor` of more entries.}
     RecoveryOrder:
       type: object
       required: [state, report]
       properties:
         state: {type: string, enum: [repairing]}
         report: {type: string}
+        action: {type: string, description: Deprecated. Always `adopt-quorum`.}
+    DetachedList:
+      type: object
+      required: [detached]
+      properties:
+        detached:
+          type: array
+          items:
+            type: object
+            required: [id, time, cause, bytes, files]
+            properties:
+              id: {type: integer}
+              time: {type: integer, format: int64, description: Milliseconds since 1970.}
+              cause:
+                type: [string, 'null']
+                enum: [damaged-snapshot, damaged-log, truncation, received-state, lost-transactions,
+                  unused, adopted-quorum, replaced-ensemble, null]
+              bytes: {type: integer, format: int64}
+              files: {type: array, items: {type: string}}
+    RestoreBegun:
+      type: object
+      required: [id, node, snapshot, startedAt]
+      properties:
+        id: {type: string}
+        node: {type: integer}
+        snapshot: {$ref: '#/components/schemas/Zxid'}
+        startedAt: {type: integer, format: int64}
+        warning: {type: string, description: How a restore differs from that of version 0.1.}
+    RestoreEnded:
+      allOf:
+        - $ref: '#/components/schemas/RestoreBegun'
+        - type: object
+          required: [outcome, zxid]
+          properties:
+            outcome: {enum: [finished, aborted], description: A restore that has failed is `aborted`.}
+            zxid: {type: [string, 'null'], description: The restored state; null if it was aborted.}
+    Restore:
+      type: object
+      required: [state, restore, progress, last]
+      properties:
+        state: {enum: [none, restoring]}
+        restore:
+          oneOf: [{type: 'null'}, {$ref: '#/components/schemas/RestoreBegun'}]
+        progress:
+          oneOf:
+            - type: 'null'
+            - type: object
+              required: [done, total, problem]
+              properties:
+                done: {type: integer}
+                total: {type: integer}
+                problem: {type: [string, 'null'], description: Always null.}
+        last:
+          oneOf: [{type: 'null'}, {$ref: '#/components/schemas/RestoreEnded'}]
     History:
       type: object
       required: [oldest]
@@ -3516,6 +3778,10 @@ components:
         - change-in-progress
         - would-lose-quorum
         - cannot-lead
+        - no-detachment
+        - no-restore
+        - restore-running
+        - replaced
         - zxid-diverged
         - history-gone
         - cursor-expired
