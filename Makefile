@@ -22,7 +22,8 @@ SLOW_TESTS := ^(Simulation|History|Backup)Tests|SnapshotTests|TreeDifferenceTest
 SPEED_TESTS := WatchdogTests|VanishedPeerTests/|LongMarksTests|WaitTableTests.*cost.as.much
 # What `swift test` runs. Started directly, it does not lock .build against other jobs.
 SWIFT_TEST := .build/debug/aviaryPackageTests.xctest --testing-library swift-testing
-UNIT := $(SWIFT_TEST) --skip '$(SPEED_TESTS)'
+JAVA_TESTS := JavaPropertiesTests
+UNIT := $(SWIFT_TEST) --skip '$(SPEED_TESTS)|$(JAVA_TESTS)'
 PYTEST = "$$(scripts/python)" -m pytest
 INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
@@ -101,6 +102,7 @@ more-builds:
 more-libraries:
 	@scripts/install-dependencies test
 	scripts/with-each-library $(UNIT) --filter HTTPServerTests
+	$(SWIFT_TEST) --filter $(JAVA_TESTS)
 
 more-seeds:
 	@nice -n 19 .build/release/Simulate --first 1 --seeds 750

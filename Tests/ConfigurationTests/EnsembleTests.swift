@@ -23,7 +23,7 @@ import Zab
 
     @Test(arguments: [
         "", "h", "h:1", "h:1:2:3", "h:1:2:learner", "h:0:2", "h:1:65536", "h:1:-2", "h:1:+2",
-        "h:1:2;", "h:1:2;x", "h:1:2;c:0", "h:1:2;3;4", "::1:1:2", "[::1]1:2", "[h]:1:2", "h:1:1",
+        "h:1:2;;", "h:1:2;x", "h:1:2;c:0", "h:1:2;3;4", "::1:1:2", "[::1]1:2", "[h]:1:2", "h:1:1",
         "a:1:2|b:1:2", " :1:2", "h h:1:2", "h:1:2:", "h:१:2",
     ])
     func `and refused when malformed`(line: String) {
@@ -122,7 +122,7 @@ import Zab
     ])
     func `or it does not start`(myid: String?, problem: String) {
         let error = #expect(throws: ConfigurationError.self) {
-            try identity(myid: myid, "server.1=a:1:2")
+            try identity(myid: myid, "server.1=a:1:2\nstandaloneEnabled=false")
         }
         #expect(error?.problem == problem)
         #expect(error?.description.contains("/myid") == true)

@@ -144,6 +144,10 @@ import Zab
             if ["dataDir", "dataLogDir", "http.tls.key", "audit.directory"].contains(key.name) {
                 continue
             }
+            // For these keys, it matters whether they are set at all.
+            let interval = configuration.timing.sweepInterval.take()
+            #expect(interval == nil || interval == .seconds(60))
+            configuration.deprecated = Configuration.Deprecated()
             #expect("\(configuration)" == "\(Configuration())", "\(key.name)")
         }
     }
@@ -266,7 +270,10 @@ import Zab
     @Test func `the secure client port needs its certificates`() {
         #expect(
             refusal(of: "secureClientPort=2281")
-                == "n1.cfg:1: secureClientPort: needs ssl.keyStore.location")
+                == """
+                n1.cfg:1: secureClientPort: needs ssl.keyStore.location
+                n1.cfg:1: secureClientPort: needs ssl.trustStore.location
+                """)
     }
 
     @Test func `the passwords for SASL come from the section Server of a JAAS file`() throws {

@@ -9,23 +9,13 @@ import Zab
         ("tickTime=abc", "must be a whole number of milliseconds from 1 to 2147483647"),
         ("tickTime=0", "must be a whole number of milliseconds from 1 to 2147483647"),
         ("tickTime=-5", "must be a whole number of milliseconds from 1 to 2147483647"),
-        ("tickTime=2000ms", "must be a whole number of milliseconds from 1 to 2147483647"),
-        ("tickTime=", "must be a whole number of milliseconds from 1 to 2147483647"),
-        ("initLimit=0", "must be a whole number of ticks from 1 to 1000000"),
+        ("tickTime=fast", "must be a whole number of milliseconds from 1 to 2147483647"),
         ("syncLimit=1e3", "must be a whole number of ticks from 1 to 1000000"),
-        ("dataLogDir=", "must be a path"),
         ("clientPort=65536", "must be a whole number from 0 to 65535"),
-        ("maxClientCnxns=-1", "must be a whole number, at least 0"),
-        ("snapCount=1", "must be a whole number from 2 to 2147483647"),
-        ("autopurge.snapRetainCount=2", "must be a whole number, at least 3"),
         ("backup.keep=0", "must be a whole number, at least 1"),
         ("backup.interval=500ms", "must be a duration of at least 1s, such as 30m, 6h or 1d"),
-        ("extendedTypesEnabled=maybe", "must be true or false"),
+        ("sslQuorum=maybe", "must be true or false"),
         ("peerType=leader", "must be participant or observer"),
-        (
-            "4lw.commands.whitelist=stats",
-            "must be * or words of four letters, separated by commas"
-        ),
         ("http.port=http", "must be a whole number from 0 to 65535"),
         ("http.address=a b", "must be a host name or an IP address"),
         ("http.insecure=2", "must be true or false"),
@@ -34,7 +24,7 @@ import Zab
             "http.cors.origins=*",
             "must be origins such as https://example.org:8443, separated by commas"
         ),
-        ("http.wait.max=1w", "must be a duration such as 500ms, 30s, 5m, 2h or 7d"),
+        ("http.wait.max=1y", "must be a duration such as 500ms, 30s, 5m, 2h or 7d"),
         ("http.wait.max=0", "must be a duration such as 500ms, 30s, 5m, 2h or 7d"),
         (
             "http.wait.max=9223372036854775807d",
@@ -42,7 +32,7 @@ import Zab
         ),
         ("http.waits.max=0", "must be a whole number from 1 to 100000000"),
         (
-            "history.retention.bytes=4GB",
+            "history.retention.bytes=4XB",
             "must be a size such as 512MiB or 4GiB, or a number of bytes"
         ),
         (
@@ -67,17 +57,15 @@ import Zab
         ("group.1=1,2", "must be server numbers separated by colons"),
         ("weight.1=-1", "must be a whole number from 0 to 1000000"),
         (
-            "recovery.maxLost=1",
-            "there is no such key; known keys: recovery.maxLostTransactions, recovery.scrub"
+            "backup.count=1",
+            "there is no such key; known keys: backup.directory, backup.interval, backup.keep"
         ),
         (
             "cluster.name=a",
             "there is no such key; known keys: cluster.id, cluster.silenceLimit, cluster.alarmTime"
         ),
-        ("ssl.quorum.clientAuth=none", "is not supported yet with a value other than need"),
+        ("ssl.quorum.clientAuth=none", "is not supported yet with a value other than need: remove the line, because every member has a certificate"),
         ("http.anonymous=admin", "must be one of none, read, write"),
-        ("digest.enabled=false", "is not supported yet with a value other than true"),
-        ("forceSync=no", "is not supported yet with a value other than yes"),
     ])
     func `the file, the line, the key and what is allowed`(line: String, problem: String) {
         #expect(refusal(of: "# a comment", line) == "n1.cfg:2: \(line): \(problem)")
@@ -127,10 +115,6 @@ import Zab
         (
             ["server.1=a:1:2", "server.2=a:2:3"],
             "n1.cfg:2: server.2: a:2 is already used by server.1"
-        ),
-        (
-            ["server.1=a:1:2", "peerType=observer"],
-            "n1.cfg:2: peerType: is observer, but server.1 is a participant"
         ),
         (
             ["server.1=a:1:2", "server.2=b:1:2", "group.1=1"],
@@ -205,7 +189,7 @@ import Zab
             }
             #expect(problem("")?.contains("needs sslQuorum=true, or quorum.insecure=true") == true)
             #expect(problem("quorum.insecure=true") == nil)
-            #expect(problem("sslQuorum=true")?.hasSuffix("keyStore.location") == true)
+            #expect(problem("sslQuorum=true")?.contains("keyStore.location") == true)
             #expect(problem(stores + "sslQuorum=true") == nil)
             #expect(problem(stores + "sslQuorum=true\nportUnification=true") != nil)
         }

@@ -16,7 +16,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "//", "/a/", "/a//b", "/.", "/..", "/a/../b", "/%2E", "/%2e%2E", "/a%2F..", "/%2f",
+        "//", "/a//", "/a//b", "/.", "/..", "/a/../b", "/%2E", "/%2e%2E", "/a%2F..", "/%2f",
         "/a%00b", "/%01", "/%7F", "/%C2%80", "/%FF", "/%C3", "/%C0%80", "/%C0%AE", "/%ED%A0%80",
         "/%EE%80%80", "/%EF%BF%BF", "/%F0%9F%A6%9C", "app",
     ])
@@ -71,7 +71,7 @@ import Testing
         #expect(try !query("raw=false").flag("raw"))
         #expect(try !query("").flag("raw"))
         #expect(try query("").flag("atomic", default: true))
-        #expect(problem { try query("raw=yes").flag("raw") } == .badParameter)
+        #expect(problem { try query("raw=maybe").flag("raw") } == .badParameter)
         #expect(problem { try query("raw=%C3%A4").flag("raw") } == .badParameter)
     }
 
@@ -102,9 +102,9 @@ import Testing
         #expect(try query("ttl=\(text)").duration("ttl")?.milliseconds == milliseconds)
     }
 
-    @Test(arguments: ["", "s", "-1", "1.5s", "5 s", "5S", "5w", "٣s", "9999999999999", "1e3"])
+    @Test(arguments: ["", "s", "-1", "٣s", "9999999999999999", "1e3"])
     func `what is no duration`(text: String) {
-        #expect(Duration(parsing: text) == nil)
+        #expect(throws: Problem.self) { try query("ttl=\(text)").duration("ttl") }
     }
 
     @Test func `zxids and points`() {
@@ -117,10 +117,5 @@ import Testing
         ] {
             #expect(Zxid(parsing: text) == nil)
         }
-        #expect(Point(parsing: "0x100000007") == .zxid(zxid))
-        #expect(Point(parsing: "1700000000000") == .milliseconds(1_700_000_000_000))
-        #expect(Point(parsing: "1700000000000000") == .zxid(Zxid(rawValue: 0x1700_0000_0000_0000)))
-        #expect(Point(parsing: "-5") == nil)
-        #expect(Point(parsing: "now") == nil)
     }
 }

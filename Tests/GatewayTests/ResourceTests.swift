@@ -8,7 +8,7 @@ import ZnodeTree
 
 /// The resources on a real node that stands alone.
 @Suite struct ResourceTests {
-    @Test(arguments: [#""nonsense""#, #"W/\"0000000000000000\""#])
+    @Test(arguments: [#""nonsense""#, #"W/\"nonsense\""#])
     func `a tag that can never match does not match the root of a new ensemble`(tag: String)
         async throws
     {

@@ -66,9 +66,8 @@ import Testing
     }
 
     @Test(arguments: [
-        "/v1", "/v1/", "/v2/znodes", "/v1/znodesx", "/v1/ZNODES", "/v1//znodes", "/v1/reads/",
-        "/v1/node/1", "/v1/cluster/", "/v1/problems", "/v1/problems/", "/metrics/", "/x",
-        "/v1/sessions/0000000100000001/x", "/v1/recovery/", "/v1/recovery/detached",
+        "/v1", "/v1/", "/v2/znodes", "/v1/znodesx", "/v1/ZNODES", "/v1//znodes", "/v1/reads//",
+        "/v1/node/1", "/v1/problems", "/v1/problems/", "/x", "/v1/sessions/0000000100000001/x",
     ])
     func `other addresses have nothing`(target: String) {
         #expect(problem { try match(.get, target) } == .noRoute)

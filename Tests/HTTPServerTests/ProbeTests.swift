@@ -178,7 +178,8 @@ import Testing
     ]
 
     private static let targets = [
-        Probe("absolute target", "GET http://x/ HTTP/1.1\r\nHost: x\r\n\r\n", 400),
+        Probe("absolute target", "GET http://x/ HTTP/1.1\r\nHost: x\r\n\r\n", 200),
+        Probe("target with a user", "GET http://u@x/ HTTP/1.1\r\nHost: x\r\n\r\n", 400),
         Probe("asterisk", "GET * HTTP/1.1\r\nHost: x\r\n\r\n", 400),
         Probe("OPTIONS with an asterisk", "OPTIONS * HTTP/1.1\r\nHost: x\r\n\r\n", 200),
         Probe("authority", "CONNECT x:80 HTTP/1.1\r\nHost: x\r\n\r\n", 400),

@@ -188,7 +188,8 @@ class TestTheElection:
 
 
 def test_the_queue_keeps_the_order_and_loses_no_job(ensemble, start):
-    jobs = [f"resize {number} ä" for number in range(7)]
+    jobs = [r'{"file":"C:\\tmp","say":"a \"b\""}', "@alice hello", "-5 degrees", "-"]
+    jobs += [f"resize {number} ä" for number in range(3)]
     done = [f"doing {job}" for job in jobs]
 
     def add(some):

@@ -24,8 +24,11 @@ def text_of(offers):
     return "".join(f"{name} => {' '.join(sorted(facts[name]))}\n" for name in sorted(facts))
 
 
-def recorded(release):
-    lines = (line.split(" => ") for line in (FOLDER / f"{release}.offers").read_text().splitlines())
+def recorded(release, kind="offers"):
+    """`kind` can also be `withdrawn`."""
+    file = FOLDER / f"{release}.{kind}"
+    text = file.read_text() if file.exists() else ""
+    lines = (line.split(" => ") for line in text.splitlines() if not line.startswith("#"))
     return {(subject, fact) for subject, facts in lines for fact in facts.split()}
 
 

@@ -46,7 +46,7 @@ def _shapes(text):
 
 def requests(member):
     call = Caller(member.http)
-    for part in (_znodes, _transactions, _past, _sessions, _administration):
+    for part in (_znodes, _transactions, _past, _sessions, _administration, _first_release):
         part(call)
     return call.seen + list(_stream(member, call.values["first"]))
 
@@ -155,6 +155,24 @@ def _administration(call):
         call(f"GET /v1/{name}")
     for name in ("livez", "readyz", "commands/ruok", "commands/mntr", "commands/srvr"):
         call(f"GET /{name}")
+
+
+def _first_release(call):
+    """Forms and resources that only the document of 0.1 had."""
+    call("PUT /v1/znodes/old/a?parents=1&ttl=3600", "x", Content_Type="image/png")
+    call("POST /v1/znodes/old?name=n-&sequential=1&parents=0")
+    call("GET /v1/znodes/old/a?raw=1&wait=1")
+    call("GET /v1/events?path=/old&types=created,deleted")
+    call("POST /v1/sessions?", {"timeout": 30})
+    call("POST /v1/transactions?", {"operations": [{"op": "create", "path": "/old/b", "ttl": 60}]})
+    call("DELETE /v1/znodes/old?recursive=1&atomic=0")
+    call("GET /v1/recovery/report?limit=10&cursor=0")
+    call("PUT /v1/recovery/flag", {"action": "adopt-quorum", "reason": "r"}, If_Match='"a"')
+    call("DELETE /v1/recovery/flag")
+    call("DELETE /v1/recovery/detached/99")
+    call("DELETE /v1/restore")
+    call("POST /v1/restore", "no snapshot")
+    call("GET /v1/restore")
 
 
 # After `|`, the output is for programs although it is not JSON.

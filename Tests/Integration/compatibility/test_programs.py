@@ -21,7 +21,9 @@ def offered(make_shared_ensemble):
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_nothing_is_gone(offered, release):
-    if gone := missing(recorded(release), offered):
+    withdrawn = recorded(release, "withdrawn")
+    assert missing(withdrawn, offered) == withdrawn
+    if gone := missing(recorded(release), offered) - withdrawn:
         pytest.fail(f"programs for {release} rely on:\n{text_of(gone)}", pytrace=False)
 
 

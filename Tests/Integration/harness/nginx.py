@@ -25,7 +25,7 @@ class Proxy:
 
 
 @contextlib.contextmanager
-def nginx(folder, location):
+def nginx(folder, location, upstream=""):
     """Runs nginx on loopback with one `location` block. All its files are in a new folder."""
     program = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
     if program is None:
@@ -37,7 +37,7 @@ def nginx(folder, location):
     # It is a single process, so no worker is left when it is killed.
     (folder / "nginx.conf").write_text(
         "daemon off; master_process off; pid nginx.pid; error_log stderr; events {}\n"
-        f"http {{ access_log off; {temporary}\n"
+        f"http {{ access_log off; {temporary} {upstream}\n"
         f"server {{ listen 127.0.0.1:{port};\n{location}\n}} }}\n"
     )
     command = [program, "-p", folder, "-c", "nginx.conf"]

@@ -1,7 +1,8 @@
 /* Loaded in front of the C library: faults of disk and clock that a test switches on by writing a
    number into a file. TEST_FAULT_SYNC: milliseconds that every fsync and fdatasync takes longer,
    or -1 for failing with EIO. TEST_FAULT_CLOCK: milliseconds by which the wall clock is ahead.
-   TEST_FAULT_SNAPSHOT: 1 for as long as the syncs of snapshots should hang. */
+   TEST_FAULT_SNAPSHOT: 1 for as long as the syncs of snapshots should hang.
+   If the variable TEST_FAULT_SPARSE is set, posix_fallocate only makes a hole, as on ZFS. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -55,4 +56,10 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
         time->tv_nsec = total % 1000000000LL;
     }
     return result;
+}
+
+int posix_fallocate(int file, off_t offset, off_t length) {
+    long result = getenv("TEST_FAULT_SPARSE") ? ftruncate(file, offset + length)
+                                              : fallocate(file, 0, offset, length);
+    return result == 0 ? 0 : errno;
 }

@@ -1,0 +1,50 @@
+import pytest
+from harness import aviary
+from harness.aviary import AviaryMember
+from harness.ensemble import Seat
+
+
+class Single(AviaryMember):
+    """A node whose configuration is given byte by byte."""
+
+    def save(self, text, encoding="utf-8"):
+        """`text` comes first, and may name `{data}`, `{folder}` and `{seat}`."""
+        text += "\nhttp.port={seat.http}\nclientPort={seat.client}\nclientPortAddress=127.0.0.1\n"
+        text += "" if "dataDir" in text else "dataDir={data}\n"
+        filled = text.format(data=self.data, folder=self.folder, seat=self.seat)
+        self.config.write_bytes(filled.encode(encoding))
+        return self
+
+    def check(self):
+        return aviary.run("config", "check", self.config, cwd=self.folder)
+
+    def serve(self):
+        """`config check` must agree that it can start."""
+        checked = self.check()
+        assert checked.returncode == 0, checked.stderr
+        return self.start().wait_ready()
+
+    def refusal(self):
+        """What `config check` and `serve` both say."""
+        checked = self.check()
+        served = aviary.run("serve", "--config", self.config, cwd=self.folder)
+        assert (checked.returncode, served.returncode, checked.stderr) == (1, 1, served.stderr)
+        return served.stderr
+
+    def command(self, *arguments, **variables):
+        variables["AVIARY_ENDPOINTS"] = f"http://127.0.0.1:{self.seat.http}/v1/"
+        return aviary.run(*arguments, env=variables)
+
+
+@pytest.fixture
+def node(tmp_path):
+    single = Single(Seat.take(1), tmp_path / "node", [], {}).save("")
+    yield single
+    single.kill()
+
+
+@pytest.fixture(scope="module")
+def running(tmp_path_factory):
+    single = Single(Seat.take(1), tmp_path_factory.mktemp("running"), [], {})
+    yield single.save("").serve()
+    single.kill()
