@@ -70,12 +70,16 @@ struct ElectCommand: ClientCommand {
     @Argument(help: "The name of the election.") var path: PathArgument
     @Argument(help: "What others see of this candidate (default: the machine's name).")
     var value: String?
+    @Option(
+        name: .customLong("value"),
+        help: .init("The same, also for a text that begins with a dash.", valueName: "text"))
+    var anyValue: String?
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
         let request = Request(.POST, "/v1/elections", path.path).with { json in
-            json.member("value", value ?? machineName())
+            json.member("value", anyValue ?? value ?? machineName())
         }
         await Contender(client, path.path, request, wait: nil).run(supervision, connection)
     }
