@@ -22,6 +22,7 @@ final class ClientLoop: ReplicaCompanion {
     private var listeners: [ListeningSocket] = []
     private var sockets: [Int: ClientSocket] = [:]
     private var ticker: RepeatedTask?
+    private var tickedAt: Milliseconds = 0
     /// While this is not nil, the service waits for its next time slice.
     private var pause: Scheduled<Void>?
     private var retry: Scheduled<Void>?
@@ -55,7 +56,7 @@ final class ClientLoop: ReplicaCompanion {
         let (eventLoop, settings) = (thread.eventLoop, port.settings)
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         port.running.withLock { $0 = bound }
-        let interval = TimeAmount.milliseconds(500)
+        let interval = TimeAmount.milliseconds(service.contactPeriod)
         ticker = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
             bound.value.tick()
         }
@@ -106,9 +107,13 @@ final class ClientLoop: ReplicaCompanion {
     }
 
     private func tick() {
-        service.tick(now: thread.now)
+        let now = thread.now
+        service.checkContact(now: now)
+        if !sockets.isEmpty { thread.wake() }
+        guard now - tickedAt >= 500 else { return }
+        tickedAt = now
+        service.tick(now: now)
         service.limitWatches(if: port.settings.isMemoryFragmented)
-        thread.wake()
         var counts = ClientPortCounts()
         (counts.connections, counts.watches) = (service.connectionCount, service.watchCount)
         (counts.packets, counts.memoryBytes) = (service.receivedPackets, service.memoryBytes)
@@ -140,7 +145,7 @@ final class ClientLoop: ReplicaCompanion {
     }
 
     func flush() {
-        service.flush { connection, bytes in
+        service.flush(now: thread.now) { connection, bytes in
             let socket = sockets[connection.number]
             if connection.isClosed { sockets[connection.number] = nil }
             return socket?.send(bytes) ?? 0

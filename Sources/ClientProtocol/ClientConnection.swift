@@ -15,12 +15,20 @@ package final class ClientConnection {
         case closed
     }
 
+    /// What is needed to answer a write, or to send it again.
+    struct Write {
+        let operation: Operation
+        let identities: [Identity]
+
+        /// The operations of a multi.
+        var parts: [Operation] { if case .multi(let all) = operation { all } else { [] } }
+    }
+
     /// A request that has no reply yet.
     struct Waiting {
         enum Reason {
-            /// A write waits for the transaction with this cxid. For a multi, `parts` has the codes
-            /// of its operations.
-            case transaction(cxid: Int32, parts: [OperationCode])
+            /// A write waits for the transaction with this cxid.
+            case transaction(cxid: Int32, Write)
             /// A request waits for the writes before it. The identities are those that the
             /// connection had when the request came.
             case turn(LocalRequest, [Identity])
@@ -55,6 +63,12 @@ package final class ClientConnection {
     /// When the client was last heard, and when the session was last renewed.
     var heardAt: Milliseconds
     var renewedAt: Milliseconds?
+    /// When the handshake was sent to the leader.
+    var openedAt: Milliseconds = 0
+    /// Not nil from the loss of a leader until the lost writes were sent again.
+    var settlement: Settlement?
+    /// Whether another node has used the session since the handshake.
+    var mayHaveMoved = false
 
     var input = PacketInput()
     /// Whether the client will send nothing more.

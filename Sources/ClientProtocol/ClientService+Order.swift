@@ -33,7 +33,7 @@ extension ClientService {
     func serveRequests(of connection: ClientConnection, _ now: Milliseconds) throws(JuteError) {
         connection.comparisons = 0
         for _ in 0..<Self.requestsInTurn {
-            guard case .open = connection.stage else { return }
+            guard case .open = connection.stage, connection.settlement == nil else { return }
             guard connection.hasRoomForReplies else { return connection.waitsForSocket = true }
             guard let request = try nextRequest(of: connection, now) else { return }
             guard begin(request, on: connection, now) else {
@@ -119,17 +119,14 @@ extension ClientService {
         let bytes =
             request.sizeBytes + connection.identities.sizeBytes
             + operation.authBytes(for: connection.identities)
-        let parts =
-            if case .multi(let all) = operation { all.map(\.code) } else { [OperationCode]() }
-        let weight = Self.weight(ofWrite: bytes, parts: parts.count)
+        let write = ClientConnection.Write(operation: operation, identities: connection.identities)
+        let weight = Self.weight(ofWrite: bytes, parts: write.parts.count)
         guard hasRoom(forWriteOf: weight, on: connection) else { return false }
         let cxid = replica.relay(
             operation, session: connection.session, identities: connection.identities, now: now)
-        guard let cxid, !connection.isClosed else {
-            close(connection)
-            return true
-        }
-        enqueue(request, .transaction(cxid: cxid, parts: parts), bytes: bytes, on: connection, now)
+        // A leader that hands over its role takes no writes. This one waits for the next leader.
+        guard let cxid, !connection.isClosed else { return false }
+        enqueue(request, .transaction(cxid: cxid, write), bytes: bytes, on: connection, now)
         if request.code == .closeSession { connection.stage = .closing }
         return true
     }
@@ -192,10 +189,10 @@ extension ClientService {
         )
         connection.queueBytes += bytes
         connection.longestQueue = max(connection.longestQueue, connection.queue.count)
-        guard case .transaction(_, let parts) = reason else { return }
+        guard case .transaction(_, let write) = reason else { return }
         connection.largestWrite = max(connection.largestWrite, bytes)
         outstandingWrites += 1
-        outstandingBytes += Self.weight(ofWrite: bytes, parts: parts.count)
+        outstandingBytes += Self.weight(ofWrite: bytes, parts: write.parts.count)
     }
 
     /// Removes the first request from the queue.
@@ -207,9 +204,9 @@ extension ClientService {
             if connection.longestQueue > 64 { connection.queue = [] }
             (connection.largestWrite, connection.longestQueue) = (0, 0)
         }
-        if case .transaction(_, let parts) = first.reason {
+        if case .transaction(_, let write) = first.reason {
             outstandingWrites -= 1
-            outstandingBytes -= Self.weight(ofWrite: first.sizeBytes, parts: parts.count)
+            outstandingBytes -= Self.weight(ofWrite: first.sizeBytes, parts: write.parts.count)
         }
         return first
     }
@@ -217,10 +214,10 @@ extension ClientService {
     /// Empties the queue of a closed connection. Its writes are still on their way.
     func abandonQueue(of connection: ClientConnection) {
         while let waiting = takeWaiting(of: connection) {
-            guard case .transaction(let cxid, let parts) = waiting.reason else { continue }
+            guard case .transaction(let cxid, let write) = waiting.reason else { continue }
             abandonedWrites.add(
                 session: connection.session, cxid: cxid,
-                sizeBytes: Self.weight(ofWrite: waiting.sizeBytes, parts: parts.count),
+                sizeBytes: Self.weight(ofWrite: waiting.sizeBytes, parts: write.parts.count),
                 deadline: waiting.since + Int64(connection.timeoutMs))
         }
     }
@@ -236,15 +233,19 @@ extension ClientService {
             let error = hasEnded ? .sessionExpired : result.error
             return finish(handshake, on: connection, with: error, now)
         }
+        // A refusal with `sessionMoved` comes from a node that the client has left.
+        if !replica.hasSent(cxid: result.header.cxid), result.error != .sessionMoved {
+            connection.mayHaveMoved = true
+        }
         if let first = connection.queue.first,
-            case .transaction(let cxid, let parts) = first.reason,
+            case .transaction(let cxid, let write) = first.reason,
             hasEnded ? first.code == .closeSession : cxid == result.header.cxid
         {
             _ = takeWaiting(of: connection)
             // The client has given up this connection, or must connect again to own its session.
             if result.error == .sessionMoved { return close(connection) }
             connection.output.reply(first.xid, zxid: result.zxid) { body throws(ErrorCode) in
-                try body.write(result, of: first.code, parts: parts)
+                try body.write(result, of: first.code, parts: write.parts.map(\.code))
             }
             countReply(first.xid, first.code, result.zxid, since: first.since, on: connection, now)
             answerWaiting(of: connection, now)

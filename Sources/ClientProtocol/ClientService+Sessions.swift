@@ -49,6 +49,7 @@ extension ClientService {
         let session = handshake.session
         if let earlier = bySession.updateValue(connection, forKey: session) { close(earlier) }
         (connection.session, connection.timeoutMs) = (session, handshake.timeoutMs)
+        connection.openedAt = now
         if mode == .readOnly {
             // Only this node knows a read-only session. A session of the ensemble is not served,
             // because its client would not learn that it expires, or has expired.
@@ -63,6 +64,7 @@ extension ClientService {
                 .createSession(timeoutMs: handshake.timeoutMs), session: session, identities: [],
                 now: now)
             : replica.takeOver(session, now: now)
+        guard connection.settlement == nil else { return close(connection) }
         guard let cxid, !connection.isClosed else { return close(connection) }
         connection.stage = .opening(handshake, cxid: cxid)
     }
@@ -78,6 +80,8 @@ extension ClientService {
         let stored = replica.served.read { $0.timeout(of: handshake.session) }
         handshake.timeoutMs = min(handshake.timeoutMs, stored ?? .max)
         connection.timeoutMs = handshake.timeoutMs
+        shortestTimeoutMs = min(shortestTimeoutMs, handshake.timeoutMs)
+        contact.confirmed(sentAt: connection.openedAt)
         switch error {
         case .sessionExpired: refuse(handshake, on: connection)
         // `noAuth` comes from the check of the root that `Replica.takeOver` may send.

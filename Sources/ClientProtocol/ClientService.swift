@@ -33,7 +33,8 @@ package final class ClientService {
         case replies = "the znodes or ACLs of its waiting reads have become much larger"
         case malformed = "it has sent a malformed or too large packet, or an unknown word"
         case ahead = "it has seen a later transaction than this node has"
-        case silentLeader = "the leader has been silent for half the timeout of its session"
+        case silentLeader =
+            "no leader with a quorum was reached for half the timeout of its session"
         case authentication = "its authentication has failed"
     }
 
@@ -46,6 +47,11 @@ package final class ClientService {
     var readOnlySessions: ClosedRange<Int64>?
     /// When the node lost its leader; nil if it has one, or has never had one.
     private var leaderLostAt: Milliseconds?
+    /// The last epoch in which the node has served, and whether Aviary has led it.
+    private var lastServed: (epoch: Epoch, isAviarys: Bool) = (0, false)
+    let contact = LeaderContact()
+    /// No connection has a shorter timeout.
+    var shortestTimeoutMs = Int32.max
 
     private(set) var connections: [Int: ClientConnection] = [:]
     private var countByHost: [String: Int] = [:]
@@ -150,11 +156,12 @@ package final class ClientService {
     /// Calls `send` for each connection that has changed, with the bytes for its socket. If the
     /// connection is closed, the socket must be closed after these bytes. `send` returns how many
     /// bytes the socket has not accepted yet.
-    package func flush(_ send: (ClientConnection, [UInt8]) -> Int) {
+    package func flush(now: Milliseconds, _ send: (ClientConnection, [UInt8]) -> Int) {
         defer { closedOutputBytes = 0 }
         while !changed.isEmpty {
             // Watches fire in an order that differs in each process. A simulation needs one order.
             for connection in exchange(&changed, with: []).sorted(by: { $0.number < $1.number }) {
+                closeIfOverdue(connection, at: now)
                 connection.isChanged = false
                 note(unsentBytes: send(connection, connection.takeOutput()), on: connection)
             }
@@ -173,7 +180,7 @@ package final class ClientService {
     package func serveNext(now: Milliseconds) {
         guard let connection = ready.popFirst() else { return }
         connection.isReady = false
-        guard !connection.isClosed else { return }
+        guard !connection.isClosed, catchUp(connection, now) else { return }
         do throws(JuteError) {
             if case .greeting = connection.stage { try greet(connection, now) }
             try serveRequests(of: connection, now)
@@ -223,8 +230,6 @@ package final class ClientService {
     // MARK: Time, and the node's role
 
     /// Must be called after each change of the replica's status, and when the replica has stopped.
-    /// A change of the mode closes all connections with sessions, because the outcome of their
-    /// writes is unknown. Their clients connect again, as they do with ZooKeeper.
     package func updateMode(now: Milliseconds) {
         var new = Mode.unavailable
         if replica.canRelay {
@@ -237,9 +242,17 @@ package final class ClientService {
         {
             new = .readOnly
         }
-        if exchange(&mode, with: new) == new { return }
+        let old = exchange(&mode, with: new)
+        // While the node waits, it may learn that it cannot keep the connections.
+        guard old != new || new == .unavailable && !bySession.isEmpty else { return }
         readOnlySessions = nil
-        closeSessions()
+        let wasAviarys = lastServed.isAviarys
+        if case .serving(let epoch) = new { lastServed = (epoch, replica.status.isLedByAviary) }
+        guard old != .readOnly, new != .readOnly, wasAviarys, lastServed.isAviarys,
+            replica.mayKeepClients
+        else { return closeSessions() }
+        if case .serving(let epoch) = old { suspendSessions(after: epoch) }
+        if case .serving = new { resumeSessions() }
     }
 
     /// Must be called when the served state was replaced. No watch fires for the differences.
@@ -248,17 +261,11 @@ package final class ClientService {
         abandonedWrites = AbandonedWrites()
     }
 
-    /// Closes silent connections, and those whose sessions may soon expire. Must be called twice a
-    /// second.
+    /// Closes silent connections. Must be called twice a second.
     package func tick(now: Milliseconds) {
         updateMode(now: now)
         abandonedWrites.expire(now)
-        // A leader that expects a delay may be silent for `syncLimit` ticks. If this node is cut
-        // off instead, a session can expire sooner. Its client must learn of the danger in time.
-        let silence = replica.peer.leaderSilence(now: now)
-        for connection in Array(bySession.values) where 2 * silence > connection.timeoutMs {
-            close(connection, because: .silentLeader)
-        }
+        shortestTimeoutMs = bySession.values.lazy.map(\.timeoutMs).min() ?? .max
         // A connection that waits for its turn is not silent: this node has not read its packets.
         for connection in Array(connections.values) where !connection.isReady {
             var limit = connection.session == .none ? Self.greetingMs : Int64(connection.timeoutMs)
@@ -275,7 +282,7 @@ package final class ClientService {
         if let trouble { onTrouble(trouble, connection.address) }
         connection.stage = .closed
         connection.discardsOutput =
-            trouble == .memory || trouble == .replies
+            trouble == .memory || trouble == .replies || trouble == .silentLeader
             || connection.unsentBytes > ClientConnection.windowBytes
             || closedOutputBytes > options.memoryBytes / 8
         if connection.discardsOutput { connection.output = JuteWriter(reserving: 0) }
@@ -306,8 +313,7 @@ package final class ClientService {
     /// a ZooKeeper leader tells its clients this zxid.
     package var lastZxid: Zxid {
         let applied = replica.served.read { $0.lastApplied }
-        guard case .serving(let epoch) = mode else { return applied }
-        return max(applied, Zxid(epoch: epoch, counter: 0))
+        return mode == .readOnly ? applied : max(applied, Zxid(epoch: lastServed.epoch, counter: 0))
     }
 
     package func resetStatistics() { statistics = PacketStatistics() }

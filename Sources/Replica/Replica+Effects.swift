@@ -195,6 +195,9 @@ extension Replica {
 
     /// Tells the protocol what has happened, and performs the effects.
     package func step(_ input: Input, now: Milliseconds) {
+        if case .notification(let message, let sender) = input {
+            kinds.heard(message, from: sender, applied: served.read { $0.lastApplied })
+        }
         peer.step(input, now: now)
         settle(now)
     }

@@ -3,8 +3,8 @@ package import Zab
 import ZnodeTree
 
 // Requests of ZooKeeper's clients. They need no compilation, and must take effect in the order in
-// which their client has sent them. So they are sent to the leader at once, and never again. The
-// caller finds the answers among the applied transactions, by session and cxid.
+// which their client has sent them. So they are sent to the leader at once. The caller finds the
+// answers among the applied transactions, by session and cxid, and decides what to send again.
 extension Replica {
     /// Whether requests can be relayed. While this is true and the epoch stays the same, the leader
     /// gets all of them, in order.
@@ -13,10 +13,30 @@ extension Replica {
     /// Whether the served state is at worst old, and not wrong.
     package var isStateTrusted: Bool { status.hold == nil && !isDistrusted }
 
+    /// Whether this node goes on, and would see in the history that a session has moved.
+    package var mayKeepClients: Bool {
+        let tree = served.view()
+        return !isStopping && isStateTrusted
+            && otherMembers.allSatisfy { kinds.isAviary($0, in: tree) }
+    }
+
+    var otherMembers: [PeerID] {
+        let listed = peer.state.memberships?.committed.servers.map(\.id) ?? options.observers
+        return peer.state.ensemble.voters.union(listed).filter { $0 != peer.state.id }
+    }
+
+    /// Whether this node leads, and needs no other member for a quorum.
+    package var leadsAlone: Bool {
+        canRelay && status.role == .leading && peer.state.ensemble.quorum.isQuorum([peer.state.id])
+    }
+
+    /// Whether a transaction with this cxid was requested through this node.
+    package func hasSent(cxid: Int32) -> Bool { numbers.areOwn(cxid) }
+
     /// Sends a request to the leader. Must not be called while the replica performs an effect.
     ///
     /// - Returns: The cxid of the transaction that will answer the request; nil if the request was
-    ///   not sent.
+    ///   not sent, because the leader's role is ending.
     package func relay(
         _ operation: Operation, session: SessionID, identities: [Identity], now: Milliseconds
     ) -> Int32? {

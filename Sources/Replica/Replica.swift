@@ -28,6 +28,8 @@ package final class Replica {
         package var sweepIntervalMs: Milliseconds = 60_000
         /// Whether TTL znodes are deleted when they expire, and not only by these searches.
         package var expiresPromptly = true
+        /// The observers, if the members are static.
+        package var observers: [PeerID] = []
 
         package init() {}
     }
@@ -96,6 +98,9 @@ package final class Replica {
     var moves: [SessionID: (after: Zxid, at: Milliseconds)] = [:]
     /// If `moves` has more sessions than this, old ones are removed.
     var mostMoves = 1_024
+    var kinds = MemberKinds()
+    /// When the last PING of a leader was read.
+    package internal(set) var pingedAt: Milliseconds?
     var keySweep: KeySweep
     var reads = PendingReads()
     var keepalives = Keepalives()

@@ -38,6 +38,7 @@ package enum Happening: Int, CaseIterable, Sendable {
     case ephemeralCreated, ephemeralGoneWithSession
     case linearizableRead, localRead, localReadWithoutLeader
     case portRequestInOrder, portSessionResumed, portWatchFired
+    case portOutlivedLeader, portWriteOutlivedLeader
 
     // Progress that is required after the disturbances.
     case bareQuorumWentOn, outsiderMeddled, portFiltered, allCameBack, sessionOutlivedPause

@@ -30,6 +30,8 @@ package final class NodeSimulation {
     private let hasKeys: Bool
     private let hasHandovers: Bool
     let hasPortClients: Bool
+    /// When the port of some node first served in each epoch.
+    var epochStarts: [Epoch: Int64] = [:]
 
     var chronicle = Chronicle()
     var clients: [Client] = []
@@ -115,7 +117,11 @@ package final class NodeSimulation {
         if strangeDisk != nil { after(5_000) { [self] in exchangeDisk() } }
         if hasWrongDigests { planWrongDigests() }
         if hasKeys { writeWithKey() }
-        if hasPortClients { for _ in 0..<2 { PortClient(world: self).step() } }
+        if hasPortClients {
+            for isSteady in [false, false, true, true] {
+                PortClient(world: self, isSteady: isSteady).step()
+            }
+        }
         if hasHandovers { administerAgainAndAgain() }
         try run(for: faults.chaosDuration)
         if random.oneIn(4) { try loseWhileLooking() }

@@ -1,5 +1,7 @@
 import ClientProtocol
 import Jute
+import Replica
+import Zab
 import ZnodeTree
 
 /// A client of ZooKeeper's protocol. It sends many requests without waiting for their replies,
@@ -17,6 +19,10 @@ final class PortClient {
         /// Bytes that have reached the node's machine.
         var arrived: [UInt8] = []
         var isGivenUp = false
+        /// The epoch in the last reply.
+        var epoch: Epoch?
+        /// Since when the node has had no leader; nil while it has one.
+        var waitsSince: Int64?
         var lastArrival = (atNode: Int64(0), atClient: Int64(0))
 
         init(_ client: PortClient, to node: SimulatedNode) {
@@ -45,6 +51,11 @@ final class PortClient {
     private var lastZxid = Zxid.zero
     private var lastXid: Int32 = 0
     private var waiting: [(xid: Int32, expectation: Expectation)] = []
+    /// A steady client stays at a node for as long as it can. So its connections meet elections.
+    private let isSteady: Bool
+    fileprivate var timeoutMs: Int32 { isSteady ? 4_000 : 10_000 }
+    /// The version of the own znode after the last write on this connection.
+    private var version: Int32?
 
     private var lastNumber = 0
     private var writtenOnLink: Int?
@@ -57,13 +68,16 @@ final class PortClient {
     private static let watchedPath = NodeSimulation.keys[0]
     private var ownPath: ZnodePath { ZnodePath("/port-\(session)") }
 
-    init(world: NodeSimulation) { self.world = world }
+    init(world: NodeSimulation, isSteady: Bool) {
+        (self.world, self.isSteady) = (world, isSteady)
+    }
 
     /// Sends some requests, or connects. This method calls itself again after a random pause.
     func step() {
         world.after(1 + world.delay(2 * world.faults.pause)) { [self] in step() }
         guard world.isChaotic else { return }
-        if link == nil || world.now - heardAt > 3_000 || world.random.oneIn(15) { return connect() }
+        let isSilent = world.now - heardAt > (isSteady && isOpen ? 8_000 : 3_000)
+        if link == nil || isSilent || !isSteady && world.random.oneIn(15) { return connect() }
         guard isOpen, waiting.count < 50 else { return }
         for _ in 0...world.delay(4) { sendRandomRequest() }
     }
@@ -72,6 +86,7 @@ final class PortClient {
     private func connect() {
         link?.isGivenUp = true
         (link, isOpen, waiting, writtenOnLink, firstRead) = (nil, false, [], nil, nil)
+        version = nil
         guard let node = world.members.randomElement(using: &world.random), node.isRunning else {
             return
         }
@@ -80,7 +95,7 @@ final class PortClient {
         send { packet in
             packet.write(int: 0)
             packet.write(zxid: lastZxid)
-            packet.write(int: 10_000)
+            packet.write(int: timeoutMs)
             packet.write(session: session)
             packet.write(buffer: password)
         }
@@ -128,7 +143,7 @@ final class PortClient {
         content(&payload)
         packet.write(buffer: payload.bytes)
         // Sometimes a packet is so late that its client has moved on.
-        let delay = world.delay(world.random.oneIn(50) ? 2_000 : 10)
+        let delay = world.delay(!isSteady && world.random.oneIn(50) ? 2_000 : 10)
         link.lastArrival.atNode = max(link.lastArrival.atNode + 1, world.now + delay)
         world.after(link.lastArrival.atNode - world.now) { [packet] in
             link.arrived += packet.bytes
@@ -140,6 +155,7 @@ final class PortClient {
 
     /// Called when a node sends bytes, or closes a connection.
     func deliver(_ bytes: [UInt8], isClosed: Bool, on link: Link) {
+        if !bytes.isEmpty { checkIsInTime(link) }
         link.lastArrival.atClient = max(link.lastArrival.atClient + 1, world.now + world.delay(10))
         world.after(link.lastArrival.atClient - world.now) { [self] in
             guard link === self.link else { return }
@@ -155,6 +171,12 @@ final class PortClient {
             }
             if isClosed { self.link = nil }
         }
+    }
+
+    /// A node must not answer for long after its leader was replaced.
+    private func checkIsInTime(_ link: Link) {
+        guard let since = link.node.cutOffSince, 2 * (world.now - since) > timeoutMs else { return }
+        world.fail("\(link.node.id) answers \(world.now - since) ms after it has lost its leader")
     }
 
     private func receiveHandshake(_ packet: inout JuteReader) throws {
@@ -193,6 +215,12 @@ final class PortClient {
         guard zxid >= exchange(&lastZxid, with: zxid) else {
             throw BrokenPromise("it sees \(zxid) after a later state")
         }
+        if let link, exchange(&link.epoch, with: zxid.epoch) ?? .max < zxid.epoch {
+            world.count(.portOutlivedLeader)
+            if case .own(isWrite: true, _) = next.expectation {
+                world.count(.portWriteOutlivedLeader)
+            }
+        }
         let present = world.chronicle.tree.znode(at: Self.watchedPath, after: zxid)
         if let watched, watched != present {
             throw BrokenPromise("it sees \(zxid) before the notification of a change")
@@ -208,7 +236,13 @@ final class PortClient {
         case .own(let isWrite, let number):
             guard error == .ok else { throw BrokenPromise("its own znode gives \(error)") }
             try check(number, isWrite ? nil : try packet.readBuffer(), at: zxid)
-            if isWrite { acknowledged = number ?? 0 }
+            guard isWrite else { break }
+            acknowledged = number ?? 0
+            try packet.skip(32)
+            let new = try packet.readInt()
+            if let old = exchange(&version, with: new), new != old + 1 {
+                throw BrokenPromise("one write has changed the version from \(old) to \(new)")
+            }
         }
     }
 
@@ -260,11 +294,34 @@ extension SimulatedNode {
         }
     }
 
+    /// When a later epoch than this node's was first served anywhere; nil if there is none. From then
+    /// on, this node's leader has certainly had no quorum.
+    fileprivate var cutOffSince: Int64? {
+        guard let epoch = replica?.status.epoch else { return nil }
+        return world.epochStarts.filter { $0.key > epoch }.values.min()
+    }
+
+    /// Lets the port look at the time, and checks that it keeps no session too long without a leader.
+    func tickPort() {
+        guard let port else { return }
+        port.checkContact(now: world.now)
+        for link in links.values where link.connection?.isClosed == false && link.epoch != nil {
+            link.waitsSince = port.mode == .unavailable ? link.waitsSince ?? world.now : nil
+            guard let since = link.waitsSince, 2 * (world.now - since) > link.client.timeoutMs
+            else { continue }
+            world.fail("\(id) keeps a connection without a leader for over half its timeout")
+        }
+    }
+
     /// Called at the end of each step.
     func servePort() {
         guard let port else { return }
+        if case .serving(let epoch) = port.mode, id != world.stranger {
+            for link in links.values { link.waitsSince = nil }
+            world.epochStarts[epoch] = world.epochStarts[epoch] ?? world.now
+        }
         while port.hasWork { port.serveNext(now: world.now) }
-        port.flush { connection, bytes in
+        port.flush(now: world.now) { connection, bytes in
             guard let link = links[connection.number], !isDying else { return 0 }
             if connection.isClosed { links[connection.number] = nil }
             link.client.deliver(bytes, isClosed: connection.isClosed, on: link)

@@ -306,7 +306,10 @@ final class SimulatedNode {
         guard life == self.life, let replica else { return }
         let wait = min(50, max(1, replica.nextDeadline - world.now))
         world.after(max(wait, pause)) { [self] in
-            take(life) { $0.tick(now: $1) }
+            take(life) { [self] in
+                $0.tick(now: $1)
+                tickPort()
+            }
             scheduleTick(life)
         }
     }

@@ -391,15 +391,6 @@ package struct Peer: Sendable {
         }
     }
 
-    /// For how long this learner and its leader have not heard each other, in one direction or in
-    /// both. 0 without a leader that sends heartbeats.
-    package func leaderSilence(now: Milliseconds) -> Milliseconds {
-        guard case .following(let learner) = role, let monitor = learner.value.monitor else {
-            return 0
-        }
-        return monitor.pulse.clock(now) - min(monitor.heardAt, monitor.unheardSince ?? .max)
-    }
-
     var isSynchronizedLearner: Bool {
         guard case .following(let learner) = role else { return false }
         return learner.value.statusPhase == .broadcast

@@ -108,7 +108,7 @@ package final class LoneService: ReplicaEnvironment {
         repeat {
             service.retryWrites()
             while service.hasWork { service.serveNext(now: now) }
-            service.flush { connection, bytes in
+            service.flush(now: now) { connection, bytes in
                 sent[connection, default: []] += bytes
                 return areSocketsFull ? sent[connection]?.count ?? 0 : 0
             }

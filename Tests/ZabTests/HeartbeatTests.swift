@@ -64,20 +64,6 @@ extension PeerHarness {
         #expect(server.pass(1).endsRole)
     }
 
-    @Test func aPatientLearnerKnowsForHowLongOneDirectionHasBeenSilent() {
-        var server = PeerHarness.watching()
-        server.beat(limit: 10_000)
-        server.pass(3_000)
-        #expect(server.peer.leaderSilence(now: server.now) == 3_000)
-        server.beat(limit: 10_000)
-        #expect(server.peer.leaderSilence(now: server.now) == 0)
-        for _ in 0..<20 {
-            server.beat(limit: 10_000, silence: 5_000)
-            server.pass(100)
-        }
-        #expect(server.peer.leaderSilence(now: server.now) >= 2_000)
-    }
-
     @Test func aLeaderWithoutHeartbeatsKeepsTheSyncLimit() {
         var server = PeerHarness()
         server.follow(epoch: 1)

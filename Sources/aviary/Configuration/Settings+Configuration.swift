@@ -63,6 +63,7 @@ extension NodeSettings {
         if let interval = configuration.timing.sweepInterval {
             (replica.sweepIntervalMs, replica.expiresPromptly) = (interval.milliseconds, false)
         }
+        replica.observers = members.filter { $0.role == .observer }.map(\.id)
         replica.extendedTypes = configuration.gateway.extendedTypes
 
         election = me.map { me in

@@ -1,0 +1,84 @@
+import DequeModule
+import Jute
+import Replica
+package import Zab
+
+// Carries connections from one leader to the next.
+//
+// Source: docs/internals/client-protocol.md, "Elections".
+extension ClientService {
+    /// The connections with sessions, in one order for all processes.
+    private var sessions: [ClientConnection] { bySession.values.sorted { $0.number < $1.number } }
+
+    /// Called when the node has lost the leader of this epoch.
+    func suspendSessions(after epoch: Epoch) {
+        let settlement = Settlement(after: epoch) { [weak self] in
+            guard let self else { return }
+            for connection in sessions where connection.settlement != nil { makeReady(connection) }
+        }
+        for connection in sessions {
+            if case .opening = connection.stage { close(connection) }
+            connection.settlement = settlement
+        }
+        abandonedWrites = AbandonedWrites()
+    }
+
+    /// Called when the node has a leader again.
+    func resumeSessions() {
+        for connection in sessions { makeReady(connection) }
+    }
+
+    /// Sends the writes again that the last leader has lost.
+    ///
+    /// - Returns: Whether new requests may begin.
+    func catchUp(_ connection: ClientConnection, _ now: Milliseconds) -> Bool {
+        guard let settlement = connection.settlement else { return true }
+        guard replica.canRelay else { return false }
+        guard connection.queue.isEmpty || settlement.isSettled(at: replica, now) else {
+            return false
+        }
+        guard !connection.mayHaveMoved else {
+            close(connection)
+            return false
+        }
+        connection.settlement = nil
+        for (index, waiting) in connection.queue.enumerated() {
+            guard case .transaction(_, let write) = waiting.reason else { continue }
+            let cxid = replica.relay(
+                write.operation, session: connection.session, identities: write.identities, now: now
+            )
+            // If this leader goes too, the rest waits for the next one.
+            guard let cxid, !connection.isClosed else { return false }
+            connection.queue[index].reason = .transaction(cxid: cxid, write)
+            replica.continueWork()
+        }
+        return connection.settlement == nil
+    }
+
+    // MARK: Contact with a leader
+
+    /// How often `checkContact` must be called.
+    package var contactPeriod: Milliseconds {
+        max(5, min(100, Int64(options.sessionTimeoutMs.lowerBound) / 32))
+    }
+
+    /// Closes the connections whose sessions may soon expire, so that their clients learn of the
+    /// danger in time. Must not be called while the replica performs an effect.
+    package func checkContact(now: Milliseconds) {
+        guard mode != .readOnly, !bySession.isEmpty else { return }
+        if replica.leadsAlone { return contact.confirmed(sentAt: now) }
+        let next = now + contactPeriod
+        if 2 * (next - contact.last) >= shortestTimeoutMs {
+            for connection in Array(bySession.values) { closeIfOverdue(connection, at: next) }
+        }
+        contact.renew(with: replica, timeoutMs: Int64(shortestTimeoutMs), now)
+    }
+
+    /// Its unsent replies are dropped, because they would tell the client that all is well.
+    func closeIfOverdue(_ connection: ClientConnection, at time: Milliseconds) {
+        guard 2 * (time - max(contact.last, connection.openedAt)) >= connection.timeoutMs,
+            connection.session != .none, mode != .readOnly, !replica.leadsAlone
+        else { return }
+        close(connection, because: .silentLeader)
+    }
+}

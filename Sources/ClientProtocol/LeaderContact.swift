@@ -1,0 +1,30 @@
+import Replica
+import Zab
+
+/// When this node last had contact with a leader that had a quorum.
+///
+/// `@unchecked Sendable` is correct, because the replica calls completions on its own thread.
+///
+/// - Source: docs/internals/client-protocol.md, "Elections".
+final class LeaderContact: @unchecked Sendable {
+    private(set) var last: Milliseconds = 0
+    private var isAsking = false
+
+    /// Called when a quorum has confirmed something that was sent at this time.
+    func confirmed(sentAt time: Milliseconds) { last = max(last, time) }
+
+    /// Asks for a new confirmation, if one is due for sessions with this timeout.
+    func renew(with replica: Replica, timeoutMs: Int64, _ now: Milliseconds) {
+        guard replica.canRelay else { return }
+        let isCheap = replica.status.isLedByAviary
+        if !isCheap, let time = replica.pingedAt { confirmed(sentAt: time) }
+        guard !isAsking, now - last >= (isCheap ? min(500, timeoutMs / 16) : timeoutMs / 3) else {
+            return
+        }
+        isAsking = true
+        replica.linearize(deadline: now + timeoutMs, now: now) { [self] outcome in
+            isAsking = false
+            if outcome == .ready { confirmed(sentAt: now) }
+        }
+    }
+}
