@@ -245,6 +245,7 @@ extension ClientService {
             // The client has given up this connection, or must connect again to own its session.
             if result.error == .sessionMoved { return close(connection) }
             connection.output.reply(first.xid, zxid: result.zxid) { body throws(ErrorCode) in
+                let result = write.listed(result, in: replica.served.view())
                 try body.write(result, of: first.code, parts: write.parts.map(\.code))
             }
             countReply(first.xid, first.code, result.zxid, since: first.since, on: connection, now)

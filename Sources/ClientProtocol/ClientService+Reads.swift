@@ -30,7 +30,7 @@ extension ClientService {
             case .countDescendants(let path):
                 guard let znode = tree.find(path) else { throw .noNode }
                 try Self.requireRead(of: path, tree.acl(of: znode), identities)
-                body.write(int: Int32(clamping: tree.descendantCount(of: znode)))
+                body.write(int: Int32(clamping: tree.listedDescendantCount(of: znode, at: path)))
             case .getEphemerals(let prefix):
                 let start = prefix.allSatisfy { $0 <= UInt8(ascii: " ") } ? [] : prefix
                 let paths = tree.ephemerals(of: connection.session)
@@ -157,16 +157,15 @@ extension ClientService {
             replica.expectWork(microseconds: Int(tree.stat(of: znode).numChildren) / 2)
             try writeChildren(of: znode, at: read.path, in: tree, to: &body)
         }
-        if read.code != .getChildren { tree.stat(of: znode).write(to: &body) }
+        if read.code != .getChildren {
+            tree.listed(tree.stat(of: znode), at: read.path).write(to: &body)
+        }
     }
 
     private func writeChildren(
         of znode: ZnodeID, at path: ZnodePath, in tree: DataTree, to body: inout JuteWriter
     ) throws(ErrorCode) {
-        // Tools that walk through the whole tree stop at the first znode that they may not read.
-        let hidden =
-            path == SystemPath.aviary
-            ? [SystemPath.secret, SystemPath.outcomes].map(tree.find) : []
+        let hidden = tree.unlistedChildren(of: path)
         let start = body.bytes.count
         // While a reply grows and is copied to the socket, it needs three times its size.
         let limit = start + options.memoryBytes / 8
