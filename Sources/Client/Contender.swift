@@ -55,6 +55,9 @@ struct Contender: Sendable {
                 let answer =
                     deadline == nil
                     ? try await client.persist(request) : try await client.send(request)
+                if !hasWaited, let warning = try answer.json()["warning"]?.string {
+                    note("warning: \(warning)")
+                }
                 if answer.status == 201 {
                     // This process may have been paused since the node has answered.
                     while session.remaining < session.timeout / 2 { try await session.renew() }

@@ -20,6 +20,15 @@ struct SupervisionOptions: ParsableArguments {
     }
 }
 
+struct NameOptions: ParsableArguments {
+    enum Names: String, CaseIterable, ExpressibleByArgument {
+        case kazoo, curator
+    }
+
+    @Option(help: "The library whose clients use the same queue (default: kazoo).")
+    var names: Names?
+}
+
 struct LockCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "lock", abstract: "Run a command while holding a lock.",
@@ -41,6 +50,7 @@ struct LockCommand: ClientCommand {
     @Option(name: .shortAndLong, help: .init("Wait at most this long.", valueName: "duration"))
     var wait: DurationArgument?
     @Flag(help: "Share the lock with other clients that use --shared.") var shared = false
+    @OptionGroup var entry: NameOptions
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
@@ -48,6 +58,7 @@ struct LockCommand: ClientCommand {
         let request = Request(.POST, "/v1/locks", path.path).with { json in
             json.member("mode", shared ? "shared" : "exclusive")
             json.member("queue", !noWait)
+            json.member("names", ifPresent: entry.names?.rawValue)
             json.member("value", "\(machineName()), process \(getpid())")
         }
         await Contender(client, path.path, request, wait: noWait ? .zero : wait?.value)
@@ -74,11 +85,13 @@ struct ElectCommand: ClientCommand {
         name: .customLong("value"),
         help: .init("The same, also for a text that begins with a dash.", valueName: "text"))
     var anyValue: String?
+    @OptionGroup var entry: NameOptions
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
         let request = Request(.POST, "/v1/elections", path.path).with { json in
+            json.member("names", ifPresent: entry.names?.rawValue)
             json.member("value", anyValue ?? value ?? machineName())
         }
         await Contender(client, path.path, request, wait: nil).run(supervision, connection)

@@ -187,7 +187,7 @@ struct Entry: Sendable {
     }
 
     private func create() {
-        let name = Contention.prefix(isShared: request.isShared)
+        let name = Contention.prefix(request.names, isShared: request.isShared)
         // The entry gets the ACL of the lock, so that it is protected in the same way.
         let acl = gateway.node.served.read { $0.acl(of: path) }
         var caller = call.caller
@@ -440,6 +440,8 @@ struct Entry: Sendable {
     private func placed(_ own: Contention.Contender, position: Int, zxid: Zxid) -> HTTPResponse {
         var response = gateway.json(call, status: position == 0 ? 201 : 202, zxid: zxid) {
             $0.place(own, position)
+            let mixed = MixedQueue(at: path, with: own.name[...], in: gateway.node.served.view())
+            $0.member("warning", ifPresent: mixed?.description)
         }
         let resource: StaticString = kind == .lock ? "/v1/locks" : "/v1/elections"
         let address = path.appending(own.name).address(below: resource)

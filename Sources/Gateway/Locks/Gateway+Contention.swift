@@ -144,6 +144,7 @@ extension Gateway {
         return json(call, zxid: zxid, tag: tag, reserving: size) { json in
             json.member("path", path)
             json.contention(contention, kind)
+            json.member("warning", ifPresent: MixedQueue(at: path, in: tree)?.description)
         }
     }
 }
@@ -216,11 +217,11 @@ struct Contention: Sendable {
     private static let longestData = 4 << 20
 
     /// Makes a random name for a new entry. ZooKeeper appends a number to it.
-    static func prefix(isShared: Bool) -> [UInt8] {
+    static func prefix(_ kind: EntryName.Kind, isShared: Bool) -> [UInt8] {
         var name: [UInt8] = []
         name.append(hexadecimal: .random(in: .min ... .max))
         name.append(hexadecimal: .random(in: .min ... .max))
-        return name + EntryName.mark(isShared: isShared).utf8
+        return EntryName.prefix(kind, isShared: isShared, id: name)
     }
 
     /// The contenders that hold the lock, and the contenders that wait for it. If the first

@@ -354,6 +354,11 @@ extension NodeLoop: ReplicaEnvironment {
         shared.endedSessions.applied(result)
         shared.waits.applied(result, afterStep: continueWork)
         companion?.applied(result)
+        if let mixed = MixedQueue(joinedBy: result, in: served),
+            mixedQueues.isDue(after: .seconds(10))
+        {
+            logger.warning("\(mixed)")
+        }
         beatIfBusy(now)
     }
 

@@ -43,6 +43,8 @@ final class NodeLoop {
 
     /// Nil without a client port, and after the node has stopped.
     var companion: (any ReplicaCompanion)?
+    /// Limits the warnings about them.
+    var mixedQueues = Throttle()
 
     let election: ElectionTransport?
     let listener: QuorumListener
