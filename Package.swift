@@ -68,8 +68,12 @@ let package = Package(
             swiftSettings: strict),
         // Everything on disk: log, snapshots, epochs, history, backups. The disk is an interface.
         .target(
-            name: "Storage", dependencies: ["Jute", "Text", "ZnodeTree", deque, logging],
+            name: "Storage",
+            dependencies: ["CSnappy", "CZlib", "Jute", "Text", "ZnodeTree", deque, logging],
             swiftSettings: strict),
+        // ZooKeeper's compressed snapshots. libdeflate cannot read a file piece by piece.
+        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(name: "CSnappy", providers: [.apt(["libsnappy-dev"])]),
         // Checksums and gzip, from Debian's libdeflate-dev.
         .systemLibrary(
             name: "CDeflate", pkgConfig: "libdeflate", providers: [.apt(["libdeflate-dev"])]),

@@ -11,8 +11,6 @@ package enum StorageError: Error, Equatable, Sendable {
     /// Records that were on the disk cannot be read any more.
     case damagedLog(LogDamage)
     case damagedSnapshot(path: String, problem: String)
-    /// A `.gz` or `.snappy` snapshot of ZooKeeper, which Aviary cannot read.
-    case compressedSnapshot(path: String)
     /// One of the small files (`myid`, an epoch, the identity …) is damaged.
     case damagedFile(path: String, problem: String)
     /// The epochs are lost, or contradict each other or the log.
@@ -36,11 +34,6 @@ extension StorageError: CustomStringConvertible {
         case .layout(let problem), .epochs(let problem), .refused(let problem): problem
         case .damagedLog(let damage): damage.description
         case .damagedSnapshot(let path, let problem): "the snapshot \(path) is damaged: \(problem)"
-        case .compressedSnapshot(let path):
-            """
-            the snapshot \(path) is compressed, and Aviary cannot read it: let ZooKeeper write \
-            one without snapshot.compression.method, or remove this one if an older one is enough
-            """
         case .damagedFile(let path, let problem): "\(path): \(problem)"
         case .doesNotFollow(let zxid, let last):
             "transaction \(zxid) does not follow \(last), the last in the log"

@@ -126,7 +126,9 @@ import Testing
         }
     }
 
-    @Test func `compressed snapshots are recognised and refused by name`() throws {
+    @Test func `compressed snapshots are recognised by name, and damaged if they are cut off`()
+        throws
+    {
         let member = Member()
         try member.replace("snapshot.5.gz", with: [0x1F, 0x8B, 8, 0])
         try member.replace(
@@ -134,12 +136,9 @@ import Testing
         let store = try member.open().snapshots
         let names = try store.list()
         #expect(names.map(\.compression) == [.snappy, .gzip])
-        #expect(
-            throws: StorageError.compressedSnapshot(path: Member.folder + "/snapshot.6.snappy")
-        ) {
-            try member.open().recover(
-                beginSnapshot: { _ in }, body: { _ in nil }, record: { _ in })
-        }
+        let state = try member.open().recover(
+            beginSnapshot: { _ in }, body: { _ in nil }, record: { _ in })
+        #expect(state.snapshot == nil && state.damage.count == 2)
     }
 
     @Test func `a snapshot that is being written is none yet`() throws {

@@ -42,7 +42,7 @@ extension DataDirectory {
     /// - Returns: The state of the disk.
     /// - Throws: `.damagedLog` if a log file that ZooKeeper has written is damaged. If ZooKeeper
     ///   has written the oldest log file, a snapshot is needed: `.layout` if there is none, and
-    ///   `.damagedSnapshot` if all are damaged. Also `.compressedSnapshot`, `.disk`, and the errors
+    ///   `.damagedSnapshot` if all are damaged. Also `.disk`, and the errors
     ///   of `record`.
     /// - Source: docs/internals/files.md, "Loading and replay".
     package func recover(

@@ -4,7 +4,8 @@ import Jute
 struct SnapshotReader {
     private let name: SnapshotName
     private let path: String
-    private let file: any DiskFile
+    /// Returns the piece at an offset of the unpacked file. Each call continues the previous one.
+    private let piece: @Sendable (Int) throws(StorageError) -> [UInt8]
     private let size: Int
     private var checksum = Adler32()
     /// Bytes from the file. The first `taken` of them have been processed.
@@ -22,9 +23,16 @@ struct SnapshotReader {
     init(_ name: SnapshotName, on disk: any Disk, in directory: String) throws(StorageError) {
         path = directory + "/" + name.fileName
         self.name = name
-        guard name.compression == .none else { throw .compressedSnapshot(path: path) }
-        file = try disk.open(path, .read)
-        size = try file.size()
+        let file = try disk.open(path, .read)
+        if name.compression == .none {
+            size = try file.size()
+            piece = { offset throws(StorageError) in try file.read(Self.pieceSize, at: offset) }
+        } else {
+            // The size shows which parts follow the body, so the file is unpacked twice.
+            size = try Unpacker(file, at: path, isGzip: name.compression == .gzip).countRest()
+            let unpacker = Unpacker(file, at: path, isGzip: name.compression == .gzip)
+            piece = { _ throws(StorageError) in try unpacker.next(atLeast: Self.pieceSize) }
+        }
         let header = try take(SnapshotFormat.header.count, "the header")
         guard header.prefix(4) == SnapshotFormat.header.prefix(4) else {
             throw damaged("it does not have the header of a snapshot")
@@ -156,12 +164,12 @@ struct SnapshotReader {
             if let next = next.take() {
                 try next.wait().get()
             } else {
-                try file.read(Self.pieceSize, at: position)
+                try piece(position)
             }
         position += more.count
         if size - position > Self.pieceSize {
-            next = Background { [file, position] in
-                Result { () throws(StorageError) in try file.read(Self.pieceSize, at: position) }
+            next = Background { [piece, position] in
+                Result { () throws(StorageError) in try piece(position) }
             }
         }
         buffer = taken == buffer.count ? more : buffer[taken...] + more

@@ -56,7 +56,7 @@ package struct SnapshotStore: Sendable {
     ///     how many of the given bytes it has used. `body` throws if the bytes are not valid.
     /// - Returns: The summary.
     /// - Throws: `.damagedSnapshot`. The caller must then discard everything that `body` has read.
-    ///   `.compressedSnapshot`, `.disk`.
+    ///   `.disk`.
     package func read(
         _ name: SnapshotName, body: (UnsafeRawBufferPointer) throws -> Int?
     ) throws(StorageError) -> SnapshotSummary {
@@ -66,7 +66,7 @@ package struct SnapshotStore: Sendable {
 
     /// Checks all bytes of a snapshot against its seals, without decoding its body.
     ///
-    /// - Throws: `.damagedSnapshot`, `.compressedSnapshot`, `.disk`.
+    /// - Throws: `.damagedSnapshot`, `.disk`.
     @discardableResult
     package func verify(_ name: SnapshotName) throws(StorageError) -> SnapshotSummary {
         var reader = try SnapshotReader(name, on: disk, in: directory)

@@ -179,14 +179,6 @@ package struct Check: Codable, Equatable, Sendable {
             let isNamed = FileNames.isSnapshot(name.fileName)
             problems.append(
                 Problem(file: path, zxid: isNamed ? "\(name.zxid)" : nil, what: problem))
-        } catch .compressedSnapshot {
-            let what = "it is compressed, and Aviary cannot read it"
-            // A start needs only the newest snapshot.
-            if try store.names().first == name || self.path == path {
-                problems.append(Problem(file: path, what: what))
-            } else {
-                notes.append("\(path): \(what)")
-            }
         }
         return nil
     }

@@ -144,7 +144,7 @@ extension SnapshotStore {
     ///
     /// - Parameter name: The snapshot.
     /// - Returns: The tree, which gets the zxid in `name`, and the summary.
-    /// - Throws: `.damagedSnapshot`, `.compressedSnapshot`, `.disk`.
+    /// - Throws: `.damagedSnapshot`, `.disk`.
     func load(_ name: SnapshotName) throws(StorageError) -> LoadedSnapshot {
         var reader = TreeReader(name)
         let summary = try read(name) { bytes in try reader.consume(bytes) }

@@ -123,8 +123,6 @@ package struct Inspection: Codable, Equatable, Sendable {
             snapshot.through = summary.upperBound?.description
         } catch .damagedSnapshot(_, let problem) {
             snapshot.problem = problem
-        } catch .compressedSnapshot {
-            snapshot.problem = "it is compressed"
         }
         return snapshot
     }
