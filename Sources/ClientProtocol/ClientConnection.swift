@@ -155,7 +155,9 @@ struct PacketInput {
     private(set) var position = 0
 
     /// ZooKeeper's default for `jute.maxbuffer`.
-    static let longestPacket = 0xF_FFFF
+    static let longestPacket = juteBufferBytes.lowerBound
+    /// A longer packet is refused.
+    var longest = longestPacket
 
     var count: Int { bytes.count - start }
 
@@ -165,7 +167,7 @@ struct PacketInput {
     }
 
     /// Whether `takePacket` would return a packet or throw.
-    var hasPacket: Bool { nextLength.map { $0 > Self.longestPacket || $0 <= count - 4 } ?? false }
+    var hasPacket: Bool { nextLength.map { $0 > longest || $0 <= count - 4 } ?? false }
 
     mutating func append(_ more: UnsafeRawBufferPointer) {
         bytes.append(contentsOf: more)
@@ -173,9 +175,11 @@ struct PacketInput {
 
     /// - Returns: Nil if the next packet is not complete.
     /// - Throws: If the packet is longer than `longest`.
-    mutating func takePacket(longest: Int = longestPacket) throws(JuteError) -> JuteReader? {
+    mutating func takePacket(longest: Int? = nil) throws(JuteError) -> JuteReader? {
         guard let length = nextLength else { return nil }
-        guard length <= longest else { throw .badLength(Int32(truncatingIfNeeded: length)) }
+        guard length <= longest ?? self.longest else {
+            throw .badLength(Int32(truncatingIfNeeded: length))
+        }
         guard length <= count - 4 else { return nil }
         let packet = JuteReader(bytes, in: start + 4..<start + 4 + length)
         start += 4 + length

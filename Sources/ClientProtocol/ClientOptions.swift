@@ -7,6 +7,8 @@ package struct ClientOptions: Sendable {
     /// After this time without a leader, clients may read if they accept old data
     /// (`readonlymode.enabled`). Nil if they may never.
     package var readOnlyAfterMs: Milliseconds?
+    /// `jute.maxbuffer`.
+    package var longestPacket: Int = PacketInput.longestPacket
     package var mostConnections = Int.max
     /// `maxClientCnxns`; nil for no limit.
     package var mostConnectionsPerAddress: Int? = 60

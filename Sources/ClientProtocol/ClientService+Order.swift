@@ -265,7 +265,7 @@ extension ClientService {
             // connections are answered at once, without turns, so no reply may be very large.
             guard let replyBytes = expectedReplyBytes(local, mostChildren: 16_384),
                 connection.output.bytes.count + compared + replyBytes
-                    < 12 * ClientConnection.windowBytes
+                    < 12 * ClientConnection.windowBytes + replica.extraBytes
             else { return close(connection, because: .replies) }
             compared += comparedBytes(for: local, as: identities)
             let zxid = answer(local, xid: first.xid, as: identities, on: connection)

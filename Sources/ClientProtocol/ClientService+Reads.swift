@@ -117,7 +117,7 @@ extension ClientService {
         _ reads: [Read], in tree: DataTree, as identities: [Identity], to body: inout JuteWriter
     ) throws(ErrorCode) {
         var access = RememberedAccess(for: identities)
-        let limit = body.bytes.count + Self.longestMultiRead
+        let limit = body.bytes.count + max(Self.longestMultiRead, 2 * options.longestPacket)
         for read in reads {
             guard let znode = tree.find(read.path) else {
                 body.write(failedResult: .noNode)

@@ -11,6 +11,8 @@ extension ClientService {
     ) -> LocalRequest? {
         if mode == .readOnly { return .refused(.notReadOnly) }
         if replica.refusesGrowth, operation.grows { return .refused(.noSpace) }
+        let limit = PacketInput.longestPacket + replica.extraBytes
+        if requestBytes > limit { return .refused(.marshallingError) }
         // Each byte that is not UTF-8 has become three bytes. The leader would refuse such a packet,
         // and close the connection to this node.
         if operation.acls.reduce(0, { $0 + $1.sizeBytes }) > PacketInput.longestPacket {
@@ -33,7 +35,7 @@ extension ClientService {
             do { try check(part) } catch {
                 return .refusedMulti(error, index: index, count: parts.count)
             }
-            if txnBytes > PacketInput.longestPacket { return .refused(.marshallingError) }
+            if txnBytes > limit { return .refused(.marshallingError) }
         }
         return nil
     }

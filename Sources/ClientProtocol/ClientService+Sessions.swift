@@ -99,6 +99,7 @@ extension ClientService {
     ) {
         handshake.writeReply(isReadOnly: mode == .readOnly, to: &connection.output)
         countSent(on: connection)
+        connection.input.longest = options.longestPacket
         connection.stage = .open
         hear(connection, now)
         makeReady(connection)

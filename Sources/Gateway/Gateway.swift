@@ -130,7 +130,9 @@ package final class Gateway: HTTPHandler {
         // These requests need no body, and some of them need no role.
         if [.get, .head, .options].contains(head.method) { return .accept(limit: 4 << 10) }
         let isJSON = traits.contains(.json) || ZnodeBody.isEnvelope(head.headers["Content-Type"])
-        return .accept(limit: isJSON ? ZnodeBody.largestJSON : ZnodeBody.largestZnode)
+        let extra = options.extraBytes
+        return .accept(
+            limit: isJSON ? ZnodeBody.largestJSON + 2 * extra : ZnodeBody.largestZnode + extra)
     }
 
     package func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {

@@ -26,6 +26,8 @@ package struct GatewayOptions: Sendable {
     /// For how long an idempotency key is kept at least (`idempotency.retention`).
     package var keyRetention = Duration.seconds(600)
 
+    /// By how much `jute.maxbuffer` exceeds its default. Znodes and transactions may be so much larger.
+    package var extraBytes = 0
     /// The longest body of an import (`http.import.max`).
     package var maximumImportBytes = 4 << 30
     /// How many committed transactions this node may discard without the approval of an

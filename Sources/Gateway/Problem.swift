@@ -94,7 +94,10 @@ extension Problem {
         operations: Int, bytes: Int, path: ZnodePath? = nil, zxid: Zxid? = nil
     ) -> Problem {
         Problem(
-            .transactionTooLarge, path: path, zxid: zxid,
+            .transactionTooLarge,
+            ProblemCode.transactionTooLarge.explanation
+                + " A larger jute.maxbuffer adds to the limit, if every member supports it.",
+            path: path, zxid: zxid,
             members: ["operations": operations, "bytes": bytes, "limit": juteMaximumLength])
     }
 }

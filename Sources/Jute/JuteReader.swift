@@ -13,7 +13,15 @@ package enum JuteError: Error, Equatable, Sendable {
     case badValue
 }
 
-/// The maximum size of a string, buffer, request, proposal or log record, in bytes.
+/// ZooKeeper's default for `jute.maxbuffer`, the size of a client's packet, and the highest value.
+package let juteBufferBytes: ClosedRange<Int> = 0xF_FFFF...16 << 20
+
+/// The largest string, buffer or record that is read, whatever the settings are. ZooKeeper reads
+/// twice its `jute.maxbuffer`.
+package let juteLargestRecord: Int = 32 << 20
+
+/// The largest request, proposal or log record that every member can read, in bytes. A larger
+/// `jute.maxbuffer` adds its *extra bytes* to this.
 ///
 /// - Source: docs/internals/quorum-protocol.md, "Encodings".
 package let juteMaximumLength = 2_097_150
@@ -88,7 +96,7 @@ package struct JuteReader: Sendable {
     package mutating func readBufferRange() throws(JuteError) -> Range<Int>? {
         let length = try readInt()
         if length == -1 { return nil }
-        guard length >= 0, length <= juteMaximumLength else { throw .badLength(length) }
+        guard length >= 0, length <= juteLargestRecord else { throw .badLength(length) }
         guard Int(length) <= remaining else { throw .truncated }
         defer { index += Int(length) }
         return index..<index + Int(length)

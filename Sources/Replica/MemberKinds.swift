@@ -13,6 +13,28 @@ struct MemberKinds {
     /// What the last election message of each member has shown.
     private var signs: [PeerID: Sign] = [:]
 
+    /// What the last announcement of each member has said. It is kept while the member is down.
+    private var readsLargeRecords: [PeerID: Bool] = [:]
+
+    /// Whether all these members read records above `juteMaximumLength`.
+    ///
+    /// - Parameters:
+    ///   - members: The other members.
+    ///   - tree: The state with their announcements.
+    ///   - isConfirmed: The answer for ZooKeeper, and for members of which nothing is known.
+    /// - Returns: False if one of them is an older Aviary.
+    mutating func allReadLargeRecords(_ members: [PeerID], in tree: DataTree, isConfirmed: Bool)
+        -> Bool
+    {
+        for member in members {
+            guard let data = tree.data(of: SystemPath.node(member)) ?? nil else { continue }
+            readsLargeRecords[member] = data.contains(Array(Replica.largeRecordsMark.utf8))
+        }
+        return members.allSatisfy {
+            isAviary($0, in: tree) ? readsLargeRecords[$0] ?? isConfirmed : isConfirmed
+        }
+    }
+
     mutating func heard(_ message: Notification, from sender: PeerID, applied: Zxid) {
         guard Server.ids.contains(sender) else { return }
         let isAviarys =

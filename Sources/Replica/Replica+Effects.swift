@@ -96,6 +96,7 @@ extension Replica {
         environment.applied(result)
         if result.hasChanged(SystemPath.lineage) { learnLineage() }
         preparer.applied(through: proposal.zxid)
+        if result.header.type == .multi, extraBytes < options.extraBytes { agreeOnSizes() }
         expiries?.applied(result, to: served)
         sessionsApplied(record, now)
         answer(result, now)

@@ -185,7 +185,7 @@ extension Replica {
             // ZooKeeper leader does not check the size of a transaction. If it wrote one that is
             // too large, it could not read its own log any more.
             let operations = if case .multi(let all) = operation { all.count } else { 1 }
-            if request.body.count + 64 + 10 * operations > juteMaximumLength {
+            if request.body.count + 64 + 10 * operations > juteMaximumLength + extraBytes {
                 pending[key] = nil
                 return end(write, .refused(.init(.tooLarge(operation))))
             }

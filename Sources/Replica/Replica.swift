@@ -30,6 +30,10 @@ package final class Replica {
         package var expiresPromptly = true
         /// The observers, if the members are static.
         package var observers: [PeerID] = []
+        /// By how much `jute.maxbuffer` exceeds its default.
+        package var extraBytes = 0
+        /// `cluster.maxbufferConfirmed`.
+        package var isExtraConfirmed = false
 
         package init() {}
     }
@@ -200,6 +204,7 @@ package final class Replica {
         if now >= nextHousekeeping {
             nextHousekeeping = now + min(500, Int64(options.tickMs) / 8)
             listedBytes = 0
+            agreeOnSizes()
             keepSessions(now)
             openGateway(now)
             expireRequests(now)
@@ -240,6 +245,21 @@ package final class Replica {
     /// Performs effects in order. They are a span, because a loop over an array copies each one.
     private func perform(_ effects: Span<Effect>, _ now: Milliseconds) {
         for index in effects.indices { perform(effects[index], now) }
+    }
+
+    /// A part of a member's announcement.
+    package static let largeRecordsMark: String = #""largeRecords":true"#
+
+    /// By how much a write may exceed the default limits now. A member that could not read it would
+    /// never synchronize again.
+    package var extraBytes: Int { preparer.extraBytes }
+
+    func agreeOnSizes() {
+        guard options.extraBytes > 0 else { return }
+        let members = otherMembers
+        let isAgreed = kinds.allReadLargeRecords(
+            members, in: served.view(), isConfirmed: options.isExtraConfirmed)
+        preparer.extraBytes = isAgreed ? options.extraBytes : 0
     }
 
     package var pendingCount: Int { pending.count }

@@ -17,7 +17,7 @@ package enum StorageError: Error, Equatable, Sendable {
     case epochs(String)
     /// This transaction would leave a gap in the log. Nothing was written.
     case doesNotFollow(Zxid, last: Zxid)
-    /// This transaction is larger than 2,097,150 bytes, or smaller than 32 bytes. Nothing was
+    /// This transaction is larger than 32 MiB, or smaller than 32 bytes. Nothing was
     /// written.
     case badRecordSize(Zxid, bytes: Int)
     /// The log accepts no further writes, because it has failed or was stopped.
@@ -38,7 +38,7 @@ extension StorageError: CustomStringConvertible {
         case .doesNotFollow(let zxid, let last):
             "transaction \(zxid) does not follow \(last), the last in the log"
         case .badRecordSize(let zxid, let bytes):
-            "transaction \(zxid) has \(bytes) bytes, but must have 32 to \(juteMaximumLength)"
+            "transaction \(zxid) has \(bytes) bytes, but must have 32 to \(juteLargestRecord)"
         case .dead: "the log has failed before and is closed"
         }
     }

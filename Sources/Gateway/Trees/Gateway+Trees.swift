@@ -114,7 +114,9 @@ extension Gateway {
             throw Problem(.noSpace, "The body cannot be stored: \(error)")
         }
         return try await Self.trees.run { () throws(Problem) in
-            try TreeBody.read(upload.path, on: self.disk, at: path, mustBeSnapshot: mustBeSnapshot)
+            try TreeBody.read(
+                upload.path, on: self.disk, at: path, mustBeSnapshot: mustBeSnapshot,
+                extraBytes: self.options.extraBytes)
         }
     }
 

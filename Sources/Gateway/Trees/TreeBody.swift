@@ -10,6 +10,7 @@ struct TreeBody {
     private let top: ZnodePath
     /// How much memory the tree may need, in bytes.
     private let mostBytes: Int
+    private var extraBytes = 0
     private var tree = DataTree()
     /// The number of lines with a znode.
     private var lineCount = 0
@@ -31,11 +32,13 @@ struct TreeBody {
     ///   - disk: The disk with the file.
     ///   - top: The znode at which the imported subtree begins.
     ///   - mustBeSnapshot: Whether JSON lines are refused.
+    ///   - extraBytes: `GatewayOptions.extraBytes`.
     /// - Returns: A tree with the subtree at `top`. ACLs that are not in the body are empty.
     /// - Throws: `too-large`; `bad-snapshot` for a snapshot file; `bad-request`, `bad-path`,
     ///   `bad-acl` and `forbidden` for JSON lines.
     static func read(
-        _ path: String, on disk: any Disk, at top: ZnodePath, mustBeSnapshot: Bool = false
+        _ path: String, on disk: any Disk, at top: ZnodePath, mustBeSnapshot: Bool = false,
+        extraBytes: Int = 0
     ) throws(Problem) -> DataTree {
         let file = try reading { () throws(StorageError) in try disk.open(path, .read) }
         let magic = try reading { () throws(StorageError) in try file.read(4, at: 0) }
@@ -54,6 +57,7 @@ struct TreeBody {
             throw Problem(.badRequest, "The body is compressed with gzip: unpack it first.")
         }
         var body = TreeBody(top, mostBytes: mostBytes)
+        body.extraBytes = extraBytes
         do throws(Problem) {
             try body.read(file)
         } catch {
@@ -95,7 +99,9 @@ struct TreeBody {
                 try take(line)
                 completeLines += 1
             }
-            guard text.pendingBytes <= Self.longestLine else { throw Problem(.tooLarge) }
+            guard text.pendingBytes <= Self.longestLine + 6 * extraBytes else {
+                throw Problem(.tooLarge)
+            }
             if piece.isEmpty { return }
         }
     }
@@ -137,7 +143,7 @@ struct TreeBody {
         let hasNoValue = object["text"] == .null && object["base64"] == nil
         let data = hasNoValue ? nil : try object.data() ?? []
         let acl = try object["acl"].map(ACL.list)
-        try ZnodeBody.checkSize(path, data ?? [], acl)
+        try ZnodeBody.checkSize(path, data ?? [], acl, extra: extraBytes)
         guard !tree.isNearlyFull, tree.liveBytes <= mostBytes else { throw Self.needsTooMuchMemory }
         guard try tree.place(path, Self.mode(object, path), data: data, acl: acl ?? []) else {
             throw Problem(

@@ -11,6 +11,8 @@ struct TreePlan: Sendable {
     let tag: EntityTag
     /// The size of a transaction with all steps, in bytes.
     let bytes: Int
+    /// Whether all steps fit into one transaction, together with its header, digest and condition.
+    let fits: Bool
 
     /// Some steps of the change, and the transaction for them, with its conditions.
     struct Batch {
@@ -45,6 +47,7 @@ struct TreePlan: Sendable {
         }
         tag = EntityTag(opaque: Array(hash.finish().hexadecimal.utf8.prefix(32)))
         self.bytes = bytes
+        fits = bytes + difference.path.bytes.count + 256 <= juteMaximumLength + options.extraBytes
     }
 
     private static func check(
@@ -52,7 +55,7 @@ struct TreePlan: Sendable {
     ) throws(Problem) {
         guard let path = operation.path else { return }
         // Leave 512 bytes for the header, the digest and the condition of the transaction.
-        guard bytes + path.bytes.count + 512 <= juteMaximumLength else {
+        guard bytes + path.bytes.count + 512 <= juteMaximumLength + options.extraBytes else {
             throw Problem(.tooLarge, path: path)
         }
         guard case .create(let create) = operation else { return }
@@ -75,9 +78,6 @@ struct TreePlan: Sendable {
 
     /// How many bytes an operation needs in a transaction, in addition to its body.
     private static let headerBytes = 9
-
-    /// Whether all steps fit into one transaction, together with its header, digest and condition.
-    var fits: Bool { bytes + difference.path.bytes.count + 256 <= juteMaximumLength }
 
     /// A batch with all steps. Its transaction fails if anything in the subtree has changed.
     var all: Batch {

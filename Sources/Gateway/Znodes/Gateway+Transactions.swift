@@ -152,7 +152,7 @@ struct TransactionRequest: Sendable {
                 object.mode(), ttl: object.duration("ttl"), sequential: sequential, call)
             let data = try object.data() ?? []
             let acl = try object["acl"].map(ACL.list)
-            try ZnodeBody.checkSize(path, data, acl)
+            try ZnodeBody.checkSize(path, data, acl, extra: gateway.options.extraBytes)
             bytes += data.count
             let create = CreateOperation(
                 path: path, data: data, acl: acl ?? ACL.open,
@@ -161,7 +161,7 @@ struct TransactionRequest: Sendable {
         case .set:
             try object.checkNames(["op", "path", "text", "base64", "version", "ifMatch"])
             let data = try object.data() ?? []
-            try ZnodeBody.checkSize(path, data, nil)
+            try ZnodeBody.checkSize(path, data, nil, extra: gateway.options.extraBytes)
             bytes += data.count
             try append(object) { .setData(path: path, data: data, version: $0) }
         case .delete:
@@ -209,7 +209,7 @@ struct TransactionRequest: Sendable {
     }
 
     private func checkSize() throws(Problem) {
-        if bytes <= juteMaximumLength { return }
+        if bytes <= juteMaximumLength + gateway.options.extraBytes { return }
         throw .transactionTooLarge(operations: steps.count, bytes: bytes)
     }
 }

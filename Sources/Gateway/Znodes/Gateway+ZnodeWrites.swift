@@ -14,7 +14,7 @@ extension Gateway {
         let condition = try Condition(headers: call.headers, query: call.query)
         let body = try ZnodeBody(call.request)
         let creation = try creation(call, body)
-        try ZnodeBody.checkSize(path, body.data, body.acl)
+        try ZnodeBody.checkSize(path, body.data, body.acl, extra: options.extraBytes)
         return send(.put(path, data: body.data, condition, creation), call)
     }
 
@@ -32,7 +32,7 @@ extension Gateway {
         let body = try ZnodeBody(call.request)
         let creation =
             try creation(call, body, sequential: call.query.flag("sequential")) ?? Creation()
-        try ZnodeBody.checkSize(path, body.data, body.acl)
+        try ZnodeBody.checkSize(path, body.data, body.acl, extra: options.extraBytes)
         return send(.create(path, data: body.data, creation), call)
     }
 

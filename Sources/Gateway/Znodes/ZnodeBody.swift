@@ -52,9 +52,12 @@ package struct ZnodeBody: Equatable, Sendable {
     ///   - path: The path of the znode.
     ///   - data: Its value.
     ///   - acl: Its ACL; nil for the default.
+    ///   - extra: `GatewayOptions.extraBytes`.
     /// - Throws: `too-large`.
-    package static func checkSize(_ path: ZnodePath, _ data: [UInt8], _ acl: [ACL]?) throws(Problem)
+    package static func checkSize(_ path: ZnodePath, _ data: [UInt8], _ acl: [ACL]?, extra: Int = 0)
+        throws(Problem)
     {
+        let largestZnode = largestZnode + extra
         let bytes = path.bytes.count + data.count + (acl ?? ACL.open).sizeBytes
         guard bytes > largestZnode else { return }
         throw Problem(.tooLarge, path: path, members: ["bytes": bytes, "limit": largestZnode])

@@ -172,7 +172,7 @@ private struct PacketExtent {
         while bytes.count - start >= length, let value = bytes.int(at: start + length - 4) {
             switch field {
             case .head:
-                guard value >= -1, value <= juteMaximumLength else { throw .badLength(value) }
+                guard value >= -1, value <= juteLargestRecord else { throw .badLength(value) }
                 length += max(0, Int(value)) + 4
                 field = .identityCount
             case .identityCount:

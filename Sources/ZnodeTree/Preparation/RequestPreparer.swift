@@ -44,6 +44,8 @@ package struct RequestPreparer: Sendable {
         let time: Int64
     }
 
+    /// By how much a record may exceed `juteMaximumLength`.
+    package var extraBytes = 0
     var outstanding = OutstandingChanges()
     /// Remembers which ACLs give permissions to the client of the current request. The request is
     /// identified by `zxid`.
@@ -93,7 +95,7 @@ package struct RequestPreparer: Sendable {
     ///   - time: The wall clock, in milliseconds since 1970.
     ///   - tree: The applied tree. Prepared transactions that it does not have yet are outstanding.
     ///   - afterStep: Called after each operation of a multi, which can take long as a whole.
-    /// - Returns: The record to propose, never longer than 2,097,150 bytes.
+    /// - Returns: The record to propose, never longer than 2,097,150 bytes and `extraBytes`.
     package mutating func prepare(
         _ input: Input, zxid: Zxid, time: Int64, tree: DataTree, afterStep: () -> Void = {}
     ) -> TxnRecord {
@@ -105,7 +107,9 @@ package struct RequestPreparer: Sendable {
             if case .check = operation { throw .unimplemented }
             let txn = try txn(for: operation, request, tree, afterStep)
             let record = record(txn, request, TxnDigest(treeDigest: outstanding.digest))
-            guard record.payload.count <= juteMaximumLength else { throw .marshallingError }
+            guard record.payload.count <= juteMaximumLength + extraBytes else {
+                throw .marshallingError
+            }
             switch txn {
             case .createSession: outstanding.noteSession(input.session, isOpen: true)
             case .closeSession: outstanding.noteSession(input.session, isOpen: false)

@@ -171,7 +171,7 @@ private struct RawReader {
     mutating func buffer() throws(SnapshotError) -> Range<Int>? {
         let length = try int()
         if length == -1 { return nil }
-        guard length >= 0, length <= juteMaximumLength else {
+        guard length >= 0, length <= juteLargestRecord else {
             throw .malformed(.badLength(length))
         }
         _ = try bytes(Int(length))

@@ -42,7 +42,7 @@ struct ZnodeRecord: BitwiseCopyable, Sendable {
     var nameLength: Int {
         get { Int(nameLengthAndFlags & ~Flags.all.rawValue) }
         set {
-            precondition(newValue <= 1 << 24)
+            precondition(newValue < 1 << 29)
             nameLengthAndFlags = nameLengthAndFlags & Flags.all.rawValue | UInt32(newValue)
         }
     }

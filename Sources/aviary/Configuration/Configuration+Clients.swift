@@ -1,5 +1,6 @@
 import ClientProtocol
 import Jute
+import Text
 import Zab
 
 extension Configuration {
@@ -32,6 +33,9 @@ extension Configuration {
         /// The memory for the requests, replies and watches of all connections.
         var memoryBytes = Configuration.defaultClientBytes
 
+        var isMaxbufferConfirmed = false
+
+        var extraBytes: Int { max(0, options.longestPacket - juteBufferBytes.lowerBound) }
         var isServed: Bool { port != nil || securePort != nil }
         var usesTLS: Bool { securePort != nil || (port != nil && unifiesPorts) }
     }
@@ -65,6 +69,12 @@ extension ConfigurationKey {
             "clients.memory.max", .bytes(atLeast: 8 << 20), \.clients.memoryBytes,
             default: Configuration.defaultClientBytesText,
             "memory for the requests, replies and watches of all connections"),
+        .init(
+            "jute.maxbuffer", .maxbuffer, \.clients.options.longestPacket, default: "1048575",
+            "largest packet of a client, up to 16MiB; it also raises the limits over HTTP"),
+        .init(
+            "cluster.maxbufferConfirmed", .flag, \.clients.isMaxbufferConfirmed, default: "false",
+            "members that run ZooKeeper, or are down, have the same jute.maxbuffer"),
         .init(
             "readonlymode.enabled", .flag, \.clients.allowsReadOnly, default: "false",
             "without a leader, serve reads to clients that accept old data"),
@@ -123,6 +133,16 @@ extension ConfigurationKey {
         ] + unsupportedTLS("ssl")
 }
 
+extension ValueFormat where Value == Int {
+    fileprivate static var maxbuffer: Self {
+        let most = juteBufferBytes.upperBound
+        return ValueFormat(
+            allowed: "a size of at least 1KiB",
+            read: { Int(size: $0).flatMap { $0 >= 1 << 10 ? min($0, most) : nil } },
+            warning: { Int(size: $0) ?? 0 > most ? "is cut to \(most >> 20)MiB" : nil })
+    }
+}
+
 extension Draft {
     mutating func finishClientPort() {
         if let address = (configuration.me ?? lines.servers[configuration.myID])?.clientAddress {
@@ -133,6 +153,9 @@ extension Draft {
         check { draft throws(ConfigurationError) in try draft.finishAuthentication() }
         check { draft throws(ConfigurationError) in try draft.checkClientTLS() }
         limitPlainPort()
+        if configuration.clients.memoryBytes < 4 * configuration.clients.options.longestPacket {
+            warnings.append("clients.memory.max: should be at least four times jute.maxbuffer")
+        }
     }
 
     /// A configuration that is shared with ZooKeeper servers must keep working. So a port that

@@ -21,9 +21,6 @@ extension ConfigurationKey {
         .init(
             "observerMasterPort", onlySupporting: nil, "port for observers on a follower",
             instead: "remove the line on all members, so that observers connect to the leader"),
-        .init(
-            "jute.maxbuffer", onlySupporting: "1048575", "largest packet of a client, bytes",
-            instead: "keep values below 1 MiB"),
         .init("snapshot.compression.method", always: nil, "new snapshots are not compressed"),
         .init(
             "DigestAuthenticationProvider.digestAlg", onlySupporting: "sha1", "hash of passwords",

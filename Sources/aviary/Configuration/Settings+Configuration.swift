@@ -64,6 +64,8 @@ extension NodeSettings {
             (replica.sweepIntervalMs, replica.expiresPromptly) = (interval.milliseconds, false)
         }
         replica.observers = members.filter { $0.role == .observer }.map(\.id)
+        replica.extraBytes = configuration.clients.extraBytes
+        replica.isExtraConfirmed = configuration.clients.isMaxbufferConfirmed
         replica.extendedTypes = configuration.gateway.extendedTypes
 
         election = me.map { me in
@@ -84,7 +86,8 @@ extension NodeSettings {
         let secure = configuration.http.certificate == nil ? "" : #""tls":true,"#
         announcement = Array(
             """
-            {"http":"\(configuration.http.address)",\(secure)"version":"\(Aviary.version)"}
+            {"http":"\(configuration.http.address)",\(secure)"version":"\(Aviary.version)",\
+            \(Replica.largeRecordsMark)}
             """.utf8)
         waitLimit = configuration.http.waitLimit
         waitsPerAddress = configuration.http.waitLimitPerAddress
@@ -181,6 +184,7 @@ extension GatewayOptions {
         cluster.quorumPatience = configuration.timing.syncTimeout
         allowsRemoteMembers = configuration.quorumTLS.isOn || configuration.quorumTLS.isInsecure
         cluster.dataDirectory = configuration.dataDirectory
+        extraBytes = configuration.clients.extraBytes
         tick = configuration.timing.tick
         clientPort = configuration.clients.port
         logDirectory = configuration.dataLogDirectory
