@@ -61,6 +61,11 @@ let package = Package(
         // GnuTLS, from Debian's libgnutls28-dev.
         .systemLibrary(
             name: "CGnuTLS", pkgConfig: "gnutls", providers: [.apt(["libgnutls28-dev"])]),
+        // SASL with Kerberos, for ZooKeeper's clients; the only target that touches GSSAPI.
+        .target(
+            name: "Kerberos", dependencies: ["CGSSAPI", "ClientProtocol"], swiftSettings: strict),
+        // MIT Kerberos, from Debian's libkrb5-dev.
+        .systemLibrary(name: "CGSSAPI", providers: [.apt(["libkrb5-dev"])]),
         // Connections between servers: election and quorum ports, and HTTP. Decides nothing.
         .target(
             name: "PeerTransport",
@@ -151,7 +156,7 @@ let package = Package(
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
                 "Gateway", "Client", "ClientPort", "ClientProtocol", "JSON", "TLS", "CDeflate",
-                "CJemalloc", "CProcess", "Text", arguments, logging, nioCore, nioPosix,
+                "CJemalloc", "CProcess", "Kerberos", "Text", arguments, logging, nioCore, nioPosix,
             ],
             swiftSettings: strict),
 

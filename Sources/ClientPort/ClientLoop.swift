@@ -44,6 +44,11 @@ final class ClientLoop: ReplicaCompanion {
             guard warnings[trouble, default: Throttle()].isDue(after: .seconds(10)) else { return }
             port.logger.warning("closing the connection of client \(address): \(trouble.rawValue)")
         }
+        var logins = Throttle()
+        service.onFailedLogin = { failure, address in
+            guard logins.isDue(after: .seconds(10)) else { return }
+            port.logger.warning("SASL of client \(address): \(failure)")
+        }
         let startedAt = thread.now
         service.answerWord = { [unowned service] word in
             FourLetterWords(

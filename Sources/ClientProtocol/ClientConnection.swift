@@ -59,7 +59,7 @@ package final class ClientConnection {
     package internal(set) var discardsOutput = false
 
     var stage = Stage.greeting
-    var sasl: DigestMD5.Challenge?
+    var sasl: (any SASLExchange)?
     /// When the client was last heard, and when the session was last renewed.
     var heardAt: Milliseconds
     var renewedAt: Milliseconds?

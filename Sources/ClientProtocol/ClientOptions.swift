@@ -22,6 +22,8 @@ package struct ClientOptions: Sendable {
     package var superDigest: String?
     /// The passwords for SASL, by user; nil if SASL is not configured.
     package var saslPasswords: [[UInt8]: [UInt8]]?
+    /// Begins a login with Kerberos; nil if it is not configured.
+    package var kerberos: (@Sendable () -> any SASLExchange)?
     /// The SASL user to whom ACLs do not apply.
     package var saslSuperUser: String?
     /// If not empty, a client needs an identity with one of these schemes (`enforce.auth.schemes`).

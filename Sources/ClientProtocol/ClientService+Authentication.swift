@@ -34,23 +34,34 @@ extension ClientService {
 
     func authenticate(_ connection: ClientConnection, xid: Int32, saslToken token: [UInt8]) {
         var answer: [UInt8]?
-        if let passwords = options.saslPasswords, let challenge = connection.sasl.take() {
-            guard let (user, proof) = challenge.check(response: token, passwords: passwords),
-                add(
-                    Identity(scheme: "sasl", id: user), isSuper: user == options.saslSuperUser,
-                    to: connection)
-            else {
-                let isRequired = options.requiredSchemes.contains("sasl")
-                return fail(connection, xid: xid, with: isRequired ? .authRequired : .authFailed)
+        do throws(SASLFailure) {
+            var login = connection.sasl.take() ?? newLogin(with: token)
+            let step = try login?.step(token)
+            answer = step?.answer
+            if let user = step?.user {
+                let identity = Identity(scheme: "sasl", id: user)
+                guard add(identity, isSuper: user == options.saslSuperUser, to: connection) else {
+                    throw SASLFailure("the connection has too many identities")
+                }
+            } else {
+                connection.sasl = login
             }
-            answer = proof
-        } else if options.saslPasswords != nil {
-            let challenge = DigestMD5.Challenge(using: &random)
-            connection.sasl = challenge
-            answer = challenge.token
+        } catch {
+            onFailedLogin(error, connection.address)
+            let isRequired = options.requiredSchemes.contains("sasl")
+            return fail(connection, xid: xid, with: isRequired ? .authRequired : .authFailed)
         }
         connection.output.reply(xid, zxid: .zero) { $0.write(buffer: answer) }
         countSent(on: connection)
+    }
+
+    /// ZooKeeper's protocol does not name the mechanism. Only with Kerberos, the first token is not
+    /// empty.
+    private func newLogin(with token: [UInt8]) -> (any SASLExchange)? {
+        if let kerberos = options.kerberos, !token.isEmpty { return kerberos() }
+        guard let passwords = options.saslPasswords else { return nil }
+        return PasswordExchange(
+            challenge: DigestMD5.Challenge(using: &random), passwords: passwords)
     }
 
     /// - Returns: False if the connection would have too many identities.

@@ -86,6 +86,7 @@ package final class ClientService {
     /// Returns the answer to a four-letter word; nil if there is no such word.
     package var answerWord: (String) -> String? = { _ in nil }
     package var onTrouble: (Trouble, HostPort) -> Void = { _, _ in }
+    package var onFailedLogin: (SASLFailure, HostPort) -> Void = { _, _ in }
 
     /// How long a connection may stay without a session.
     private static let greetingMs: Milliseconds = 10_000

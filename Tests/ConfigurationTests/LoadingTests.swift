@@ -290,7 +290,7 @@ import Zab
         ]
         #expect(try passwords(inLoginFile: text) == expected)
         #expect(throws: ConfigurationError.self) {
-            try passwords(inLoginFile: "Server { a.Krb5LoginModule required; };")
+            try passwords(inLoginFile: "Client { a.DigestLoginModule required; };")
         }
     }
 

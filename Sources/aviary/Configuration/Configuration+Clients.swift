@@ -1,5 +1,6 @@
 import ClientProtocol
 import Jute
+import Kerberos
 import Text
 import Zab
 
@@ -26,6 +27,9 @@ extension Configuration {
         /// The JAAS file with the passwords for SASL.
         var loginFile: String?
         var loginSection = "Server"
+        var kerberos = KerberosSettings()
+        /// `security.auth_to_local`.
+        var principalRules = "DEFAULT"
         var enforcesSchemes = false
         var requiresSASL = false
         /// The options that have their own keys. `ClientPort.Settings` computes the others.
@@ -86,10 +90,19 @@ extension ConfigurationKey {
     private static let authentication: [ConfigurationKey] = [
         .init(
             "java.security.auth.login.config", .path, \.clients.loginFile,
-            "JAAS file with the passwords for SASL's DIGEST-MD5"),
+            "JAAS file for SASL: the passwords for DIGEST-MD5, or the keytab for Kerberos"),
         .init(
             "sasl.serverconfig", .name, \.clients.loginSection, default: "Server",
             "section of that file"),
+        .init(
+            "kerberos.removeHostFromPrincipal", .flag, \.clients.kerberos.removesHost,
+            default: "false", "in ACLs, name/host@REALM has no host"),
+        .init(
+            "kerberos.removeRealmFromPrincipal", .flag, \.clients.kerberos.removesRealm,
+            default: "false", "in ACLs, a principal of the node's realm has no realm"),
+        .init(
+            "security.auth_to_local", .text, \.clients.principalRules, default: "DEFAULT",
+            "rules for the names of principals; with Kerberos, only DEFAULT is supported"),
         .init(
             "superUser", .text, \.clients.options.saslSuperUser,
             "SASL user to whom ACLs do not apply"),
@@ -212,6 +225,22 @@ extension Draft {
         guard let path = clients.loginFile else { return }
         let file = try LoginFile(path, lines: textLines(of: path))
         configuration.clients.options.saslPasswords = try file.passwords(in: clients.loginSection)
+        guard let (keytab, principal) = try file.kerberos(in: clients.loginSection) else { return }
+        guard ["", "DEFAULT"].contains(clients.principalRules) else {
+            throw error(
+                "security.auth_to_local",
+                "is not supported yet: name the principals in the ACLs, with or without host and realm"
+            )
+        }
+        var settings = clients.kerberos
+        (settings.keytab, settings.principal) = (keytab, principal)
+        settings.replayFile = configuration.dataDirectory + "/kerberos-replays"
+        do {
+            try KerberosLogin(settings).readKeys()
+        } catch {
+            throw ConfigurationError(origin: path, problem: "\(keytab): \(error)")
+        }
+        configuration.clients.options.kerberos = { [settings] in KerberosLogin(settings) }
     }
 
     /// Checks the value of a key `authProvider.N`. ZooKeeper's own schemes need no such key here.

@@ -45,7 +45,7 @@ struct LoginFile {
         return module
     }
 
-    func modules(in section: String) throws(ConfigurationError) -> [Module] {
+    private func modules(in section: String) throws(ConfigurationError) -> [Module] {
         guard let modules = sections[section] else {
             throw ConfigurationError(origin: path, problem: "has no section \(section)")
         }
@@ -53,7 +53,7 @@ struct LoginFile {
     }
 
     /// The value of an option, unless Java would replace a part of it.
-    func literal(_ value: String, line: Int) throws(ConfigurationError) -> String {
+    private func literal(_ value: String, line: Int) throws(ConfigurationError) -> String {
         guard let start = value.firstRange(of: "${"), value[start.upperBound...].contains("}")
         else {
             return value
@@ -70,10 +70,26 @@ struct LoginFile {
         for (key, value, line) in modules.flatMap(\.options) where key.hasPrefix("user_") {
             passwords[Array(key.utf8.dropFirst(5))] = Array(try literal(value, line: line).utf8)
         }
-        if passwords.isEmpty, modules.contains(where: { $0.name.hasSuffix(".Krb5LoginModule") }) {
-            throw ConfigurationError(
-                origin: path, problem: "Kerberos is not supported: use passwords or certificates")
-        }
         return passwords
+    }
+
+    /// The options of the module for Kerberos; nil if there is none.
+    func kerberos(in section: String) throws(ConfigurationError) -> (
+        keytab: String, principal: String?
+    )? {
+        guard
+            let module = try modules(in: section).first(where: {
+                $0.name.hasSuffix(".Krb5LoginModule")
+            })
+        else { return nil }
+        func option(_ key: String) throws(ConfigurationError) -> String? {
+            guard let option = module.options.last(where: { $0.key == key }) else { return nil }
+            return try literal(option.value, line: option.line)
+        }
+        guard let keytab = try option("keyTab"), let principal = try option("principal") else {
+            throw ConfigurationError(
+                origin: path, problem: "Krb5LoginModule needs the options keyTab and principal")
+        }
+        return (keytab.replacing(/^(?i)file:/, with: ""), principal == "*" ? nil : principal)
     }
 }
