@@ -1869,6 +1869,7 @@ paths:
                     `held`, and the session does not enter the queue.
                   type: boolean
                   default: true
+                names: {$ref: '#/components/schemas/EntryNames'}
                 value:
                   description: |
                     Shown to clients that read the queue, and in kazoo's `contenders()`. At most 64
@@ -2025,6 +2026,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
+                names: {$ref: '#/components/schemas/EntryNames'}
                 value:
                   description: >-
                     Shown to other clients, for example the candidate's address. At most 64 KiB.
@@ -3232,11 +3234,18 @@ components:
     EntryToken:
       type: string
       description: The name of the entry's znode, which is a child of the lock or election.
-      pattern: '^[^/]*__r?lock__-?[0-9]{10}$'
+      pattern: '^([^/]*__r?lock__|_c_[^/]*-(lock-|latch-|__READ__|__WRIT__))-?[0-9]{10}$'
+    EntryNames:
+      description: >-
+        The library whose clients use the same queue. `curator` makes the entries of its
+        `InterProcessMutex` for a lock, and of its `LeaderLatch` for an election.
+      type: string
+      enum: [kazoo, curator]
     Entry:
       type: object
       required: [token, zxid]
       properties:
+        warning: {type: string, description: Present if the queue mixes kinds of names.}
         token: {$ref: '#/components/schemas/EntryToken'}
         zxid:
           description: |
@@ -3274,6 +3283,7 @@ components:
       type: object
       required: [path, holders, queue]
       properties:
+        warning: {type: string, description: Present if the queue mixes kinds of names.}
         path: {$ref: '#/components/schemas/Path'}
         holders:
           type: array
@@ -3286,6 +3296,7 @@ components:
       type: object
       required: [path, leader, candidates]
       properties:
+        warning: {type: string, description: Present if the queue mixes kinds of names.}
         path: {$ref: '#/components/schemas/Path'}
         leader:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Contender'}]
@@ -3766,6 +3777,10 @@ components:
         - bad-snapshot
         - not-held
         - no-report
+        - no-detachment
+        - no-restore
+        - restore-running
+        - replaced
         - fence-lost
         - failed-dependency
         - session-expired
@@ -3778,10 +3793,6 @@ components:
         - change-in-progress
         - would-lose-quorum
         - cannot-lead
-        - no-detachment
-        - no-restore
-        - restore-running
-        - replaced
         - zxid-diverged
         - history-gone
         - cursor-expired

@@ -38,6 +38,14 @@ expected-statuses = ["2xx", "3xx", "4xx", "503"]
 # These succeed only on a held node. recovery/test_held_nodes.py tests them.
 NEED_A_HELD_NODE = {"GET /v1/recovery/report", "PUT /v1/recovery/flag"}
 
+# These need a real snapshot, or detached files. The tests of version 0.1's programs have them.
+NEED_FILES = {
+    "POST /v1/restore",
+    "DELETE /v1/restore",
+    "DELETE /v1/recovery/detached/{id}",
+    "POST /v1/recovery/detached/{id}/restore",
+}
+
 # Random changes would end the ensemble, so its members are static. ensembles/test_reconfiguration.py
 # tests these.
 CHANGE_THE_ENSEMBLE = {
@@ -94,7 +102,7 @@ def run(make_ensemble, tmp_path):
 def test_examples_limits_and_methods(run):
     """There is no time limit, so a slow machine checks as much as a fast one."""
     succeeded = run("--phases", "examples,coverage")
-    assert _operations() - succeeded <= NEED_A_HELD_NODE | CHANGE_THE_ENSEMBLE
+    assert _operations() - succeeded <= NEED_A_HELD_NODE | NEED_FILES | CHANGE_THE_ENSEMBLE
 
 
 @pytest.mark.long

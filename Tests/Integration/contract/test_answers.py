@@ -52,7 +52,7 @@ class TestPaths:
             "/v1/znodes/a%00b",
             "/v1/znodes//a",
             "/v1/znodes/a//b",
-            "/v1/znodes/a/",
+            "/v1/znodes/a//",
             "/v1/znodes/.",
             "/v1/znodes/../a",
             "/v1/znodes/a/./b",

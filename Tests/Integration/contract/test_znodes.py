@@ -216,6 +216,7 @@ class TestConditions:
         raw = http.get(znode(base, raw=True)).etag
         http.put(znode(base), b"1", If_Match=f'"0000000000000001", {raw}').expect(200)
         tag = http.get(znode(base)).etag
+        http.put(znode(base), b"1", If_Match=f"W/{tag}").expect(200)
         http.put(znode(base), b"1", If_Match=f"W/{tag}").problem(412, "precondition-failed")
         assert http.put(znode(base), b"1", If_Match="unquoted").status == 400
 

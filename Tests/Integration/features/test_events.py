@@ -621,7 +621,7 @@ class TestBadInput:
     def test_more_than_a_thousand_paths(self, http):
         http.get(events(*["/a"] * 1_001)).problem(400, "bad-parameter")
 
-    @pytest.mark.parametrize("path", ["a", "/a/", "//", "/a/../b", "/%00"])
+    @pytest.mark.parametrize("path", ["a", "/a//", "//", "/a/../b", "/%00"])
     def test_bad_paths(self, http, path):
         http.get(f"/v1/events?path={path}").problem(400, "bad-path")
 

@@ -92,7 +92,7 @@ def test_quotas_cannot_contain_each_other(http, base):
 @pytest.mark.parametrize(
     ("path", "body"),
     [
-        ("/a", {}), ("/a", {"maxZnodes": -1}), ("/a", {"maxBytes": "1"}), ("/a", {"bytes": 1}),
+        ("/a", {}), ("/a", {"maxZnodes": -1}), ("/a", {"maxBytes": "x"}), ("/a", {"bytes": 1}),
         ("/", {"maxZnodes": 1}), ("/aviary", {"maxZnodes": 1}), ("/zookeeper/quota", {"maxZnodes": 1}),
         ("/a/zookeeper_limits", {"maxZnodes": 1}),
     ],

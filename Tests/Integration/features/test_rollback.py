@@ -260,7 +260,7 @@ def test_a_moment_before_the_history_is_410_and_a_future_one_503(make_ensemble):
             rollback(client, moment, dryRun=True).problem(410, "history-gone")
             client.get(f"/v1/history?path=/app&since={moment}").problem(410, "history-gone")
             # Where a time lies only they know who reach back further.
-            follow(client, znode("/app", at=1)).problem(410, "history-gone")
+            follow(client, znode("/app", at=0)).problem(410, "history-gone")
             # What there is is told without since.
             client.get("/v1/history?path=/app").expect(200)
             now = client.get(znode("/app")).expect(200)

@@ -111,7 +111,8 @@ def test_a_bad_configuration_names_file_line_key_and_what_is_allowed(tmp_path, l
 
 
 def test_members_on_other_machines_need_tls_or_a_setting_that_says_insecure(tmp_path):
-    (tmp_path / "n1.cfg").write_text("myid=1\nserver.1=127.0.0.1:1:2\nserver.2=192.0.2.9:1:2\n")
+    members = "server.1=127.0.0.1:1:2\nserver.2=192.0.2.9:1:2\nserver.3=127.0.0.1:3:4\n"
+    (tmp_path / "n1.cfg").write_text(f"myid=1\n{members}")
     told = refused("serve", "--config", "n1.cfg", cwd=tmp_path, naming="n1.cfg:3")
     assert "sslQuorum=true" in told and "quorum.insecure=true" in told
 
@@ -126,7 +127,7 @@ def test_a_bad_flag_and_a_bad_variable_are_one_line(tmp_path):
 
 
 def test_a_server_without_its_number_is_one_line(tmp_path):
-    (tmp_path / "n1.cfg").write_text("dataDir=data\nserver.1=127.0.0.1:1:2\n")
+    (tmp_path / "n1.cfg").write_text("standaloneEnabled=false\nserver.1=127.0.0.1:1:2\n")
     refused("serve", "--config", "n1.cfg", cwd=tmp_path, naming="myid")
 
 
@@ -146,7 +147,7 @@ def test_help_names_every_command_and_the_keys():
         assert flag in text
     lines = {line.split()[0]: line for line in text.splitlines() if line.strip()}
     assert "not supported yet" in lines["--oracle-path"]
-    assert "only yes is supported" in lines["--force-sync"]
+    assert "only no is supported" in lines["--skip-acl"]
 
 
 def test_a_local_ensemble_serves_stops_and_finds_its_data_again(tmp_path):

@@ -174,7 +174,7 @@ class TestRestore:
         data("restore", node.data, "--to", first, "--output", tmp_path / "out")
         restored = alone(tmp_path / "out")
         assert restored.http.get(znode("/a", raw=True)).body == b"1"
-        ended = data("restore", node.data, "--to", 1, "--output", tmp_path / "no", status=1)
+        ended = data("restore", node.data, "--to", 0, "--output", tmp_path / "no", status=1)
         assert "can be restored from" in ended.stderr
         assert not (tmp_path / "no").exists()
 

@@ -71,7 +71,7 @@ def package(tmp_path_factory):
     assert ["RUN", "make package"] in instructions()
     options = ["--assume-old=release", f"RELEASE={aviary.binary()}", "PACKAGE_OPTIONS=--fast"]
     subprocess.run(["make", *options, "package"], cwd=source, check=True)
-    assert "source=/source/.build/package,target=/package " in dict(instructions("last"))["RUN"]
+    assert ["COPY", "--from=build /source/.build/package/*.deb /package/"] in instructions("last")
     return source / ".build/package"
 
 
@@ -81,7 +81,7 @@ def image(package, tmp_path_factory):
     last = dict(instructions("last"))
     with booted(tmp_path_factory.mktemp("image"), package) as machine:
         machine.run("ln -s /shared /package")
-        machine.run(last["RUN"].split(None, 1)[1])
+        machine.run(last["RUN"])
         source, destination = last["COPY"].split()
         shutil.copy(ROOT / source, machine.path(destination))
         yield machine

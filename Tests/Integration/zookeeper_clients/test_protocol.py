@@ -526,7 +526,7 @@ class TestFourLetterWords:
     def test_only_listed_words_are_answered(self, make_served):
         node = make_served(ALONE, {"4lw.commands.whitelist": "ruok"})[1]
         assert node.four_letter_word("ruok") == "imok"
-        assert "Mode: leader\n" in node.four_letter_word("srvr")
+        assert "Mode: standalone\n" in node.four_letter_word("srvr")
         assert node.four_letter_word("dump").startswith("dump is not executed because")
         assert node.four_letter_word("what") == ""
 
