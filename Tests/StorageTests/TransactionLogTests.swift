@@ -73,13 +73,13 @@ import Testing
         #expect(log.lastSynced == zxid(1, 3))
     }
 
-    @Test func `a transaction of more than 2097150 bytes is refused`() throws {
+    @Test func `a transaction of more than 32 MiB is refused`() throws {
         let member = Member(preallocationBytes: 0)
         var log = try member.recover().log()
-        #expect(throws: StorageError.badRecordSize(zxid(1, 1), bytes: 2_097_151)) {
-            try log.append([Proposal(zxid(1, 1), size: 2_097_151)])
+        #expect(throws: StorageError.badRecordSize(zxid(1, 1), bytes: 33_554_433)) {
+            try log.append([Proposal(zxid(1, 1), size: 33_554_433)])
         }
-        try log.write([Proposal(zxid(1, 1), size: 2_097_150)])
+        try log.write([Proposal(zxid(1, 1), size: 33_554_432)])
         member.disk.restart()
         #expect(try member.recover().zxids == [zxid(1, 1)])
     }

@@ -117,7 +117,7 @@ import ZnodeTree
         (znode("") + znode("/e", owner: 1) + znode("/e/x"), .ephemeralParent("/e/x")),
         (hex("ffffffff"), .malformed(.unexpectedNull)),
         (hex("fffffffe"), .malformed(.badLength(-2))),
-        (hex("001fffff"), .malformed(.badLength(0x1F_FFFF))),
+        (hex("02000001"), .malformed(.badLength(0x200_0001))),
     ])
     func `every kind of damage has its error`(znodes: [UInt8], error: SnapshotError) {
         var loader = SnapshotLoader()
