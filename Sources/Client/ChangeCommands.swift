@@ -157,13 +157,17 @@ struct EventsCommand: ClientCommand {
                 of: path.path, scope: scope.scope.rawValue, types: types,
                 include: previous ? "value,previous" : "value", after: &cursor)
             for event in events {
+                if format.json {
+                    output(json: event)
+                    continue
+                }
                 let value = event.znodeValue.flatMap { $0.isEmpty ? nil : "  " + oneLine($0) } ?? ""
                 let line = "\(event[cell: "zxid"])  \(event[cell: "type"])  \(event[cell: "path"])"
                 let old =
                     event["previous"]?.znodeValue.map {
                         "  (was \($0.isEmpty ? "empty" : oneLine($0)))"
                     } ?? ""
-                if format.json { output(json: event) } else { output(line: line + value + old) }
+                output(line: line + value + old)
             }
         }
     }

@@ -139,13 +139,14 @@ func readInput(_ argument: String) throws(ClientFailure) -> [UInt8] {
     let name = argument == "-" ? argument : String(argument.dropFirst())
     let descriptor = try openInput(name)
     var (content, piece) = ([UInt8](), [UInt8](repeating: 0, count: 64 << 10))
-    while content.count <= 1 << 20 {
+    while content.count <= juteBufferBytes.upperBound {
         let count = read(descriptor, &piece, piece.count)
         guard count >= 0 else { throw ClientFailure(.usage, "\(name): \(systemError)") }
         if count == 0 { return content }
         content += piece[..<count]
     }
-    throw ClientFailure(.usage, "\(name): a value must be smaller than 1 MiB")
+    throw ClientFailure(
+        .usage, "\(name): a value must be smaller than jute.maxbuffer, which is at most 16 MiB")
 }
 
 /// Opens a file for reading; `-` is standard input.

@@ -86,6 +86,10 @@ extension ClientService {
         _ now: Milliseconds
     ) -> Bool {
         if connection.queue.isEmpty {
+            guard hasRoom(forReplyTo: local) else {
+                if !exchange(&connection.isStalled, with: true) { stalled.append(connection) }
+                return false
+            }
             let zxid = answer(local, xid: request.xid, as: connection.identities, on: connection)
             countReply(request.xid, request.code, zxid, since: now, on: connection, now)
             return true
@@ -141,6 +145,18 @@ extension ClientService {
             || (outstandingWrites + abandonedWrites.count < options.mostOutstandingWrites
                 && connection.queue.count < Self.longestQueue
                 && connection.queueBytes < 4 * ClientConnection.windowBytes)
+    }
+
+    /// All watchers of a large value read it at once. They must take turns, or their replies would
+    /// fill the memory, and end their connections.
+    private func hasRoom(forReplyTo request: LocalRequest) -> Bool {
+        guard memoryBytes > options.memoryBytes / 2,
+            options.longestPacket > PacketInput.longestPacket,
+            expectedReplyBytes(request, mostChildren: 0) ?? 0 > PacketInput.longestPacket
+        else { return true }
+        return !connections.values.contains {
+            $0.output.bytes.count + $0.unsentBytes > ClientConnection.windowBytes
+        }
     }
 
     /// Answers a sync when the tree has all writes that any node had acknowledged when it came.

@@ -9,15 +9,20 @@ import Zab
 final class LeaderContact: @unchecked Sendable {
     private(set) var last: Milliseconds = 0
     private var isAsking = false
+    /// When the last pause of this process ended.
+    private var resumedAt: Milliseconds = 0
+    private var lookedAt: Milliseconds = 0
 
     /// Called when a quorum has confirmed something that was sent at this time.
     func confirmed(sentAt time: Milliseconds) { last = max(last, time) }
 
     /// Asks for a new confirmation, if one is due for sessions with this timeout.
     func renew(with replica: Replica, timeoutMs: Int64, _ now: Milliseconds) {
+        if now - exchange(&lookedAt, with: now) > max(250, timeoutMs / 16) { resumedAt = now }
         guard replica.canRelay else { return }
         let isCheap = replica.status.isLedByAviary
-        if !isCheap, let time = replica.pingedAt { confirmed(sentAt: time) }
+        // A PING may have waited in the socket during a pause. So a read must succeed first.
+        if !isCheap, last >= resumedAt, let time = replica.pingedAt { confirmed(sentAt: time) }
         guard !isAsking, now - last >= (isCheap ? min(500, timeoutMs / 16) : timeoutMs / 3) else {
             return
         }

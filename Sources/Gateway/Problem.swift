@@ -91,14 +91,17 @@ extension Problem {
     }
 
     static func transactionTooLarge(
-        operations: Int, bytes: Int, path: ZnodePath? = nil, zxid: Zxid? = nil
+        operations: Int, bytes: Int, extra: Int, path: ZnodePath? = nil, zxid: Zxid? = nil
     ) -> Problem {
         Problem(
             .transactionTooLarge,
-            ProblemCode.transactionTooLarge.explanation
-                + " A larger jute.maxbuffer adds to the limit, if every member supports it.",
+            """
+            A transaction has at most \(juteMaximumLength + extra) bytes. Nothing was changed. \
+            jute.maxbuffer raises this limit only if every member supports it: see \
+            cluster.maxbufferConfirmed.
+            """,
             path: path, zxid: zxid,
-            members: ["operations": operations, "bytes": bytes, "limit": juteMaximumLength])
+            members: ["operations": operations, "bytes": bytes, "limit": juteMaximumLength + extra])
     }
 }
 

@@ -215,7 +215,7 @@ package final class ProblemCode: Equatable, Sendable {
         "The body is too large, or the znode's value, path and ACL together are.")
     package static let transactionTooLarge = ProblemCode(
         "transaction-too-large", 413, "Transaction too large",
-        "A transaction has at most 2,097,150 bytes. Nothing was changed.")
+        "By default, a transaction has at most 2,097,150 bytes. Nothing was changed.")
     package static let uriTooLong = ProblemCode(
         "uri-too-long", 414, "Request target too long", "A request target has at most 16 KiB.")
     package static let unsupportedEncoding = ProblemCode(

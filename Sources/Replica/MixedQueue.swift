@@ -44,7 +44,7 @@ package struct MixedQueue: CustomStringConvertible {
         """
         The queue \(path) mixes \(kinds.map(\.rawValue).sorted().joined(separator: " and ")), so it \
         can have two holders. Use one kind: --names curator, or "names":"curator" over HTTP, makes \
-        Curator's.
+        those of Curator's mutex for a lock, and of its latch for an election.
         """
     }
 }

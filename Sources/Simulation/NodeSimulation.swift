@@ -32,6 +32,8 @@ package final class NodeSimulation {
     let hasPortClients: Bool
     /// When the port of some node first served in each epoch.
     var epochStarts: [Epoch: Int64] = [:]
+    /// For each write of a `PortClient`, the one before it on the same connection.
+    var writesBefore: [ZnodePath: [Int: Int]] = [:]
 
     var chronicle = Chronicle()
     var clients: [Client] = []
@@ -201,7 +203,7 @@ package final class NodeSimulation {
         }
         checking("\(node.id) applies") { () throws(BrokenPromise) in
             let gone = try chronicle.applied(result, digest, after: last)
-            try PortClient.check(result)
+            try PortClient.check(result, writesBefore)
             for _ in 0..<gone { count(.ephemeralGoneWithSession) }
         }
     }

@@ -107,6 +107,7 @@ final class PortClient {
         switch world.delay(7) {
         case 0...3:
             lastNumber += 1
+            world.writesBefore[ownPath, default: [:]][lastNumber] = writtenOnLink
             writtenOnLink = lastNumber
             let write = Operation.setData(
                 path: ownPath, data: Array("\(lastNumber)".utf8), version: -1)
@@ -262,14 +263,19 @@ final class PortClient {
         }
     }
 
-    /// Checks a transaction: the numbers in the znode of a session only increase.
-    static func check(_ result: TxnResult) throws(BrokenPromise) {
+    /// Checks a transaction: the numbers in the znode of a session only increase, and no write of
+    /// a connection is left out.
+    static func check(_ result: TxnResult, _ writesBefore: [ZnodePath: [Int: Int]])
+        throws(BrokenPromise)
+    {
         for change in result.changes
         where change.kind == .dataChanged && change.path.text.hasPrefix("/port-") {
             let numbers = [change.replaced.data, change.data].map {
                 Int(String(decoding: $0 ?? [], as: UTF8.self)) ?? 0
             }
-            guard numbers[0] < numbers[1] else {
+            guard numbers[0] < numbers[1],
+                writesBefore[change.path]?[numbers[1]] ?? numbers[0] == numbers[0]
+            else {
                 throw BrokenPromise("write \(numbers[1]) took effect after \(numbers[0])")
             }
         }

@@ -143,7 +143,8 @@ struct TreeChange: Sendable {
         }
         guard isAtomic, !plan.fits else { return }
         throw .transactionTooLarge(
-            operations: plan.difference.stepCount, bytes: plan.bytes, path: path,
+            operations: plan.difference.stepCount, bytes: plan.bytes,
+            extra: gateway.options.extraBytes, path: path,
             zxid: plan.difference.currentTree.lastApplied)
     }
 

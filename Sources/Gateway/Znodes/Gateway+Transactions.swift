@@ -210,6 +210,7 @@ struct TransactionRequest: Sendable {
 
     private func checkSize() throws(Problem) {
         if bytes <= juteMaximumLength + gateway.options.extraBytes { return }
-        throw .transactionTooLarge(operations: steps.count, bytes: bytes)
+        throw .transactionTooLarge(
+            operations: steps.count, bytes: bytes, extra: gateway.options.extraBytes)
     }
 }

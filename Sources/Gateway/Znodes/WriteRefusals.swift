@@ -83,7 +83,8 @@ extension Gateway {
                 "The znode exists with another acl or ttl; those apply to creation only.",
                 path: path)
         case .tooLarge(let bytes, let operations):
-            return .transactionTooLarge(operations: operations, bytes: bytes, path: path)
+            return .transactionTooLarge(
+                operations: operations, bytes: bytes, extra: options.extraBytes, path: path)
         case .sessionExpired: return sessionOver(call.session)
         case .fenceLost: return Problem(.fenceLost, path: call.fence?.lock)
         case .missingParent:

@@ -144,7 +144,8 @@ final class NodeLoop {
         // high.
         listener = QuorumListener(
             eventLoop: shared.eventLoop, logger: logger,
-            outboundLimit: max(64 << 20, memoryBytes / 16), tls: settings.election?.tls)
+            outboundLimit: max(64 << 20, memoryBytes / 16) + 16 * settings.replica.extraBytes,
+            tls: settings.election?.tls)
         election = settings.election.map {
             ElectionTransport($0, eventLoop: shared.eventLoop, logger: logger)
         }

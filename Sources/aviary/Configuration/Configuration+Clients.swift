@@ -232,6 +232,12 @@ extension Draft {
                 "is not supported yet: name the principals in the ACLs, with or without host and realm"
             )
         }
+        // With the keys of two realms, ann@A and ann@B would both become ann.
+        if principal == nil, clients.kerberos.removesRealm {
+            throw error(
+                "kerberos.removeRealmFromPrincipal",
+                "needs the name of the principal in \(path), not *")
+        }
         var settings = clients.kerberos
         (settings.keytab, settings.principal) = (keytab, principal)
         settings.replayFile = configuration.dataDirectory + "/kerberos-replays"

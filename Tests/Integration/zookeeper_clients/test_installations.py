@@ -1,6 +1,7 @@
 """What installations of ZooKeeper have: tools that walk the tree, large values, compression."""
 
 import random
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import aviary, wire
@@ -75,6 +76,19 @@ def test_the_operator_confirms_large_values_for_zookeeper(make_mixed, is_confirm
         assert ensemble[1].connect().ok(wire.GET_DATA, "/large", False)[0] == value
     else:
         assert "cluster.maxbufferConfirmed" in answer.text
+
+
+def test_many_readers_of_a_large_value_take_turns(make_served, tmp_path):
+    node = _announced(make_served(["aviary"], LARGE | {"clients.memory.max": "64MiB"}))[1]
+    value = bytes(8 << 20)
+    (tmp_path / "value").write_bytes(value)
+    written = aviary.run("set", "-e", f"127.0.0.1:{node.seat.http}", "/a", "@value", cwd=tmp_path)
+    assert written.returncode == 0, written
+    clients = [node.connect() for _ in range(30)]
+    for client in clients:
+        client.send(wire.GET_DATA, "/a", False)
+    with ThreadPoolExecutor(len(clients)) as pool:
+        assert all(pool.map(lambda client: client.reply().body[0] == value, clients))
 
 
 def test_a_larger_setting_is_cut(tmp_path):

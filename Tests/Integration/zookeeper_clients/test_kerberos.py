@@ -90,3 +90,10 @@ def test_a_wrong_keytab_is_named_before_the_start(realm, tmp_path, keytab):
     ended = aviary.run("config", "check", "zoo.cfg", cwd=tmp_path)
     assert ended.returncode != 0
     assert keytab in ended.stdout + ended.stderr
+
+
+def test_realms_are_not_removed_if_there_may_be_several(realm, tmp_path):
+    any_service = realm.server.read_text().replace(f"zookeeper/node@{REALM}", "*")
+    (tmp_path / "jaas.conf").write_text(any_service)
+    (tmp_path / "zoo.cfg").write_text(f"{LOGIN}=jaas.conf\nkerberos.removeRealmFromPrincipal=true")
+    assert "needs the name" in aviary.run("config", "check", "zoo.cfg", cwd=tmp_path).stderr
