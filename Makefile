@@ -28,7 +28,7 @@ PYTEST = "$$(scripts/python)" -m pytest
 INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
 WORKERS := --dist loadfile --numprocesses
-QUICK := -m 'not long and not timing and not old_binary'
+QUICK := -m 'not long and not timing and not old_binary and not applications'
 CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
 	$(WORKERS) 2 $(QUICK) Tests/Integration/{contract,compatibility} \
 	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
@@ -114,6 +114,7 @@ more-processes:
 
 .PHONY: test-all
 test-all: test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
+test-all: test-applications
 
 .PHONY: test-long
 test-long: release ## Long faults, real timeouts and floods. `TESTS='-k …'` selects some.
@@ -135,7 +136,7 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	.build/debug/Fuzz --seconds 60
 	$(FRESH_SEED)
 	$(UNIT) --filter '^BackupTests|CheckTests|ProbeTests'
-	$(INTEGRATION) $(WORKERS) 2 -m 'not timing' \
+	$(INTEGRATION) $(WORKERS) 2 -m 'not timing and not applications' \
 		$$(grep -lE 'harness\.seed|random\.(random|uniform)\(' Tests/Integration/*/test_*.py)
 
 .PHONY: test-upgrade
@@ -148,6 +149,12 @@ test-upgrade: release ## Build each release, and replace its nodes one by one un
 		$(BUILD_RELEASE) --product aviary --package-path "$$folder"
 		AVIARY_OLD_BINARY="$$folder/$(RELEASE)" $(INTEGRATION) -m old_binary Tests/Integration
 	done
+
+.PHONY: test-applications
+test-applications: release ## Kafka, Patroni, Spark, zk-shell, ZooKeeper 3.9, Kerberos. Needs micromamba.
+	@scripts/install-applications
+	$(INTEGRATION) -m '' -o faulthandler_timeout=900 \
+		Tests/Integration/{applications,zookeeper_clients/test_kerberos.py}
 
 .PHONY: cost
 cost: release ## Count what a request costs, and fail at 5 % above the baseline. Options: `COST=…`.

@@ -39,9 +39,13 @@ def _class_path():
     return ":".join(present + sorted(str(jar) for jar in _JARS.glob("netty-*.jar")))
 
 
-def java_command(*arguments, properties=None, jars=()):
-    """Runs a class with ZooKeeper's jars, and with the further `jars` of Debian's packages."""
-    settings = {"org.slf4j.simpleLogger.showDateTime": "true", **(properties or {})}
+def java_command(*arguments, properties=None, jars=(), class_path=None):
+    """Runs a class with ZooKeeper's jars, and with the further `jars` of Debian's packages.
+
+    `class_path` replaces ZooKeeper's jars.
+    """
+    logging = {"org.slf4j.simpleLogger.showDateTime": "true", "log4j2.level": "INFO"}
+    settings = logging | (properties or {})
     return [
         "java",
         "-Xmx256m",
@@ -49,7 +53,7 @@ def java_command(*arguments, properties=None, jars=()):
         "-XX:TieredStopAtLevel=1",
         *(f"-D{key}={value}" for key, value in settings.items()),
         "-cp",
-        ":".join([_class_path(), *(str(_JARS / jar) for jar in jars)]),
+        ":".join([class_path or _class_path(), *(str(_JARS / jar) for jar in jars)]),
         *(str(argument) for argument in arguments),
     ]
 
@@ -68,8 +72,12 @@ class JavaServer(ClientPort):
         self.config = self.folder / "zoo.cfg"
         self._settings = {key: v for key, v in settings.items() if not _is_ours(key)}
         self.write_config(server_lines)
+        self.use_class_path(_class_path())
+
+    def use_class_path(self, class_path):
+        """Chooses the version of ZooKeeper. The server must not be running."""
         self.process = Process(
-            f"java {seat.id}",
+            f"java {self.id}",
             java_command(
                 "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                 self.config,
@@ -77,6 +85,7 @@ class JavaServer(ClientPort):
                     "zookeeper.extendedTypesEnabled": "true",
                     "zookeeper.DigestAuthenticationProvider.superDigest": SUPER_DIGEST,
                 },
+                class_path=class_path,
             ),
             self.folder / "log",
             cwd=self.folder,
