@@ -64,7 +64,10 @@ import Zab
             "cluster.name=a",
             "there is no such key; known keys: cluster.id, cluster.silenceLimit, cluster.alarmTime, cluster.maxbufferConfirmed"
         ),
-        ("ssl.quorum.clientAuth=none", "is not supported yet with a value other than need: remove the line, because every member has a certificate"),
+        (
+            "ssl.quorum.clientAuth=none",
+            "is not supported yet with a value other than need: remove the line, because every member has a certificate"
+        ),
         ("http.anonymous=admin", "must be one of none, read, write"),
     ])
     func `the file, the line, the key and what is allowed`(line: String, problem: String) {

@@ -26,15 +26,17 @@ import Text
         }
     }
 
-    @Test(arguments: [
-        [0xFF, 0xFE, 0x61], [0xFF, 0xFE, 0x3D, 0xD8], [0xFF, 0xFE, 0x3D, 0xD8, 0x61, 0],
-        [0xFF, 0xFE, 0, 0xDC], [0x61, 0xF6],
-    ] as [[UInt8]])
+    @Test(
+        arguments: [
+            [0xFF, 0xFE, 0x61], [0xFF, 0xFE, 0x3D, 0xD8], [0xFF, 0xFE, 0x3D, 0xD8, 0x61, 0],
+            [0xFF, 0xFE, 0, 0xDC], [0x61, 0xF6],
+        ] as [[UInt8]])
     func `what is broken stays invalid`(bytes: [UInt8]) {
         #expect(String(validating: SavedText.utf8(of: bytes), as: UTF8.self) == nil)
     }
 
     @Test func `a terminal obeys nothing in printable text`() {
-        #expect("a\u{1B}[2J\r\u{9B}\u{202E}ü\t\n".printable == "a\\u001b[2J\\u000d\\u009b\\u202eü\t\n")
+        #expect(
+            "a\u{1B}[2J\r\u{9B}\u{202E}ü\t\n".printable == "a\\u001b[2J\\u000d\\u009b\\u202eü\t\n")
     }
 }

@@ -15,11 +15,12 @@ import Text
     @Test(arguments: ["", "s", "-1s", "1h30", "1M", "1s1h", "1 1s", "1,5s", "1e3", "100000000001d"])
     func `unclear durations are refused`(text: String) { #expect(Duration(parsing: text) == nil) }
 
-    @Test(arguments: [
-        ("512", 512), ("50MiB", 52_428_800), ("50m", 52_428_800), ("50Mi", 52_428_800),
-        ("50 MB", 50_000_000), ("1.5 KiB", 1_536), ("7 B", 7), ("9223372036854775807", .max),
-        ("", nil), ("1.000", nil), ("-1", nil), ("5 parsecs", nil), ("99999999TiB", nil),
-    ] as [(String, Int?)])
+    @Test(
+        arguments: [
+            ("512", 512), ("50MiB", 52_428_800), ("50m", 52_428_800), ("50Mi", 52_428_800),
+            ("50 MB", 50_000_000), ("1.5 KiB", 1_536), ("7 B", 7), ("9223372036854775807", .max),
+            ("", nil), ("1.000", nil), ("-1", nil), ("5 parsecs", nil), ("99999999TiB", nil),
+        ] as [(String, Int?)])
     func sizes(text: String, bytes: Int?) { #expect(Int(size: text) == bytes) }
 
     @Test(arguments: [
@@ -28,7 +29,8 @@ import Text
         "2026-01-31 06:30:00 -0530", "1769860800", "1769860800.0", "1769860800000", "1m",
     ])
     func `one moment in many forms`(text: String) throws {
-        #expect(try Point(parsing: text, now: 1_769_860_860_000) == .milliseconds(1_769_860_800_000))
+        #expect(
+            try Point(parsing: text, now: 1_769_860_860_000) == .milliseconds(1_769_860_800_000))
     }
 
     @Test(arguments: ["000000010000002d", "0x10000002d"])

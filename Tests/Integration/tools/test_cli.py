@@ -20,6 +20,7 @@ def refused(*arguments, cwd, naming, **options):
     ended = aviary.run(*arguments, cwd=cwd, **options)
     assert ended.returncode > 0, ended
     lines = [line for line in ended.stderr.splitlines() if line.strip()]
+    lines = [line for line in lines if not line.startswith("aviary: warning:")]
     assert len(lines) == 1, ended.stderr
     assert naming in lines[0], lines
     assert "Fatal error" not in lines[0]

@@ -32,6 +32,8 @@ def make_mixed(make_served, java):
     def make(settings=None, java_options=()):
         ensemble = make_served(["java", "aviary", "aviary"], settings, start=False)
         ensemble[1].process.command[1:1] = java_options
+        for node in ensemble.aviaries:
+            (node.data / "initialize").touch()
         if ensemble.start().wait_ready().leader() is ensemble[1]:
             ensemble[1].stop()
             ensemble.wait_ready().start(1).wait_ready()

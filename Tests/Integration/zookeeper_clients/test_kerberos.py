@@ -95,5 +95,6 @@ def test_a_wrong_keytab_is_named_before_the_start(realm, tmp_path, keytab):
 def test_realms_are_not_removed_if_there_may_be_several(realm, tmp_path):
     any_service = realm.server.read_text().replace(f"zookeeper/node@{REALM}", "*")
     (tmp_path / "jaas.conf").write_text(any_service)
-    (tmp_path / "zoo.cfg").write_text(f"{LOGIN}=jaas.conf\nkerberos.removeRealmFromPrincipal=true")
+    lines = ["clientPort=2181", f"{LOGIN}=jaas.conf", "kerberos.removeRealmFromPrincipal=true"]
+    (tmp_path / "zoo.cfg").write_text("\n".join(lines))
     assert "needs the name" in aviary.run("config", "check", "zoo.cfg", cwd=tmp_path).stderr

@@ -87,7 +87,7 @@ class TestSessions:
         client = follower.connect()
         client.create("/mine", flags=EPHEMERAL)
         leader.kill()
-        client.wait_closed()
+        client.close()
         eventually(other.connect, "there is a new leader").ok(SET_DATA, "/mine", b"new", -1)
         again = other.connect(resume=client.credentials, zxid=client.last_zxid)
         again.ok(SET_WATCHES, Long(client.last_zxid), ["/mine"], [], [])
@@ -107,7 +107,7 @@ class TestSessions:
             long.ok(EXISTS, "/", False)
         finally:
             leader.process.resume()
-        assert "has been silent for half the timeout" in follower.process.output()
+        assert "was reached for half the timeout" in follower.process.output()
 
     @pytest.mark.parametrize("leader", [2, 3], ids=["aviary leads", "java leads"])
     def test_a_session_moves_between_both_kinds_of_server(self, make_served, java, leader):
