@@ -1,4 +1,3 @@
-import DequeModule
 package import Jute
 package import Zab
 import ZnodeTree
@@ -21,32 +20,31 @@ extension Replica {
         case .answerPing(let packet):
             answerPing(packet, now)
         case .beginSnapshot(let zxid, let isExact, let digest):
-            loader = SnapshotLoader(options: served.read { $0.options })
-            (stagedZxid, isStagedExact, stagedDigest) = (zxid, isExact, digest)
-            receivedBytes = 0
+            incoming = IncomingState(
+                zxid, isExact: isExact, digest: digest, options: served.read { $0.options })
             environment.perform(effect)
         case .installSnapshot(let zxid, let ends, let losesTransactions):
             environment.installReceived(
-                zxid, digest: isStagedExact ? staged.map(\.digest) : nil, ends,
+                zxid, digest: incoming?.exactDigest, ends,
                 losesTransactions: losesTransactions)
         case .serveSnapshot:
             serveStaged()
         case .discardSnapshot:
-            (loader, staged, receivedBytes) = (nil, nil, nil)
+            incoming = nil
             environment.perform(effect)
         case .revalidated(let session, let valid):
-            revalidated(session, valid: valid, now)
+            revalidated(session, valid: valid)
         case .sessionMoved(let session):
             sessionLeft(session)
         case .synced(let zxid):
             if !reads.syncs.isEmpty { confirmed(reads.syncs.removeFirst(), through: zxid) }
         case .forwarded(let request, let identities, let learner):
-            propose(request, identities, from: learner, now)
+            leadership?.propose(request, identities, from: learner, now)
         case .revalidate(let touch, let takesOver, let learner):
             revalidate(touch, takesOver: takesOver, for: learner, now)
         case .touched(let touches):
             for touch in touches {
-                tracker.touch(touch.session, timeoutMs: touch.timeoutMs, now: now)
+                leadership?.renew(touch.session, for: touch.timeoutMs, now: now)
             }
         case .readConfirmed(let token, let zxid):
             confirmed(token, through: zxid)
@@ -60,7 +58,7 @@ extension Replica {
             environment.perform(effect)
             // The name of the ensemble may be in a transaction that this node has logged but not
             // applied.
-            learnLoggedLineage()
+            consensus.learnLoggedLineage(from: served)
         }
     }
 
@@ -69,11 +67,7 @@ extension Replica {
     /// The transaction of a committed proposal. If this node has prepared it as the leader, it is
     /// not decoded again.
     private func record(of proposal: Proposal) -> TxnRecord {
-        while let record = prepared.popFirst() {
-            guard record.header.zxid == proposal.zxid else { continue }
-            assert(record.payload == proposal.payload)
-            return record
-        }
+        if let record = leadership?.takeRecord(of: proposal) { return record }
         do throws(JuteError) {
             return try TxnRecord(payload: proposal.payload)
         } catch {
@@ -85,19 +79,22 @@ extension Replica {
 
     private func deliver(_ proposal: Proposal, _ now: Milliseconds) {
         let record = record(of: proposal)
-        if staged != nil {
-            _ = staged?.apply(record)
-            return
+        if incoming?.apply(record) == true { return }
+        if record.header.type == .closeSession {
+            environment.expectWork(closing: record.header.session, in: served)
         }
-        if record.header.type == .closeSession { expectWork(closing: record.header.session) }
         let result = served.write { $0.apply(record) { environment.continueWork() } }
-        counters.committed += 1
-        if let matches = result.digestMatches { compared(matches, at: proposal.zxid, now) }
+        counted.committed += 1
+        if let matches = result.digestMatches,
+            digests.suggestsGap(matches: matches, at: proposal.zxid),
+            !status.isSynchronized, peer.status.synchronizedBy != nil, !peer.status.isLedByAviary
+        {
+            distrust("the leader's DIFF lacks transactions before \(proposal.zxid)", now: now)
+        }
         environment.applied(result)
-        if result.hasChanged(SystemPath.lineage) { learnLineage() }
-        preparer.applied(through: proposal.zxid)
+        if result.hasChanged(SystemPath.lineage) { consensus.learnLineage(from: served) }
+        leadership?.applied(result)
         if result.header.type == .multi, extraBytes < options.extraBytes { agreeOnSizes() }
-        expiries?.applied(result, to: served)
         sessionsApplied(record, now)
         answer(result, now)
         appliedReads()
@@ -105,91 +102,26 @@ extension Replica {
         snapshotIfDue()
     }
 
-    /// Called when the served tree was compared with the digest in a transaction.
-    private func compared(_ matches: Bool, at zxid: Zxid, _ now: Milliseconds) {
-        let isFirstOfEpoch = zxid.epoch > exchange(&comparedEpoch, with: zxid.epoch)
-        guard !matches, zxid > exactAfter else { return }
-        counters.digestMismatches += 1
-        counters.unrepairedMismatches += 1
-        // A ZooKeeper leader may send a DIFF from log files that lack an epoch (ZOOKEEPER-2846).
-        // Only the first digest of the next epoch shows this, because a new leader computes it from
-        // its whole tree. Other digests of ZooKeeper are sometimes wrong.
-        let learner = peer.status
-        guard isFirstOfEpoch, counters.unrepairedMismatches == 1, !status.isSynchronized,
-            learner.synchronizedBy != nil, !learner.isLedByAviary
-        else { return }
-        distrust("the leader's DIFF lacks transactions before \(zxid)", now: now)
-    }
-
-    /// Tells the protocol the name of the ensemble, from the served tree.
-    func learnLineage() {
-        if let lineage = served.lineage { learn(lineage, isCommitted: true) }
-    }
-
-    private func learn(_ lineage: Lineage, isCommitted: Bool) {
-        peer.know(
-            lineage.ensemble, replacing: lineage.replaced,
-            restoredAt: lineage.discarded.last?.base, isCommitted: isCommitted)
-    }
-
-    /// Looks for the name of the ensemble in the transactions that are logged but not applied. Does
-    /// nothing if the served tree already has the name. At the first start with a log of ZooKeeper,
-    /// no transaction after the snapshot is applied, because the node does not know which of them
-    /// are committed.
-    func learnLoggedLineage() {
-        guard served.lineage == nil, peer.state.history.hasUncommitted else { return }
-        var tree = served.view()
-        do throws(JuteError) {
-            for proposal in peer.state.history.tail {
-                _ = tree.apply(try TxnRecord(payload: proposal.payload))
-            }
-        } catch {
-            // One transaction cannot be read. This node can never apply it or a later one, so only
-            // the earlier ones count.
-        }
-        guard let lineage = Lineage(in: tree), let stat = tree.stat(of: SystemPath.lineage) else {
-            return
-        }
-        learn(lineage, isCommitted: stat.mzxid <= peer.state.history.knownCommitted)
-    }
-
-    func appliedReads() {
-        reads.applied(through: served.read { $0.lastApplied })
-    }
-
     /// The size of the transactions that were applied after the last snapshot began.
-    package var bytesSinceSnapshot: Int { snapshots.since.bytes }
+    package var bytesSinceSnapshot: Int { snapshots.bytesSinceSnapshot }
 
     /// Requests a snapshot. It is written as soon as this node's own disk has all of the served
     /// state.
     package func requestSnapshot() {
         snapshots.demand()
-        // The snapshot must have all transactions that were committed before the request.
-        dueState = nil
         snapshotIfDue()
     }
 
-    /// Writes a snapshot if one is due, and if this node's own disk has all transactions that the
-    /// snapshot contains.
-    ///
-    /// The other servers may commit transactions faster than this node's disk syncs them. Then the
-    /// disk never has all of the served state. So the node keeps a copy of the state when the
-    /// snapshot becomes due. It writes this copy as soon as the disk has all of its transactions.
     func snapshotIfDue() {
-        // While `staged` waits to be served, the disk already has the leader's state. A snapshot of
-        // the old state would replace the leader's state there.
-        guard snapshots.isDue, staged == nil, !environment.isSavingSnapshot else { return }
-        let state = dueState ?? (served.view(), peer.state.history.ends)
-        guard peer.state.history.durable >= state.tree.lastApplied else { return dueState = state }
-        restartSnapshots()
-        environment.saveSnapshot(of: withMembersOfDisk(state.tree), state.ends)
-    }
-
-    /// Begins to count the transactions for the next snapshot. Called when a snapshot with all of
-    /// the served state is on the disk or will soon be there.
-    private func restartSnapshots() {
-        dueState = nil
-        snapshots.restart(znodes: served.read { $0.nodeCount }, using: &random)
+        // While a staged state waits to be served, the disk already has it. A snapshot of the old
+        // state would replace it there.
+        guard snapshots.isDue, incoming?.staged == nil, !environment.isSavingSnapshot,
+            case (var tree, let ends)? = snapshots.take(served, peer.state.history, using: &random)
+        else { return }
+        if !status.isSynchronized {
+            tree = snapshots.withMembersOfDisk(tree, time: environment.wallClock)
+        }
+        environment.saveSnapshot(of: tree, ends)
     }
 
     // MARK: Inputs of the protocol
@@ -210,8 +142,8 @@ extension Replica {
 
     /// Called when the served state differs from the state of a quorum at the same zxid.
     package func distrust(_ reason: String, now: Milliseconds) {
-        counters.repairs += 1
-        isDistrusted = true
+        counted.repairs += 1
+        digests.distrust()
         step(.distrust(reason: reason), now: now)
     }
 
@@ -226,76 +158,43 @@ extension Replica {
     ///   complete yet.
     @discardableResult
     package func receiveSnapshot(_ chunk: [UInt8], now: Milliseconds) -> Int? {
-        guard loader != nil else { return nil }
-        var unused: Int?
+        defer { settle(now) }
         do {
-            if case .complete(let count)? = try loader?.consume(chunk) { unused = count }
-            let state = unused.map { Array(chunk.dropLast($0)) } ?? chunk
-            receivedBytes = (receivedBytes ?? 0) + state.count
-            environment.receive(state)
+            guard let (own, unused) = try incoming?.consume(chunk) else { return nil }
+            environment.receive(own)
             peer.step(.leaderHeard, now: now)
+            return unused
         } catch {
-            loader = nil
             peer.step(
                 .snapshotFailed(reason: "the leader's state cannot be read: \(error)"), now: now)
+            return nil
         }
-        settle(now)
-        return unused
     }
 
     package func finishSnapshot(now: Milliseconds) {
-        guard let complete = loader.take() else { return }
         do {
-            let state = try complete.finish(lastApplied: stagedZxid)
-            // If a bit of the state has flipped in the leader's memory or in the network, this node
-            // must not take over the wrong state. This node waits until the leader closes the
-            // connection, and only then tries again. Without this pause, the leader would send its
-            // state all the time.
-            if let stagedDigest, state.digest != stagedDigest { return }
-            counters.snapshotsReceived += 1
-            if let own = served.lineage, !own.mayInclude(state), !isOlderThanName(state) {
-                peer.step(.hold(.otherEnsemble(Lineage(in: state)?.ensemble)), now: now)
-            } else {
-                staged = state
-                if let members = Membership(in: state) {
-                    isStagedExact ? peer.know(committed: members) : peer.know(announced: members)
-                }
-                peer.step(.snapshotReceived, now: now)
-            }
+            guard let input = try incoming?.finish(replacing: served, consensus) else { return }
+            counted.snapshotsReceived += 1
+            step(input, now: now)
         } catch {
-            peer.step(
-                .snapshotFailed(reason: "the leader's state is not complete: \(error)"), now: now)
+            step(.snapshotFailed(reason: "the leader's state is not complete: \(error)"), now: now)
         }
-        settle(now)
-    }
-
-    /// Whether a leader's state is from the time before the ensemble got its name. A new leader may
-    /// not know yet whether its last transactions are committed. It sends them after its state, and
-    /// one of them may contain the name.
-    private func isOlderThanName(_ state: DataTree) -> Bool {
-        guard state.find(SystemPath.lineage) == nil else { return false }
-        return served.read { $0.stat(of: SystemPath.lineage).map { state.lastApplied < $0.czxid } }
-            ?? false
     }
 
     private func serveStaged() {
-        guard var state = staged.take() else { return }
-        (receivedBytes, stateAtStart) = (nil, nil)
-        setConfig(in: &state)
+        guard var state = incoming?.staged, let wasExact = incoming.take()?.isExact else { return }
+        consensus.setConfig(in: &state, time: environment.wallClock)
         let zxid = state.lastApplied
         let isSame = served.read { $0.lastApplied == zxid && $0.digest == state.digest }
         served.write { $0 = state }
-        hidePendingWrites()
+        writes.hide()
         keySweep.forgetAges()
-        counters.unrepairedMismatches = 0
-        learnLineage()
+        consensus.learnLineage(from: served)
         environment.replacedState(
-            through: zxid, insteadOf: isDistrusted ? .wrong : isSame ? .same : .other)
-        isDistrusted = false
-        // The state of a ZooKeeper leader is fuzzy, and the snapshot on the disk contains this
-        // fuzzy state. So this node writes a new snapshot.
-        let needsSnapshot = !isStagedExact || snapshots.isDemanded
-        restartSnapshots()
-        if needsSnapshot { requestSnapshot() }
+            through: zxid, insteadOf: digests.isDistrusted ? .wrong : isSame ? .same : .other)
+        digests.stateWasReplaced()
+        snapshots.replaced(by: state, wasExact: wasExact, using: &random)
+        snapshotIfDue()
     }
+
 }

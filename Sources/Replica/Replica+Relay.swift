@@ -11,7 +11,7 @@ extension Replica {
     package var canRelay: Bool { status.isSynchronized && !isStopping }
 
     /// Whether the served state is at worst old, and not wrong.
-    package var isStateTrusted: Bool { status.hold == nil && !isDistrusted }
+    package var isStateTrusted: Bool { status.hold == nil && !digests.isDistrusted }
 
     /// Whether this node goes on, and would see in the history that a session has moved.
     package var mayKeepClients: Bool {
@@ -31,7 +31,7 @@ extension Replica {
     }
 
     /// Whether a transaction with this cxid was requested through this node.
-    package func hasSent(cxid: Int32) -> Bool { numbers.areOwn(cxid) }
+    package func hasSent(cxid: Int32) -> Bool { writes.numbers.areOwn(cxid) }
 
     /// Sends a request to the leader. Must not be called while the replica performs an effect.
     ///
@@ -43,19 +43,17 @@ extension Replica {
         guard canRelay else { return nil }
         defer { settle(now) }
         let code = operation.code
-        let cxid = code == .createSession ? 0 : numbers.next()
-        guard status.role == .leading else {
+        let cxid = code == .createSession ? 0 : writes.nextNumber()
+        guard let leadership else {
             let request = ForwardedRequest(
                 session: session, cxid: cxid, code: code, body: operation.body)
-            guard peer.forward(request, identities: identities) else { return nil }
-            counters.forwarded += 1
-            return cxid
+            return consensus.forward(request, of: identities) ? cxid : nil
         }
-        let hasMoved = code != .closeSession && !mayWrite(peer.state.id, under: session)
+        let hasMoved = code != .closeSession && isKnownElsewhere(session)
         let input = RequestPreparer.Input(
             session: session, cxid: cxid, identities: identities,
             operation: hasMoved ? .failure(.sessionMoved) : .success(operation))
-        return propose(input, now) ? cxid : nil
+        return leadership.propose(input, now) ? cxid : nil
     }
 
     /// Makes this node the owner of a session, and sends a write that changes nothing. Its
@@ -66,7 +64,7 @@ extension Replica {
     package func takeOver(_ session: SessionID, now: Milliseconds) -> Int32? {
         guard canRelay else { return nil }
         // A ZooKeeper leader does not report that a session has moved, so it is asked each time.
-        owned[session] = nil
+        ownership[session] = nil
         _ = isOwned(session, now)
         // A ZooKeeper leader checks the session only for each operation of a multi.
         let checks: [Operation] = isAviaryLeading ? [] : [.check(path: .root, version: -1)]

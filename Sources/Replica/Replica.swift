@@ -1,4 +1,3 @@
-import DequeModule
 package import Jute
 package import Zab
 import ZnodeTree
@@ -38,94 +37,49 @@ package final class Replica {
         package init() {}
     }
 
-    package internal(set) var peer: Peer
     package let served: ServedTree
     /// The node's role and phase. It changes later than `peer.status`: only when all earlier
     /// effects are performed, for example when earlier transactions are applied.
     package internal(set) var status: Status
     let options: Options
-    let exactAfter: Zxid
     unowned let environment: any ReplicaEnvironment
     var random: any RandomNumberGenerator & Sendable
 
-    // These properties are used while this node leads.
-    var preparer = RequestPreparer()
-    var tracker: SessionTracker
-    var closings: ClosingQueue
-    var nextSweep: Milliseconds = 0
-    var expiries: ExpirySchedule?
-    /// The last transaction of the previous sweep. A sweep deletes empty containers and expired TTL
-    /// znodes. The next sweep does not begin before this transaction is committed.
-    var lastSwept = Zxid.zero
-    /// Transactions that this leader has proposed and that are not committed yet, in order.
-    var prepared: Deque<TxnRecord> = []
-    /// Whether this node leads, and its tree has all transactions of earlier epochs. Only then can
-    /// the node validate requests.
-    var canPropose = false
-
-    // A leader's whole state: `loader` reads the bytes as they arrive, and `staged` is the complete
-    // state until clients can read it.
-    var loader: SnapshotLoader?
-    var staged: DataTree?
-    var stagedZxid = Zxid.zero
-    /// Whether the staged state is exact, not fuzzy. Only an Aviary leader sends exact states.
-    var isStagedExact = false
-    /// The digest that an Aviary leader has sent with its state.
-    var stagedDigest: UInt64?
-    /// The epoch of the last transaction whose digest was compared with the served tree.
-    var comparedEpoch: Epoch
-    /// Whether the served state may be wrong.
-    var isDistrusted = false
-    /// How many bytes of the leader's state have arrived. Nil again when the state is served or
-    /// discarded.
-    package internal(set) var receivedBytes: Int?
-    /// The state that this node has started from; nil once a leader's state has replaced it.
-    var stateAtStart: (zxid: Zxid, members: Membership?)?
-
-    // Writes of this node: those in `pending` were sent and have no answer yet, and those in
-    // `parked` cannot be sent yet.
-    var pending: [RequestKey: PendingWrite] = [:]
-    var parked: [PendingWrite] = []
-    /// The size of the large subtrees that recursive deletes have listed since the last housekeeping.
-    var listedBytes = 0
-    var numbers: RequestNumbers
+    // The parts. Each keeps its state private, and none knows the replica.
+    let consensus: Consensus
+    var leadership: Leadership?
+    var incoming: IncomingState?
+    var digests: DigestCheck
+    var snapshots: SnapshotPlan
+    var writes: WritesInFlight
+    var reads = PendingReads()
     var gateway = GatewaySession.none
     var sessionIDs: SessionIDGenerator
-    /// Client sessions under which this node writes. Cleared when a new leader is elected, because
-    /// a new leader does not know which node uses which session.
-    var owned: [SessionID: SessionStanding] = [:]
-    /// The transaction that was last in the log when the current leader took over. After such a
-    /// change, this node does not know where a session was used.
-    var lastChange = Zxid.zero
-    /// For each open session that changed its owner in the last minutes: the last logged
-    /// transaction at that time.
-    var moves: [SessionID: (after: Zxid, at: Milliseconds)] = [:]
-    /// If `moves` has more sessions than this, old ones are removed.
-    var mostMoves = 1_024
-    var kinds = MemberKinds()
-    /// When the last PING of a leader was read.
-    package internal(set) var pingedAt: Milliseconds?
-    var keySweep: KeySweep
-    var reads = PendingReads()
+    var ownership = SessionOwnership()
     var keepalives = Keepalives()
-    /// After the loss of a leader: until this time, renewals of sessions wait for the next one.
-    var leaderExpectedBy = Milliseconds.min
-
     var used = UsedSessions()
-    /// How many requests about a session the leader has not answered yet.
-    var revalidations: [SessionID: Int] = [:]
-    /// The leader's answers that `useAnswers` has not used yet: whether each session exists.
-    var answered: [SessionID: Bool] = [:]
-    var snapshots: SnapshotSchedule
-    /// The state for the next snapshot. It is kept here until this node's disk has all of its
-    /// transactions.
-    var dueState: (tree: DataTree, ends: EpochEnds)?
+    var kinds = MemberKinds()
+    var keySweep: KeySweep
+
     /// Whether a leader must refuse forwarded requests that make data grow, because a disk or the
     /// memory is full.
-    package var refusesGrowth = false
-    var isStopping = false
+    package var refusesGrowth = false { didSet { if refusesGrowth != oldValue { passLimits() } } }
+    private(set) var isStopping = false
     private var isSettling = false
-    package internal(set) var counters = Counters()
+    /// What no part counts.
+    var counted = Counters()
+
+    package var counters: Counters {
+        var all = counted
+        (all.proposed, all.forwarded) = (consensus.proposed, consensus.forwarded)
+        (all.digestMismatches, all.unrepairedMismatches) = (digests.mismatches, digests.unrepaired)
+        return all
+    }
+
+    package internal(set) var peer: Peer {
+        @inline(__always) _read { yield consensus.peer }
+        @inline(__always) _modify { yield &consensus.peer }
+    }
 
     /// What happened since the start, for metrics.
     package struct Counters: Sendable {
@@ -160,38 +114,32 @@ package final class Replica {
         random: any RandomNumberGenerator & Sendable, clock: Int64, exactAfter: Zxid = .zero,
         sinceSnapshot: SnapshotSchedule.Amount = SnapshotSchedule.Amount()
     ) {
-        self.exactAfter = exactAfter
-        self.peer = peer
+        consensus = Consensus(peer)
         status = peer.status
         self.served = served
-        comparedEpoch = served.read { $0.lastApplied.epoch }
+        digests = DigestCheck(
+            exactAfter: exactAfter, applied: served.read { $0.lastApplied }, peer.state.integrity)
         self.options = options
         self.environment = environment
         self.random = random
-        tracker = SessionTracker(tickMs: Int64(options.tickMs))
-        closings = ClosingQueue(ephemeralsAtOnce: options.ephemeralsAtOnce)
         keySweep = KeySweep(retention: options.keyRetentionMs)
-        numbers = RequestNumbers(
-            node: peer.state.id, after: .random(in: 0...0xFF_FFFF, using: &self.random))
+        writes = WritesInFlight(
+            numbers: RequestNumbers(
+                node: peer.state.id, after: .random(in: 0...0xFF_FFFF, using: &self.random)))
         sessionIDs = SessionIDGenerator(serverID: peer.state.id, clockMs: clock)
-        snapshots = SnapshotSchedule(options.snapshots, since: sinceSnapshot)
-        snapshots.draw(znodes: served.read { $0.nodeCount }, using: &self.random)
-        if case .mayHaveLost = peer.state.integrity { isDistrusted = true }
-        stateAtStart = served.read { ($0.lastApplied, Membership(in: $0)) }
-        served.write { setConfig(in: &$0) }
-        learnLineage()
-        learnLoggedLineage()
+        snapshots = SnapshotPlan(
+            SnapshotSchedule(options.snapshots, since: sinceSnapshot), startingWith: served.view(),
+            using: &self.random)
+        served.write { consensus.setConfig(in: &$0, time: environment.wallClock) }
+        consensus.learnLineage(from: served)
+        consensus.learnLoggedLineage(from: served)
     }
-
-    /// Asks the protocol a question. Before a plain call such as `peer.nextDeadline`, Swift copies
-    /// all of `peer`, which is too slow for every request. `inout` only avoids this copy, so
-    /// `question` must change nothing.
-    func ask<Answer>(_ question: (inout Peer) -> Answer) -> Answer { question(&peer) }
 
     // MARK: Time
 
     package var nextDeadline: Milliseconds {
-        answered.isEmpty ? min(ask { $0.nextDeadline }, reads.nextDeadline, nextHousekeeping) : 0
+        ownership.hasAnswers
+            ? 0 : min(consensus.ask { $0.nextDeadline }, reads.nextDeadline, nextHousekeeping)
     }
 
     var nextHousekeeping: Milliseconds = 0
@@ -203,9 +151,12 @@ package final class Replica {
         useAnswers(now)
         if now >= nextHousekeeping {
             nextHousekeeping = now + min(500, Int64(options.tickMs) / 8)
-            listedBytes = 0
+            writes.refill()
             agreeOnSizes()
-            keepSessions(now)
+            if let own = gateway.live {
+                leadership?.renew(own, for: options.maxSessionTimeoutMs, now: now)
+            }
+            leadership?.keepSessions(now)
             openGateway(now)
             expireRequests(now)
             endKeepalives(dueAt: now)
@@ -252,28 +203,39 @@ package final class Replica {
 
     /// By how much a write may exceed the default limits now. A member that could not read it would
     /// never synchronize again.
-    package var extraBytes: Int { preparer.extraBytes }
+    package private(set) var extraBytes = 0 { didSet { passLimits() } }
+
+    func passLimits() { leadership?.limit(refusesGrowth: refusesGrowth, extraBytes: extraBytes) }
 
     func agreeOnSizes() {
         guard options.extraBytes > 0 else { return }
         let members = otherMembers
         let isAgreed = kinds.allReadLargeRecords(
             members, in: served.view(), isConfirmed: options.isExtraConfirmed)
-        preparer.extraBytes = isAgreed ? options.extraBytes : 0
+        extraBytes = isAgreed ? options.extraBytes : 0
     }
 
-    package var pendingCount: Int { pending.count }
-    package var parkedCount: Int { parked.count }
+    /// See `ReplicaEnvironment.expectWork`.
+    package func expectWork(microseconds: Int) {
+        environment.expectWork(microseconds: microseconds)
+    }
+
+    /// Call this between the many short steps of long work, so that heartbeats can be sent.
+    package func continueWork() { environment.continueWork() }
+
+    /// How many bytes of a leader's state have arrived; nil unless one is being received.
+    package var receivedBytes: Int? { incoming?.receivedBytes }
+    /// When the last PING of a leader was read.
+    package var pingedAt: Milliseconds? { used.reportedAt }
+    package var pendingCount: Int { writes.pendingCount }
+    package var parkedCount: Int { writes.parkedCount }
     /// The session under which this node writes; nil if it is not open.
     package var gatewaySession: SessionID? { gateway.live }
 
     /// Ends everything that waits, because the node stops.
     package func stop() {
         isStopping = true
-        let waiting = parked + pending.values
-        parked = []
-        pending = [:]
-        for write in waiting {
+        for write in writes.takeAll() {
             end(write, write.sentIn == nil ? .unavailable(.stopping) : .unknown)
         }
         endKeepalives()

@@ -82,3 +82,18 @@ package enum FormerState: Sendable {
     /// The old state may have been wrong.
     case wrong
 }
+
+extension ReplicaEnvironment {
+    /// Call this before one step that may keep this thread busy for long. Otherwise the learners
+    /// would give up this leader, and the next leader might fail at the same step.
+    ///
+    /// - Parameter microseconds: A rough estimate for a slow machine.
+    package func expectWork(microseconds: Int) {
+        if microseconds >= 100_000 { beginLongWork() }
+    }
+
+    /// Call this before the end of a session is prepared or applied.
+    func expectWork(closing session: SessionID, in served: ServedTree) {
+        expectWork(microseconds: 5 * served.read { $0.ephemeralCount(of: session) })
+    }
+}

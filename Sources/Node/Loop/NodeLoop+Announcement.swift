@@ -20,7 +20,7 @@ extension NodeLoop {
             TransactionStep(
                 .create(
                     CreateOperation(
-                        path: ownPath, data: settings.announcement, acl: Replica.systemACL,
+                        path: ownPath, data: settings.announcement, acl: SystemZnodes.acl,
                         mode: .ephemeral(sequential: false)))))
         submitOwn(.transaction(steps)) { [bound] outcome in
             bound.value.announced(session, replacing: previous, outcome)
@@ -40,8 +40,8 @@ extension NodeLoop {
             return
         }
         // An Aviary leader does this itself.
-        for path in replica?.openSystemZnodes ?? [] {
-            submitOwn(.setACL(path, Replica.systemACL, .none))
+        for path in SystemZnodes.open(in: served) {
+            submitOwn(.setACL(path, SystemZnodes.acl, .none))
         }
         // The old znode belonged to the session that the node had before its last start. This
         // session is not needed any more.

@@ -3,9 +3,13 @@ import Zab
 
 /// Identifies a request of this node, and the transaction that answers it. Two requests that wait
 /// at the same time never have the same key.
-struct RequestKey: Hashable, Sendable {
+struct RequestKey: Comparable, Hashable, Sendable {
     var session: SessionID
     var cxid: Int32
+
+    static func < (one: Self, other: Self) -> Bool {
+        (one.session, one.cxid) < (other.session, other.cxid)
+    }
 }
 
 /// A write that waits for its transaction, or for a leader.

@@ -14,11 +14,3 @@ enum GatewaySession: Equatable {
         if case .open(let session) = self { session } else { nil }
     }
 }
-
-/// Whether this node may write under a client's session.
-enum SessionStanding {
-    /// The node has asked the leader to make it the owner of the session, and has no answer yet.
-    case asking
-    /// The leader has confirmed that this node owns the session.
-    case owned
-}

@@ -10,6 +10,8 @@ struct UsedSessions: Sendable {
     /// If `reported` has more sessions than this, the expired ones are removed.
     private var mostReported = 1_024
     private var lookedAt: Milliseconds?
+    /// When the last PING of a leader was answered.
+    private(set) var reportedAt: Milliseconds?
     /// Only for sessions that were not used since the last pause.
     private var pauses: [SessionID: PauseAllowance] = [:]
     /// The largest number of sessions in a report. With 175,000 sessions, the report would be
@@ -46,6 +48,19 @@ struct UsedSessions: Sendable {
     /// reports.
     mutating func reportAllAgain() {
         unreported.merge(reported, uniquingKeysWith: max)
+    }
+
+    /// The data of the answer to a PING.
+    mutating func report(toAviary: Bool, _ served: ServedTree, now: Milliseconds) -> [UInt8] {
+        reportedAt = now
+        var touches = takeUnreported(now: now)
+        // A ZooKeeper leader replaces the time that is left, even by a shorter one. That would undo a
+        // later renewal on another node.
+        for (index, touch) in touches.enumerated() where !toAviary {
+            let whole = served.read { $0.timeout(of: touch.session) }
+            touches[index].timeoutMs = max(touch.timeoutMs, whole ?? 0)
+        }
+        return SessionTouch.data(touches)
     }
 
     /// Returns the sessions that were not reported to the leader yet. If there are too many for one

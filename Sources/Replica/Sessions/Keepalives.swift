@@ -22,8 +22,22 @@ struct Keepalives {
     }
 
     /// Renewals that must begin again, mostly because their leader is gone. A leader has them too.
-    var interrupted: [Renewal] = []
+    private var interrupted: [Renewal] = []
+    /// After the loss of a leader: until this time, renewals wait for the next one.
+    private var leaderExpectedBy = Milliseconds.min
     private var waiters: [SessionID: [Waiter]] = [:]
+
+    mutating func lostLeader(now: Milliseconds) { leaderExpectedBy = now + 1_000 }
+
+    /// Whether a renewal without an answer may wait for the next leader: only as long as a handover or
+    /// a quick election takes. After that, its client should try another node.
+    func mayRepeat(_ renewal: Renewal, hasLeader: Bool, now: Milliseconds) -> Bool {
+        now < renewal.deadline && (hasLeader || now < leaderExpectedBy)
+    }
+
+    mutating func repeatLater(_ renewal: Renewal) { interrupted.append(renewal) }
+
+    mutating func takeInterrupted() -> [Renewal] { exchange(&interrupted, with: []) }
 
     mutating func add(_ waiter: Waiter, for session: SessionID) {
         waiters[session, default: []].append(waiter)

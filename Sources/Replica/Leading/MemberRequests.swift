@@ -3,16 +3,17 @@ package import Zab
 package import ZnodeTree
 
 // On the leader: requests that change the members or the leader.
-extension Replica {
+extension Peer {
     /// Checks what only the protocol knows about a request. The preparer checks the rest.
     ///
     /// - Returns: The operation to prepare. A reconfig then has the whole text of the new members.
     func checked(
-        _ operation: Operation, of identities: [Identity], zxid: Zxid, _ now: Milliseconds
+        _ operation: Operation, of identities: [Identity], in served: ServedTree, zxid: Zxid,
+        _ now: Milliseconds
     ) throws(ErrorCode) -> Operation {
         switch operation {
         case .reconfig(let request):
-            guard let known = peer.state.memberships else { throw .reconfigDisabled }
+            guard let known = state.memberships else { throw .reconfigDisabled }
             // ZooKeeper reports this before a wrong version.
             guard known.logged == nil else { throw .reconfigInProgress }
             guard request.expected ?? known.committed.version == known.committed.version else {
@@ -21,36 +22,16 @@ extension Replica {
             let acl = served.read { $0.acl(of: SystemPath.config) } ?? []
             var membership = try known.committed.changed(
                 by: request, mayWrite: AccessPolicy.allows(.write, to: identities, by: acl))
-            try peer.checkChange(to: membership, now: now)
+            try checkChange(to: membership, now: now)
             membership.version = zxid
             return .reconfig(ReconfigOperation(members: membership.text))
-        case .handOver(let successor) where !peer.canHandOver(to: successor, now: now):
+        case .handOver(let successor) where !canHandOver(to: successor, now: now):
             throw .newConfigNoQuorum
         default:
             return operation
         }
     }
 
-    /// Writes the members that this server knows into `/zookeeper/config`, unless a transaction has
-    /// written the same or newer ones there.
-    func setConfig(in tree: inout DataTree) {
-        let version = peer.state.memberships?.committed.version ?? .zero
-        if version > .zero, Membership(in: tree)?.version ?? .zero >= version { return }
-        tree.setConfig(
-            text: peer.state.ensemble.configText, mzxid: version, mtime: environment.wallClock)
-    }
-
-    /// Undoes `setConfig` for a snapshot, if no leader has accepted this state yet. The disk may belong
-    /// to another ensemble, which would take this node's members for its own.
-    func withMembersOfDisk(_ tree: DataTree) -> DataTree {
-        guard !status.isSynchronized, let (zxid, members) = stateAtStart, zxid == tree.lastApplied
-        else { return tree }
-        var tree = tree
-        tree.setConfig(
-            text: members?.text ?? [], mzxid: members?.version ?? .zero,
-            mtime: environment.wallClock)
-        return tree
-    }
 }
 
 extension Operation {

@@ -1,0 +1,157 @@
+import Jute
+import Zab
+import ZnodeTree
+
+// What becomes of a write before it is sent, and after its transaction.
+extension PendingWrite {
+    enum Plan {
+        case send(Operation)
+        case end(WriteOutcome)
+        /// Another node may have acknowledged a write that this node has not applied yet. So a
+        /// linearizable read comes first, and then the write is tried again.
+        case readFirst
+    }
+
+    /// Compiles the write.
+    ///
+    /// - Parameters:
+    ///   - compiler: Has the served tree.
+    ///   - refusal: The leader's refusal of the last attempt. This node's tree is now as new as the
+    ///     leader's tree was. So if the request is the same again, the refusal is final.
+    ///   - mostAttempts: How often a write may be sent.
+    ///   - others: Has the budgets.
+    /// - Returns: The next step.
+    mutating func plan(
+        with compiler: RequestCompiler, after refusal: WriteOutcome.Refusal?, mostAttempts: Int,
+        among others: inout WritesInFlight
+    ) -> Plan {
+        // If a write has an ACL and its znode exists, the znode must already have this ACL.
+        if !viewIsFresh, case .put(let path, _, _, let creation?) = write, creation.acl != nil,
+            compiler.tree.find(path) != nil
+        {
+            return .readFirst
+        }
+        guard others.takeTime(toList: self, in: compiler.tree) else {
+            return .end(.unavailable(.busy))
+        }
+        let new: RequestCompiler.Compiled
+        do throws(RequestCompiler.Refusal) {
+            new = try compiler.compile(write).fenced(by: caller.fence).keyed(
+                by: caller, write.recordKind)
+        } catch {
+            return viewIsFresh
+                ? .end(.refused(write.located(error, in: compiler.tree))) : .readFirst
+        }
+        if let refusal {
+            if new.operation == compiled?.operation { return .end(.refused(refusal)) }
+            // Requests with many operations get fewer attempts, because each attempt takes seconds.
+            guard attempts < mostAttempts, attempts * new.operations.count < 100_000
+            else { return .end(.refused(.init(.contended, zxid: refusal.zxid))) }
+        }
+        guard others.hasRoom(for: new, &self) else { return .end(.unavailable(.busy)) }
+        (viewIsFresh, mayBeHidden, compiled) = (false, false, new)
+        attempts += 1
+        return .send(new.operation)
+    }
+
+    enum Verdict {
+        case end(WriteOutcome)
+        case again(after: WriteOutcome.Refusal?)
+        /// The client's session belongs to another node.
+        case moved(SessionID)
+        /// This node's own session has ended. The write was certainly not applied, so it can be sent
+        /// again.
+        case needsOwnSession
+    }
+
+    /// Called with the transaction that answers the write.
+    mutating func verdict(on result: TxnResult, in served: ServedTree, mostAttempts: Int) -> Verdict
+    {
+        guard let compiled else { preconditionFailure("a write that was sent is compiled") }
+        // `result.error` searches all results, and there may be a hundred thousand of them. So it
+        // is called only once.
+        let error = result.error
+        if error == .sessionMoved || error == .sessionExpired {
+            // The session is already in the leader's `ClosingQueue`. It has not ended yet, and a new
+            // leader would keep it.
+            if case .closeSession = write { return .end(.unavailable(.busy)) }
+            guard attempts < mostAttempts else { return .end(.unavailable(.noQuorum)) }
+            guard let session = caller.session else { return .needsOwnSession }
+            return error == .sessionMoved
+                ? .moved(session) : .end(.refused(.init(.sessionExpired, zxid: result.zxid)))
+        }
+        guard error == .ok else { return failed(with: error, compiled, result, served) }
+        if compiled.isForOwner, let stat = result.results.last?.stat,
+            stat.ephemeralOwner != result.header.session, attempts < mostAttempts
+        {
+            // A ZooKeeper leader checks only the version, and not the owner. This session's
+            // ephemeral was replaced by an ephemeral of another session, and both had the same
+            // version. So the write is sent again, without its key, which is used now.
+            caller.key = nil
+            return .again(after: nil)
+        }
+        let results = compiled.indices.map { indices in indices.map { result.results[$0] } }
+        return .end(
+            .committed(
+                .init(
+                    zxid: result.zxid, results: results ?? result.results, changes: result.changes,
+                    usedVersionCheck: compiled.usesVersionCheck)))
+    }
+
+    /// Called when the leader has refused a write. If this node's tree may have been out of date,
+    /// the write is compiled again. If the result is the same request as before, the refusal is
+    /// final.
+    private mutating func failed(
+        with error: ErrorCode, _ compiled: RequestCompiler.Compiled, _ result: TxnResult,
+        _ served: ServedTree
+    ) -> Verdict {
+        let failing = result.results.firstIndex { $0.code == error } ?? 0
+        var refusal = WriteOutcome.Refusal(.noSpace, zxid: result.zxid)
+        if error == .marshallingError {
+            refusal.reason = .tooLarge(compiled.operation)
+        } else if failing == 0, compiled.isKeyed, error == .nodeExists || error == .noNode {
+            // The parent of the records is missing only just after an upgrade.
+            refusal.reason = error == .nodeExists ? .keyUsed : .contended
+        } else if failing == compiled.fenceIndex, error == .noNode {
+            refusal.reason = .fenceLost
+        } else if error != .noSpace {
+            // A barrier has no operations.
+            let operation = compiled.operations.dropFirst(failing).first ?? compiled.operation
+            refusal.reason = write.reason(for: error, of: operation)
+            refusal.operationIndex = compiled.indices.map { indices in
+                indices.firstIndex { $0 >= failing } ?? 0
+            }
+            // The failed transaction is applied here, so this view is as new as the leader's tree
+            // was.
+            refusal = write.located(refusal, in: served.view())
+            // After these errors, the write is compiled again. After `noAuth`, this happens only
+            // once: the znode may exist by now, and changing it needs other permissions than
+            // creating it.
+            if [.noNode, .nodeExists, .badVersion, .notEmpty].contains(error)
+                || (error == .noAuth && attempts == 1)
+            {
+                viewIsFresh = true
+                return .again(after: refusal)
+            }
+        }
+        return .end(.refused(refusal))
+    }
+}
+
+extension WriteOutcome.Reason {
+    static func tooLarge(_ operation: Operation) -> WriteOutcome.Reason {
+        let count = if case .multi(let operations) = operation { operations.count } else { 1 }
+        return .tooLarge(bytes: operation.body.count, operations: count)
+    }
+}
+
+extension ForwardedRequest {
+    /// The transaction will be larger than the request: it also has a header, a digest and the type
+    /// of each operation, and names of sequential znodes get ten digits. A ZooKeeper leader does not
+    /// check the size of a transaction. If it wrote one that is too large, it could not read its own
+    /// log any more.
+    func fits(_ operation: Operation, extraBytes: Int) -> Bool {
+        let operations = if case .multi(let all) = operation { all.count } else { 1 }
+        return body.count + 64 + 10 * operations <= juteMaximumLength + extraBytes
+    }
+}
