@@ -86,7 +86,7 @@ extension NodeSettings {
     }
 }
 
-extension DataDirectory {
+extension Markers {
     /// Performs the effect `saveMembers`. `hasLines` says whether the node's configuration has
     /// lines `server.N`.
     package func save(
@@ -95,7 +95,7 @@ extension DataDirectory {
         // Members that no transaction has set come from the lines, and must not replace later ones.
         // A node without lines has only this file.
         if hasLines, !Memberships(committed: committed, announced: announced).hasChanged {
-            return try removeMembers()
+            return try members.remove()
         }
         try save(
             SavedMembers(

@@ -50,9 +50,10 @@ extension OpenedNode {
         var opening = try Opening(settings, on: disk, logger: logger)
         let directory = opening.directory
         let identity =
-            directory.identity
+            directory.findings.identity
             ?? StorageIdentity(
-                history: directory.historyID ?? .random(in: .min ... .max), node: settings.id,
+                history: directory.findings.historyID ?? .random(in: .min ... .max),
+                node: settings.id,
                 disk: .random(in: .min ... .max))
         // If the snapshot is not exact, it already has some effects of later transactions. When
         // these transactions are applied again, they change less than they did at first. The
@@ -69,12 +70,13 @@ extension OpenedNode {
         try opening.chooseMembers()
         try opening.checkMayRunAlone()
         let (integrity, epochs) = try opening.judgeData()
-        if directory.identity == nil { try directory.establish(identity) }
+        if directory.findings.identity == nil { try directory.establish(identity) }
         let hold = try opening.hold()
         // The data of another ensemble keep their voters, because their owner may get them back.
         if hold == nil {
             try opening.saveVoters()
-            try directory.removeInitializeMarker()
+            // The operator's file must not allow a second empty start.
+            if directory.findings.hasInitializeMarker { try directory.markers.initialize.remove() }
         }
         let (tree, state) = (opening.tree, opening.state)
         logger.info(

@@ -30,17 +30,19 @@ extension OpenedNode {
         }
         let directory = try DataDirectory(settings.directory, on: disk)
         let voters = settings.ensemble.voters
-        guard voters != [settings.id], let before = try directory.voters() else {
+        guard voters != [settings.id], let before = try directory.markers.voters() else {
             return directory
         }
-        if let node = directory.identity?.node, before == [node], try !directory.wasObserved() {
+        if let node = directory.findings.identity?.node, before == [node],
+            try !directory.markers.wasObserved()
+        {
             guard try isUnused(settings.directory, by: node, on: disk) else { return directory }
             logger.notice(
                 """
                 this node ran alone and has no znodes of clients: its data are set aside, and it \
                 starts as a new member
                 """)
-            try directory.orderNewStart()
+            try directory.markers.orderNewStart()
             directory.close()
             return try DataDirectory(settings.directory, on: disk)
         }
@@ -74,19 +76,21 @@ extension OpenedNode {
         }
         let directory = try DataDirectory(settings.directory, on: disk)
         defer { directory.close() }
-        guard let node = directory.identity?.node else {
+        guard let node = directory.findings.identity?.node else {
             // One of the two disks may be missing, or the data may be ZooKeeper's.
-            if !directory.isFresh { try checkMember(of: ensemble, settings, directory, on: disk) }
+            if !directory.findings.isFresh {
+                try checkMember(of: ensemble, settings, directory, on: disk)
+            }
             return
         }
         let path = settings.directory.dataDirectory
-        let hasRunAlone = try directory.voters() == [node]
-        if hasRunAlone, try !disk.exists(path + "/" + FileNames.members) {
+        let hasRunAlone = try directory.markers.voters() == [node]
+        if hasRunAlone, try !directory.markers.members.exists() {
             guard try isUnused(settings.directory, by: node, on: disk) else {
                 throw .layout(
                     "\(path) has the znodes of a node that ran alone: use an empty folder")
             }
-            try directory.orderNewStart()
+            try directory.markers.orderNewStart()
         } else if node != settings.id {
             throw .layout("\(path) has the data of node \(node): use an empty folder")
         } else {
@@ -106,7 +110,7 @@ extension OpenedNode {
         // Without data, a start replaces the saved `cluster.id`. See `Opening.hold`.
         let hasData = tree.map { directory.mayHaveData(readTo: $0.lastApplied) } ?? true
         let pairs = [
-            (hasData ? try directory.clusterName() : nil, ensemble.id),
+            (hasData ? try directory.markers.clusterName() : nil, ensemble.id),
             (tree.flatMap { Lineage(in: $0) }?.name, ensemble.name),
         ]
         for case (let own?, let other?) in pairs where own != other {

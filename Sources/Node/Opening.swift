@@ -41,8 +41,7 @@ struct Opening {
         self.settings = settings
         self.logger = logger
         saved = try OpenedNode.savedMembers(settings, on: disk, logger: logger)
-        isRestored = try disk.exists(
-            "\(settings.directory.dataDirectory)/\(FileNames.version)/\(FileNames.restored)")
+        isRestored = try Markers(settings.directory, on: disk).restored.exists()
         if isRestored, settings.own != nil {
             // The members from before the restore could form a second quorum beside the new ones.
             throw .layout(
@@ -64,7 +63,7 @@ struct Opening {
         // applied them, so they are committed.
         let applied = min(state.snapshot?.upperBound ?? .zero, state.lastLogged)
         state.committed = max(state.committed, applied)
-        if directory.openingLoss != nil {
+        if directory.findings.openingLoss != nil {
             logger.error(
                 """
                 \(FileNames.identity) is damaged, or missing in one of the node's folders, or \
@@ -87,7 +86,7 @@ struct Opening {
         var (isExact, exactAfter) = (true, exactAfter)
         var amount = SnapshotSchedule.Amount()
         var recent = History(
-            floor: floor, ends: EpochEnds(try directory.epochEnds(through: floor)),
+            floor: floor, ends: EpochEnds(try directory.markers.epochEnds(through: floor)),
             lastCommitted: floor, limits: settings.recentHistory)
         try log.forEach(in: directory, after: floor) { proposal throws(StorageError) in
             let isCommitted = proposal.zxid <= state.committed
@@ -144,10 +143,11 @@ struct Opening {
     /// Chooses between the configured members, the saved ones and those in the tree.
     mutating func chooseMembers() throws(StorageError) {
         // If the first start with restored data was interrupted, their marker is already gone.
-        let isCopied = isRestored || (!directory.isOurs && floor > .zero && settings.own == nil)
+        let isCopied =
+            isRestored || (!directory.findings.isOurs && floor > .zero && settings.own == nil)
         if isCopied, Lineage(in: tree) == nil, saved.take() != nil {
             // Restored data of ZooKeeper have no lineage that would show that the file is outdated.
-            try directory.removeMembers()
+            try directory.markers.members.remove()
         }
         memberships = OpenedNode.memberships(settings, saved: saved, tree: tree)
         if let problem = memberships?.wrongAddress { throw .layout(problem) }
@@ -177,7 +177,8 @@ struct Opening {
     /// election, and its data would replace theirs.
     func checkMayRunAlone() throws(StorageError) {
         guard isAlone else { return }
-        if hasConfiguredVoters, state.lastLogged > .zero, let voters = try directory.voters(),
+        if hasConfiguredVoters, state.lastLogged > .zero,
+            let voters = try directory.markers.voters(),
             !mayContinueAlone(after: voters)
         {
             throw .layout(
@@ -188,7 +189,7 @@ struct Opening {
                 """)
         }
         // ZooKeeper does not save its voters. But only an ensemble begins an epoch above 0.
-        if !hasServerLines, !directory.isOurs, !isRestored, state.lastLogged.epoch > 0,
+        if !hasServerLines, !directory.findings.isOurs, !isRestored, state.lastLogged.epoch > 0,
             try directory.hasLogs()
         {
             throw .layout(
@@ -197,7 +198,7 @@ struct Opening {
                 server.N: add them, even if only one server is left, or use aviary data restore
                 """)
         }
-        if hasNoState, directory.identity == nil, !directory.hasInitializeMarker,
+        if hasNoState, directory.findings.identity == nil, !directory.findings.hasInitializeMarker,
             settings.own != nil || !hasConfiguredVoters
         {
             throw .layout(
@@ -222,7 +223,7 @@ struct Opening {
         guard hasConfiguredVoters, settings.ensemble.voters.contains(settings.id) else {
             return false
         }
-        return try directory.voters().map { !$0.contains(settings.id) } ?? false
+        return try directory.markers.voters().map { !$0.contains(settings.id) } ?? false
     }
 
     // MARK: Trusting the data
@@ -230,12 +231,14 @@ struct Opening {
     /// Finds out whether this node may lack writes that were acknowledged, and records this.
     mutating func judgeData() throws(StorageError) -> (Integrity, EpochStore) {
         if try mayLackWrites() { try noteUnknownLoss() }
-        let mayVoteEmpty = isAlone || (directory.hasInitializeMarker && state.lastLogged == .zero)
+        let mayVoteEmpty =
+            isAlone || (directory.findings.hasInitializeMarker && state.lastLogged == .zero)
         let isUnprovenEmpty =
-            state.loss == nil && (directory.isFresh || directory.isUnproven) && !mayVoteEmpty
+            state.loss == nil && (directory.findings.isFresh || directory.findings.isUnproven)
+            && !mayVoteEmpty
         if isUnprovenEmpty {
-            try directory.noteEmptiness()
-        } else if directory.isUnproven, state.loss == nil {
+            try directory.markers.noteEmptiness()
+        } else if directory.findings.isUnproven, state.loss == nil {
             try directory.clearLoss()
         }
         // ZooKeeper does not open a log without an earlier snapshot.
@@ -258,17 +261,17 @@ struct Opening {
     private func mayLackWrites() throws(StorageError) -> Bool {
         // The first start writes a snapshot before the identity. So if only the identity exists, a
         // snapshot has disappeared. No log shows how much this snapshot contained.
-        if hasNoState { return directory.identity != nil && state.loss == nil }
+        if hasNoState { return directory.findings.identity != nil && state.loss == nil }
         guard !isAlone, state.lastLogged > .zero else { return false }
         // No server has used this directory yet. So its snapshot was copied from elsewhere, and
         // this member may have acknowledged newer transactions.
-        if directory.isFresh { return true }
+        if directory.findings.isFresh { return true }
         // Writes were acknowledged without an observer.
-        return try isPromoted() && !directory.hasInitializeMarker
+        return try isPromoted() && !directory.findings.hasInitializeMarker
     }
 
     private mutating func noteUnknownLoss() throws(StorageError) {
-        try directory.noteLoss(.unknown)
+        try directory.markers.noteLoss(.unknown)
         state.loss = .unknown
     }
 
@@ -287,26 +290,26 @@ struct Opening {
     /// name.
     func hold() throws(StorageError) -> Hold? {
         guard let name = settings.clusterName else { return nil }
-        let known = try directory.clusterName()
+        let known = try directory.markers.clusterName()
         if known == name { return nil }
         if known != nil, directory.mayHaveData(readTo: max(state.lastLogged, tree.lastApplied)) {
             return .otherName
         }
-        try directory.setClusterName(name)
+        try directory.markers.setClusterName(name)
         return nil
     }
 
     func saveVoters() throws(StorageError) {
-        if try isPromoted() || !isAlone || directory.isFresh {
-            try directory.setVoters(ensemble.voters)
+        if try isPromoted() || !isAlone || directory.findings.isFresh {
+            try directory.markers.setVoters(ensemble.voters)
         }
         let servers = (memberships?.committed ?? settings.membership).servers
-        if isAlone, servers.count > 1 { try directory.noteObservers() }
+        if isAlone, servers.count > 1 { try directory.markers.noteObservers() }
     }
 }
 
 extension DataDirectory {
     /// Whether this node has transactions, if `last` is the last one that could be read. If a disk
     /// is missing or wrong, they may be on the right one.
-    func mayHaveData(readTo last: Zxid) -> Bool { last > .zero || openingLoss != nil }
+    func mayHaveData(readTo last: Zxid) -> Bool { last > .zero || findings.openingLoss != nil }
 }

@@ -111,7 +111,8 @@ package final class RecoveryDesk: Sendable {
         if isRebuildOrdered.withLock({ exchange(&$0, with: true) }) { return false }
         do throws(StorageError) {
             try audit("take the quorum's state: \(reason)")
-            try directory.orderRebuild(keepingPromises: keepsPromises, firstMembers: firstMembers)
+            try directory.markers.orderRebuild(
+                keepingPromises: keepsPromises, firstMembers: firstMembers)
         } catch {
             isRebuildOrdered.withLock { $0 = false }
             throw error
@@ -146,7 +147,7 @@ package final class RecoveryDesk: Sendable {
 
     /// - Returns: False if there is no such detachment.
     package func removeDetachment(_ number: Int) throws(StorageError) -> Bool {
-        guard try directory.removeDetachment(number) else { return false }
+        guard try directory.purger.removeDetachment(number) else { return false }
         try audit("deleted the detached files \(number)")
         return true
     }

@@ -75,7 +75,7 @@ extension SimulatedNode {
         editing { () throws(StorageError) in
             let directory = try DataDirectory(
                 DataDirectory.Configuration(dataDirectory: "/data"), on: disk)
-            try directory.noteLoss(.through(bound.zxid))
+            try directory.markers.noteLoss(.through(bound.zxid))
             // An epoch can be on the disk even if saving it has failed.
             bound.epoch = try directory.epochs(lastZxid: bound.zxid).current
             directory.close()

@@ -68,7 +68,7 @@ extension SimulatedNode: ReplicaEnvironment {
         case .saveMembers(let committed, let announced):
             world.committed(committed, at: self)
             storing { () throws(StorageError) in
-                try directory?.save(
+                try directory?.markers.save(
                     committed: committed, announced: announced, own: world.configuredMembers[id],
                     hasLines: true)
             }
@@ -141,7 +141,7 @@ extension SimulatedNode: ReplicaEnvironment {
     private func saveLoss(through zxid: Zxid) {
         guard let epoch = replica?.peer.state.currentEpoch else { return }
         let isStored = storing { () throws(StorageError) in
-            try directory?.noteLoss(.through(zxid))
+            try directory?.markers.noteLoss(.through(zxid))
         }
         // If the disk has failed, the loss is not recorded. If the power has failed, only the next
         // start shows whether the loss is recorded.

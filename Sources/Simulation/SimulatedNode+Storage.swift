@@ -131,7 +131,7 @@ extension SimulatedNode {
             var writer = try directory.snapshots.begin(view.lastApplied)
             var serializer = SnapshotSerializer(view: view)
             while let chunk = serializer.next() { try writer.append(chunk) }
-            try directory.noteEpochEnds(ends.list)
+            try directory.markers.noteEpochEnds(ends.list)
             try writer.finish(
                 digest: view.lastApplied > .zero
                     ? SnapshotDigest(zxid: view.lastApplied, digest: view.digest) : nil)
@@ -141,7 +141,7 @@ extension SimulatedNode {
             retention.historyTime = .zero
             let removed =
                 world.random.oneIn(2)
-                ? try directory.purge(retention, awaited: awaited, now: .seconds(1)) : []
+                ? try directory.purger.purge(retention, awaited: awaited, now: .seconds(1)) : []
             if !removed.isEmpty {
                 world.count(.logPurged)
             }
@@ -167,7 +167,7 @@ extension SimulatedNode {
             try writer.append(received)
             received = []
             guard var log = log.take() else { return }
-            try directory.noteEpochEnds(installation.ends.list)
+            try directory.markers.noteEpochEnds(installation.ends.list)
             let digest = installation.digest.map {
                 SnapshotDigest(zxid: installation.zxid, digest: $0)
             }

@@ -221,10 +221,10 @@ import ZnodeTree
         let disk = try BitRotTests.Truth().disk
         _ = try Self.open(disk, logs: nil, name: "blue")
         disk.restart()
-        try Self.open(disk, logs: nil, name: "blue").directory.setVoters([1])
+        try Self.open(disk, logs: nil, name: "blue").directory.markers.setVoters([1])
         disk.restart()
         let held = try Self.open(disk, logs: nil, name: "green")
-        let (hold, voters) = (held.hold, try held.directory.voters())
+        let (hold, voters) = (held.hold, try held.directory.markers.voters())
         #expect(hold == .otherName && voters == [1])
     }
 

@@ -132,7 +132,7 @@ import ZnodeTree
         let directory = storage.directory
         try disk.write([1], as: "snapshot.7", in: directory.snapshotPath)
         try disk.setAside(["snapshot.7"], of: directory.snapshotPath, because: .damagedSnapshot)
-        try directory.noteLoss(.unknown)
+        try directory.markers.noteLoss(.unknown)
         func keepsCopy() throws -> Bool {
             storage.snapshots.queue.sync { storage.snapshots.prepareComeback(logAfterSnapshot: 0) }
             return try directory.detachments().contains { $0.cause == .damagedSnapshot }
@@ -147,7 +147,7 @@ import ZnodeTree
             losesTransactions: false
         ) { _ in done.signal() }
         done.wait()
-        #expect(try directory.storedLoss() != nil)
+        #expect(try directory.markers.storedLoss() != nil)
         #expect(try !keepsCopy())
     }
 

@@ -7,8 +7,8 @@ import Testing
     @Test func `an empty folder is fresh, and made`() throws {
         let member = Member()
         let directory = try member.open()
-        #expect(directory.isFresh)
-        #expect(directory.identity == nil && directory.myID == nil)
+        #expect(directory.findings.isFresh)
+        #expect(directory.findings.identity == nil && directory.findings.myID == nil)
         #expect(try member.names() == ["aviary.lock"])
         let found = try Recovered(directory)
         #expect(found.state.lastLogged == .zero && found.state.snapshot == nil)
@@ -32,9 +32,9 @@ import Testing
         let member = Member()
         let first = try member.recover()
         try first.directory.establish(StorageIdentity(history: 1, node: 2, disk: 3))
-        try first.directory.checkInPlace()
+        try first.directory.markers.checkInPlace()
         for name in try member.names() { try member.disk.remove(Member.folder + "/" + name) }
-        #expect(throws: StorageError.self) { try first.directory.checkInPlace() }
+        #expect(throws: StorageError.self) { try first.directory.markers.checkInPlace() }
         // A process that did not notice would go on writing its epochs.
         var epochs = try first.directory.epochs(lastZxid: .zero, afterLoss: false)
         try epochs.setAccepted(7)
@@ -83,7 +83,7 @@ import Testing
         member.disk.restart()
         let found = try member.recover()
         #expect(found.zxids == zxids(1, 1...3))
-        #expect(found.directory.identity == StorageIdentity(history: 1, node: 2, disk: 3))
+        #expect(found.directory.findings.identity == StorageIdentity(history: 1, node: 2, disk: 3))
         #expect(try member.disk.names(in: "logs/version-2").contains("log.100000001"))
     }
 
@@ -131,7 +131,7 @@ import Testing
         member.disk.restart()
         let found = try member.recover()
         #expect(found.state.loss == nil)
-        #expect(try found.directory.markers().isEmpty)
+        #expect(try found.directory.markers.special().isEmpty)
     }
 
     @Test func `a damaged counter is no loss, and is written again`() throws {
@@ -251,7 +251,7 @@ import Testing
         member.disk.flip(bit: 1, at: 10, of: Member.folder + "/aviary.identity")
         member.disk.restart()
         let directory = try member.open()
-        #expect(directory.identity == nil && !directory.isFresh)
+        #expect(directory.findings.identity == nil && !directory.findings.isFresh)
         #expect(try Recovered(directory).state.loss == .unknown)
         try directory.establish(identity)
         try directory.clearLoss()
@@ -269,7 +269,7 @@ import Testing
         try member.replace("aviary.identity", with: [])
         member.disk.restart()
         let found = try member.recover()
-        #expect(found.directory.identity == nil && !found.directory.isFresh)
+        #expect(found.directory.findings.identity == nil && !found.directory.findings.isFresh)
         #expect(found.state.loss == nil)
         #expect(found.zxids == zxids(1, 1...3))
     }
@@ -376,8 +376,8 @@ import Testing
         try member.disk.makeDirectory("data")
         try member.disk.replaceContent(of: "data/initialize", with: [])
         let directory = try member.open()
-        #expect(directory.hasInitializeMarker)
-        try directory.removeInitializeMarker()
+        #expect(directory.findings.hasInitializeMarker)
+        try directory.markers.initialize.remove()
         member.disk.restart()
         #expect(try !member.open().hasInitializeMarker)
     }

@@ -40,7 +40,7 @@ import Testing
         #expect(found.zxids == zxids(1, 1...5))
         // Nothing tells whether what is below the snapshot belongs to this history.
         #expect(found.state.contiguousFrom == .zero)
-        #expect(found.directory.identity == nil && !found.directory.isFresh)
+        #expect(found.directory.findings.identity == nil && !found.directory.findings.isFresh)
         var log = found.log()
         try log.write(records(1, 6...8))
         member.disk.restart()

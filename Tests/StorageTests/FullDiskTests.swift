@@ -43,7 +43,7 @@ import Testing
         let directory = try member.open()
         member.disk.freeBytes = 0
         let members = SavedMembers(committed: Array("version=100000002".utf8), own: "a:1:2")
-        try directory.save(members)
+        try directory.markers.save(members)
         #expect(
             try SavedMembers(in: member.configuration.dataDirectory, on: member.disk) == members)
     }

@@ -83,16 +83,16 @@ import Testing
     @Test func `a replaced state makes room, but only after its repair is complete`() throws {
         let (_, directory, state) = try InstallTests.member()
         var log = directory.openLog(after: state)
-        try directory.noteLoss(.through(state.lastLogged))
+        try directory.markers.noteLoss(.through(state.lastLogged))
         for epoch in Epoch(2)...3 {
             var writer = try directory.snapshots.begin(zxid(epoch, 0))
             try writer.append(InstallTests.body)
             try directory.install(writer, digest: nil, losesTransactions: epoch == 2, &log)
         }
-        try directory.removeCopies()
+        try directory.purger.removeCopies()
         #expect(try directory.detachments().map(\.cause) == [.lostTransactions, .receivedState])
         try directory.clearLoss()
-        try directory.removeCopies()
+        try directory.purger.removeCopies()
         #expect(try directory.detachments().map(\.cause) == [.lostTransactions])
     }
 
@@ -114,23 +114,26 @@ import Testing
         var writer = try directory.snapshots.begin(zxid(2, 0))
         try writer.append(InstallTests.body)
         try directory.install(writer, digest: nil, losesTransactions: false, &log)
-        try directory.removeCopies()
+        try directory.purger.removeCopies()
         #expect(try !directory.detachments().isEmpty)
         try directory.clearLoss()
-        try directory.removeCopies()
+        try directory.purger.removeCopies()
         #expect(try directory.detachments().isEmpty)
     }
 
     @Test func `how the epochs ended outlives their logs`() throws {
         let directory = try Member().open()
-        #expect(try directory.epochEnds(through: zxid(3, 4)).isEmpty)
+        #expect(try directory.markers.epochEnds(through: zxid(3, 4)).isEmpty)
         func end(_ epoch: Epoch, _ counter: UInt32) -> EpochEnd {
             EpochEnd(last: zxid(epoch, counter), beginning: UInt32(epoch) - 1)
         }
-        try directory.noteEpochEnds([end(1, 9), end(2, 5), end(3, 7), end(4, 1)])
-        #expect(try directory.epochEnds(through: zxid(3, 4)) == [end(1, 9), end(2, 5), end(3, 4)])
+        try directory.markers.noteEpochEnds([end(1, 9), end(2, 5), end(3, 7), end(4, 1)])
+        #expect(
+            try directory.markers.epochEnds(through: zxid(3, 4)) == [
+                end(1, 9), end(2, 5), end(3, 4),
+            ])
         // Of a snapshot that was made without telling, as by the original.
-        #expect(try directory.epochEnds(through: zxid(4, 2)).isEmpty)
+        #expect(try directory.markers.epochEnds(through: zxid(4, 2)).isEmpty)
     }
 
     @Test(arguments: 0..<12)

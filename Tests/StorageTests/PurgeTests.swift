@@ -126,13 +126,15 @@ import Testing
             of: "logs/version-2/" + FileNames.identity, with: other.bytes)
         let directory = try member.recover().directory
         try directory.establish(StorageIdentity(history: 1, node: 2, disk: 6))
-        let removed = try directory.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day))
+        let removed = try directory.purger.purge(
+            RetentionPolicy(), now: .seconds(30 * PurgeTests.day))
         #expect(removed == ["snapshot.0", "snapshot.100000002"])
     }
 
     @Test func `old files go, and the member starts from what is left`() throws {
         let (member, directory) = try PurgeTests.member()
-        let removed = try directory.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day))
+        let removed = try directory.purger.purge(
+            RetentionPolicy(), now: .seconds(30 * PurgeTests.day))
         #expect(
             removed == [
                 "snapshot.0", "log.100000001", "snapshot.100000002", "log.100000003",
@@ -154,14 +156,14 @@ import Testing
         let sizes = try names.map { try member.disk.content(of: Member.folder + "/" + $0)!.count }
         var policy = RetentionPolicy()
         policy.historyBytes = sizes.reduce(0, +)
-        #expect(try directory.purge(policy, now: .zero) == [])
+        #expect(try directory.purger.purge(policy, now: .zero) == [])
         policy.historyBytes -= 1
-        #expect(try directory.purge(policy, now: .zero) == ["snapshot.0"])
+        #expect(try directory.purger.purge(policy, now: .zero) == ["snapshot.0"])
     }
 
     @Test func `a log that others are waiting for stays`() throws {
         let (_, directory) = try PurgeTests.member()
-        let removed = try directory.purge(
+        let removed = try directory.purger.purge(
             RetentionPolicy(), awaited: zxid(1, 2), now: .seconds(30 * PurgeTests.day))
         #expect(removed == ["snapshot.0", "log.100000001", "snapshot.100000002"])
     }
@@ -169,7 +171,8 @@ import Testing
     @Test func `nothing goes while a leader's state is being installed`() throws {
         let (member, directory) = try PurgeTests.member()
         try member.disk.write([], as: FileNames.install, in: Member.folder)
-        #expect(try directory.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day)) == [])
+        #expect(
+            try directory.purger.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day)) == [])
     }
 
     /// Performs a TRUNC that sets the two newest snapshots aside, or a SNAP.
@@ -192,7 +195,7 @@ import Testing
         let (directory, state) = (before.directory, before.state)
         let purge: @Sendable () throws -> Void = {
             let policy = RetentionPolicy().withoutPast(keeping: 1)
-            let removed = try directory.purge(policy, now: .seconds(30 * PurgeTests.day))
+            let removed = try directory.purger.purge(policy, now: .seconds(30 * PurgeTests.day))
             #expect(removed == (purgesFirst ? ["snapshot.0"] : []))
         }
         let synchronize: @Sendable () throws -> Void = {
@@ -213,7 +216,7 @@ import Testing
         member.disk.flip(bit: 0, at: 30, of: Member.folder + "/snapshot.100000006")
         let before = try member.names()
         #expect(throws: StorageError.self) {
-            try directory.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day))
+            try directory.purger.purge(RetentionPolicy(), now: .seconds(30 * PurgeTests.day))
         }
         #expect(try member.names() == before)
     }
@@ -225,9 +228,9 @@ import Testing
         member.disk.flip(bit: 0, at: 30, of: damaged)
         let policy = RetentionPolicy().withoutPast(keeping: 1)
         let now = Duration.seconds(30 * PurgeTests.day)
-        #expect(throws: StorageError.self) { try directory.purge(policy, now: now) }
-        #expect(try directory.emptyDamagedSnapshot() == "snapshot.100000008")
-        #expect(try directory.purge(policy, now: now).contains("snapshot.100000004"))
+        #expect(throws: StorageError.self) { try directory.purger.purge(policy, now: now) }
+        #expect(try directory.purger.emptyDamagedSnapshot() == "snapshot.100000008")
+        #expect(try directory.purger.purge(policy, now: now).contains("snapshot.100000004"))
         #expect(try member.disk.content(of: damaged) == [])
         member.disk.restart()
         let found = try member.recover()
@@ -240,17 +243,17 @@ import Testing
         try member.disk.open(Member.folder + "/snapshot.100000008", .update).resize(to: 40)
         member.disk.flip(bit: 0, at: 30, of: Member.folder + "/snapshot.100000006")
         for name in ["snapshot.100000008", "snapshot.100000006", nil] {
-            #expect(try directory.emptyDamagedSnapshot() == name)
+            #expect(try directory.purger.emptyDamagedSnapshot() == name)
         }
     }
 
     @Test func `no snapshot is emptied if it is intact, or if all are damaged`() throws {
         let (member, directory) = try PurgeTests.member()
-        #expect(try directory.emptyDamagedSnapshot() == nil)
+        #expect(try directory.purger.emptyDamagedSnapshot() == nil)
         for name in try member.names() where name.hasPrefix("snapshot.") {
             member.disk.flip(bit: 0, at: 30, of: "\(Member.folder)/\(name)")
         }
-        #expect(try directory.emptyDamagedSnapshot() == nil)
+        #expect(try directory.purger.emptyDamagedSnapshot() == nil)
     }
 
     @Test func `an emptied snapshot goes when it is older than all that are kept`() throws {
@@ -258,7 +261,7 @@ import Testing
         try member.disk.open(Member.folder + "/snapshot.100000006", .update).resize(to: 0)
         let now = Duration.seconds(30 * PurgeTests.day)
         for (kept, isRemoved) in [(2, false), (1, true)] {
-            let removed = try directory.purge(
+            let removed = try directory.purger.purge(
                 RetentionPolicy().withoutPast(keeping: kept), now: now)
             #expect(removed.contains("snapshot.100000006") == isRemoved)
         }

@@ -13,7 +13,7 @@ import Testing
         var epochs = try directory.epochs(lastZxid: state.lastLogged)
         try epochs.setAccepted(7)
         try directory.establish(StorageIdentity(history: 1, node: 1, disk: 2))
-        try directory.setClusterName("blue")
+        try directory.markers.setClusterName("blue")
         return (member, directory)
     }
 
@@ -42,7 +42,7 @@ import Testing
         keepsPromises: Bool
     ) throws {
         let (member, directory) = try Self.member()
-        try directory.orderRebuild(keepingPromises: keepsPromises)
+        try directory.markers.orderRebuild(keepingPromises: keepsPromises)
         let next = try Self.restart(member)
         #expect(next.identity == nil)
         let found = try Recovered(next)
@@ -85,7 +85,7 @@ import Testing
 
     @Test func `an order is obeyed once`() throws {
         let (member, directory) = try Self.member()
-        try directory.orderRebuild(keepingPromises: true)
+        try directory.markers.orderRebuild(keepingPromises: true)
         _ = try Self.restart(member)
         let count = try Self.restart(member).detachments().count
         #expect(count == 1)
@@ -96,7 +96,7 @@ import Testing
         for seed in 0..<3 {
             var generator = SeededGenerator(UInt64(changes * 10 + seed))
             let (member, directory) = try Self.member()
-            try directory.orderRebuild(keepingPromises: true)
+            try directory.markers.orderRebuild(keepingPromises: true)
             let next = try Self.restart(member, interruptedAfter: changes, &generator)
             let found = try Recovered(next)
             #expect(found.state.loss == .unknown)
@@ -111,7 +111,7 @@ import Testing
     func `a member starts as a new one, also after a crash at any step`(changes: Int) throws {
         var generator = SeededGenerator(UInt64(changes))
         let (member, directory) = try Self.member()
-        try directory.orderNewStart()
+        try directory.markers.orderNewStart()
         let next = try Self.restart(member, interruptedAfter: changes, &generator)
         #expect(next.isUnproven && next.identity == nil)
         let found = try Recovered(next)

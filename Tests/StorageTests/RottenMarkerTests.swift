@@ -46,7 +46,7 @@ import Testing
     func `a bound rises to the end of a log that ZooKeeper has written`(isForeign: Bool) throws {
         let member = try TornTailTests.member(synced: 6)
         let found = try member.recover()
-        try found.directory.noteLoss(.through(zxid(1, 7)))
+        try found.directory.markers.noteLoss(.through(zxid(1, 7)))
         let marker = try member.content(of: "aviary.begun")
         var log = found.log()
         try log.write(records(1, 7...9))
@@ -64,7 +64,7 @@ import Testing
 
     @Test func `a rotten order to rebuild is not obeyed`() throws {
         let (member, directory) = try RebuildTests.member()
-        try directory.orderRebuild(keepingPromises: true)
+        try directory.markers.orderRebuild(keepingPromises: true)
         member.disk.restart()
         try Self.flips(of: "aviary.rebuild", in: member) { rotten, place in
             try Self.refuses(rotten, "aviary.rebuild", place)
@@ -98,7 +98,7 @@ import Testing
 
     @Test func `the name of the ensemble does not become another one`() throws {
         let (member, directory) = try RebuildTests.member()
-        #expect(try directory.clusterName() == "blue")
+        #expect(try directory.markers.clusterName() == "blue")
         member.disk.restart()
         try Self.flips(of: "aviary.cluster", in: member) { rotten, place in
             let name = try rotten.open().clusterName()

@@ -314,7 +314,7 @@ final class NodeStorage {
                 { open throws(StorageError) in
                     guard let writer = try reception.finish() else { return }
                     let zxid = writer.zxid
-                    try directory.noteEpochEnds(ends.list)
+                    try directory.markers.noteEpochEnds(ends.list)
                     try directory.install(
                         writer, digest: digest, losesTransactions: losesTransactions, &open)
                     // Only now: after a failure, this zxid would mark the old log as committed. It

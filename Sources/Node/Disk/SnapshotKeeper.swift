@@ -113,7 +113,8 @@ final class SnapshotKeeper: Sendable {
             try write(view, ends)
         } catch  where error.isLackOfSpace {
             // A short log is no reason to give up history.
-            guard try directory.logBytes(through: view.lastApplied) >= view.snapshotBytes / 4,
+            guard
+                try directory.purger.logBytes(through: view.lastApplied) >= view.snapshotBytes / 4,
                 shortenHistory(toFit: view.snapshotBytes)
             else { throw error }
             try write(view, ends)
@@ -148,7 +149,7 @@ final class SnapshotKeeper: Sendable {
         // When a node starts from this snapshot, it does not replay the transactions before the
         // snapshot. So these transactions must already be in the history files.
         history.sync(through: view.lastApplied)
-        try directory.noteEpochEnds(ends.list)
+        try directory.markers.noteEpochEnds(ends.list)
         let name = try writer.publish()
         logger.info("wrote \(name.fileName)")
     }
@@ -194,7 +195,8 @@ final class SnapshotKeeper: Sendable {
     /// Removes the files that automatic repairs have set aside. Called on `queue`.
     func removeCopies() {
         do throws(StorageError) {
-            try directory.removeCopies(hasLeadersState: state.withLock { $0.hasLeadersState })
+            try directory.purger.removeCopies(
+                hasLeadersState: state.withLock { $0.hasLeadersState })
         } catch {
             logger.error("the files that repairs have set aside cannot be removed: \(error)")
         }
@@ -203,7 +205,8 @@ final class SnapshotKeeper: Sendable {
     /// Whether it would free much room to purge the newest log. Called on `queue`.
     var isNewestLogLong: Bool {
         guard retention.interval != nil else { return false }
-        return askDisk { _ throws(StorageError) in try directory.newestLogBytes() } ?? 0 > 256 << 10
+        return askDisk { _ throws(StorageError) in try directory.purger.newestLogBytes() } ?? 0
+            > 256 << 10
     }
 
     /// Called on `queue` while the node is out of the ensemble because its disk is full. The node's
@@ -219,7 +222,7 @@ final class SnapshotKeeper: Sendable {
     /// the newest. Called on `queue` when the node leaves the ensemble because its disk is full.
     func removeAllOldFiles(forLeadersState: Bool) {
         do throws(StorageError) {
-            try directory.removeEarlierCopies(forLeadersState: forLeadersState)
+            try directory.purger.removeEarlierCopies(forLeadersState: forLeadersState)
         } catch {
             logger.error("the files that repairs have set aside cannot be removed: \(error)")
         }
@@ -237,7 +240,7 @@ final class SnapshotKeeper: Sendable {
 
     private func emptyDamagedSnapshot() -> Bool {
         do throws(StorageError) {
-            guard let name = try directory.emptyDamagedSnapshot() else { return false }
+            guard let name = try directory.purger.emptyDamagedSnapshot() else { return false }
             logger.notice("emptied the damaged \(name) to make room")
             return true
         } catch {
@@ -250,7 +253,7 @@ final class SnapshotKeeper: Sendable {
     @discardableResult
     private func purge(_ policy: RetentionPolicy, awaited: Zxid?) -> Bool {
         do throws(StorageError) {
-            let removed = try directory.purge(policy, awaited: awaited, now: WallClock.now)
+            let removed = try directory.purger.purge(policy, awaited: awaited, now: WallClock.now)
             if !removed.isEmpty { logger.info("purged \(removed.joined(separator: ", "))") }
             return !removed.isEmpty
         } catch {

@@ -186,7 +186,7 @@ extension NodeLoop {
     private func saveMembers(_ committed: Membership, _ announced: Membership?) {
         let start = now
         store("the members cannot be saved") { () throws(StorageError) in
-            try storage.directory.save(
+            try storage.directory.markers.save(
                 committed: committed, announced: announced,
                 own: replica?.peer.state.memberships?.own, hasLines: settings.own == nil)
         }
@@ -218,7 +218,7 @@ extension NodeLoop {
     ) {
         let start = now
         store(failure) { () throws(StorageError) in
-            try storage.directory.checkInPlace()
+            try storage.directory.markers.checkInPlace()
             try change(&storage.epochs)
         }
         step(.wasBusy(for: now - start))
@@ -265,7 +265,7 @@ extension NodeLoop: ReplicaEnvironment {
                 ensemble, it votes when all voters have reported that they are empty too. These \
                 voters have not reported this: \(names). If too few members have data to elect a \
                 leader, or if the ensemble has ZooKeeper servers, a new member can need the file \
-                \(storage.directory.initializePath). Read docs/operations/members.md before you create it: \
+                \(storage.directory.markers.initialize.path). Read docs/operations/members.md before you create it: \
                 if too many members have it, all data can be lost
                 """)
         // A node that has left the ensemble sends nothing more, and does not change its disk.
@@ -303,7 +303,7 @@ extension NodeLoop: ReplicaEnvironment {
             }
         case .saveLoss(let zxid):
             store("the integrity of the history cannot be saved") { () throws(StorageError) in
-                try storage.directory.noteLoss(.through(zxid))
+                try storage.directory.markers.noteLoss(.through(zxid))
             }
         case .saveMembers(let committed, let announced):
             saveMembers(committed, announced)
@@ -429,7 +429,7 @@ extension NodeLoop: ReplicaEnvironment {
         if hasLeft { return }
         // A snapshot also begins a new log file, which must not be created in another folder.
         store("no snapshot can be written") { () throws(StorageError) in
-            try storage.directory.checkInPlace()
+            try storage.directory.markers.checkInPlace()
         }
         if hasLeft { return }
         storage.saveSnapshot(of: view, ends, awaited: replica?.peer.oldestAwaited)

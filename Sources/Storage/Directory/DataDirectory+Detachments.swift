@@ -21,7 +21,7 @@ extension DataDirectory {
     /// - Throws: `.disk`.
     package func detachments() throws(StorageError) -> [Detachment] {
         var found: [Int: Detachment] = [:]
-        for folder in folders {
+        for folder in folders.all {
             for number in try disk.detachments(in: folder) {
                 let place = SetAside.folder(number, in: folder)
                 if found[number] == nil {
@@ -39,52 +39,6 @@ extension DataDirectory {
         return found.values.sorted { $0.number < $1.number }
     }
 
-    /// Deletes the files of one detachment, whatever its cause.
-    ///
-    /// - Returns: False if there is none with this number.
-    /// - Throws: `.refused` while the data are being replaced, `.disk`.
-    package func removeDetachment(_ number: Int) throws(StorageError) -> Bool {
-        var wasFound: Bool?
-        try cleanups.pass(with: cleanups.ticket) { () throws(StorageError) in
-            wasFound = false
-            for folder in folders where try disk.detachments(in: folder).contains(number) {
-                try disk.removeDetachment(at: SetAside.folder(number, in: folder))
-                wasFound = true
-            }
-        }
-        guard let wasFound else { throw .refused("the data are being replaced; try again") }
-        return wasFound
-    }
-
-    /// Frees disk space: deletes the files that automatic repairs have set aside, except those of
-    /// the newest TRUNC. Does nothing as long as a known loss is not repaired.
-    ///
-    /// - Parameter hasLeadersState: Whether a leader's state was installed since the start. This
-    ///   counts as the repair, because the transactions after it may need the room.
-    /// - Throws: `.disk`.
-    package func removeCopies(hasLeadersState: Bool = false) throws(StorageError) {
-        // If a folder was missing, the loss is stored only together with the new identity.
-        guard !lacksIdentity, try storedLoss() == nil || hasLeadersState else { return }
-        try removeCopies(keepsNewest: { $0 == .truncation })
-    }
-
-    /// Like `removeCopies`, but also during a repair that cannot continue without more room.
-    /// The newest damaged files stay, because they may belong to this repair.
-    ///
-    /// - Parameter forLeadersState: Whether a leader's state did not fit. Then damaged snapshots go
-    ///   too: they are as large as this state, and the leader has their content.
-    /// - Throws: `.disk`.
-    package func removeEarlierCopies(forLeadersState: Bool) throws(StorageError) {
-        try removeCopies(keepsNewest: { cause in
-            cause != .receivedState && !(forLeadersState && cause == .damagedSnapshot)
-        })
-    }
-
-    private func removeCopies(keepsNewest: (DetachmentCause) -> Bool) throws(StorageError) {
-        try cleanups.pass(with: cleanups.ticket) { () throws(StorageError) in
-            try disk.removeCopies(in: folders, keepsNewest: keepsNewest)
-        }
-    }
 }
 
 extension Disk {
@@ -93,7 +47,7 @@ extension Disk {
     }
 
     /// The numbers of a folder's detachments.
-    fileprivate func detachments(in folder: String) throws(StorageError) -> [Int] {
+    func detachments(in folder: String) throws(StorageError) -> [Int] {
         let parent = folder + "/" + FileNames.setAside
         return try exists(parent) ? names(in: parent).compactMap { Int($0) } : []
     }
@@ -118,7 +72,7 @@ extension Disk {
         }
     }
 
-    fileprivate func removeDetachment(at place: String) throws(StorageError) {
+    func removeDetachment(at place: String) throws(StorageError) {
         for name in try names(in: place) { try remove(place + "/" + name) }
         try remove(place)
         try removeIfPresent(place + FileNames.aboutSuffix)

@@ -53,7 +53,7 @@ extension DataDirectory {
         var failed: [SnapshotName] = []
         var damage: [StorageError] = []
         let snapshot = try loadSnapshot(beginSnapshot, body, failed: &failed, damage: &damage)
-        if isOurs, !isReadOnly { try disk.replaceLostSidecars(in: logPath) }
+        if findings.isOurs, !isReadOnly { try disk.replaceLostSidecars(in: logPath) }
         let recovery = try LogRecovery(on: disk, in: logPath)
         if snapshot == nil, recovery.beginsWithForeignLog {
             let problem =
@@ -61,8 +61,8 @@ extension DataDirectory {
                 ?? .layout("\(logPath) has log files, but there is no snapshot to begin with")
             // In Aviary's own directory, the log's sidecar may be lost too. A leader's state
             // replaces all of this.
-            guard isOurs, isReplicated, !isReadOnly else { throw problem }
-            if openingLoss == nil { try store(.unknown) }
+            guard findings.isOurs, configuration.isReplicated, !isReadOnly else { throw problem }
+            if findings.openingLoss == nil { try markers.store(.unknown) }
             return RecoveredState(
                 snapshot: nil, lastLogged: .zero, committed: .zero, contiguousFrom: .zero,
                 damage: [problem], loss: .unknown)
@@ -84,12 +84,12 @@ extension DataDirectory {
         }
         // If a directory that looks new has damaged snapshots, these were copied into it. Perhaps
         // the directory was emptied before, so these snapshots do not show how far the log reached.
-        if isFresh, !failed.isEmpty { loss = .unknown }
+        if findings.isFresh, !failed.isEmpty { loss = .unknown }
         // If one of the folders has lost its identity, nothing is repaired: the repairs would
         // assume that the missing files never existed.
-        if !isReadOnly, openingLoss == nil {
+        if !isReadOnly, findings.openingLoss == nil {
             try noteLogFolder()
-            if let loss { try store(loss) }
+            if let loss { try markers.store(loss) }
             let damaged = failed.map(\.fileName)
             try disk.setAside(damaged, of: snapshotPath, because: .damagedSnapshot)
             try apply(outcome.repairs)
@@ -116,18 +116,7 @@ extension DataDirectory {
     /// - Throws: `.disk`.
     package func clearLoss() throws(StorageError) {
         try replaceIdentity()
-        try disk.removeIfPresent(snapshotPath + "/" + FileNames.loss)
-        try disk.removeIfPresent(snapshotPath + "/" + FileNames.empty)
-        try disk.syncDirectory(snapshotPath)
-    }
-
-    /// Records a loss that was found while the member runs. Durable on return.
-    ///
-    /// - Parameter loss: The loss. If another loss is already recorded, only the larger one is
-    ///   kept.
-    /// - Throws: `.disk`.
-    package func noteLoss(_ loss: Loss) throws(StorageError) {
-        try store(loss.joined(with: try storedLoss()))
+        try markers.forgetLoss()
     }
 
     private func loadSnapshot(
@@ -157,19 +146,7 @@ extension DataDirectory {
     ///
     /// - Throws: `.disk`.
     package func knownLoss() throws(StorageError) -> Loss? {
-        try storedLoss()?.joined(with: openingLoss) ?? openingLoss
-    }
-
-    /// The loss that is recorded on the disk; nil if there is none.
-    ///
-    /// - Throws: `.disk`.
-    package func storedLoss() throws(StorageError) -> Loss? {
-        try disk.content(of: snapshotPath + "/" + FileNames.loss).map { Loss($0) }
-    }
-
-    func store(_ loss: Loss) throws(StorageError) {
-        if try storedLoss() == loss { return }
-        try disk.write(loss.bytes, as: FileNames.loss, in: snapshotPath)
+        try markers.storedLoss()?.joined(with: findings.openingLoss) ?? findings.openingLoss
     }
 
     private func apply(_ repairs: [LogRecovery.Repair]) throws(StorageError) {
@@ -195,7 +172,7 @@ extension DataDirectory {
                         try aside.copy(FileNames.log(log))
                         try aside.copy(FileNames.sidecar(log))
                     } catch {
-                        guard error.isLackOfSpace, isReplicated else { throw error }
+                        guard error.isLackOfSpace, configuration.isReplicated else { throw error }
                     }
                     try aside.finish()
                 }

@@ -62,35 +62,9 @@ extension DataDirectory {
         writer.keepFile()
         let cause: DetachmentCause = losesTransactions ? .lostTransactions : .receivedState
         let marker = ChecksummedText(["snapshot": "\(zxid)", "cause": cause.rawValue])
-        try disk.write(marker.bytes, as: FileNames.install, in: snapshotPath)
+        try markers.install.write(marker.bytes)
         _ = try writer.publish()
-        try disk.finishInstall(snapshotPath, logPath)
+        try UnfinishedWork(markers).finishInstall()
         log.startAfterSnapshot(zxid)
-    }
-}
-
-extension Disk {
-    /// Completes an `install` if the snapshot has its final name; otherwise undoes the `install`.
-    func finishInstall(_ snapshotPath: String, _ logPath: String) throws(StorageError) {
-        let path = snapshotPath + "/" + FileNames.install
-        guard let bytes = try content(of: path) else { return }
-        guard let marker = ChecksummedText(bytes),
-            let zxid = marker["snapshot"].flatMap({ Zxid(parsing: $0) })
-        else { throw .damagedFile(path: path, problem: "it is damaged") }
-        let cause = marker["cause"].flatMap { DetachmentCause(rawValue: $0) } ?? .receivedState
-        let name = FileNames.snapshot(zxid)
-        let number = try nextDetachment(in: [snapshotPath, logPath])
-        if try !exists(snapshotPath + "/" + name + FileNames.temporarySuffix) {
-            let snapshots = try names(in: snapshotPath).filter {
-                FileNames.isSnapshot($0) && $0 != name
-            }
-            try setAside(snapshots, of: snapshotPath, because: cause, into: number)
-            try expectNoLog(in: logPath)
-            let logs = try names(in: logPath).filter(FileNames.isLogOrSidecar)
-            try setAside(logs, of: logPath, because: cause, into: number)
-            try removeCopies(in: [snapshotPath, logPath], keepsNewest: { _ in true })
-        }
-        try remove(path)
-        try syncDirectory(snapshotPath)
     }
 }

@@ -7,7 +7,8 @@ extension DataDirectory {
     ///
     /// - Throws: `.disk`.
     package func addFirstSnapshot() throws(StorageError) {
-        guard !isOurs, try snapshots.names().isEmpty, try disk.logs(in: logPath).first?.counter == 1
+        guard !findings.isOurs, try snapshots.names().isEmpty,
+            try disk.logs(in: logPath).first?.counter == 1
         else { return }
         try snapshots.write(DataTree())
     }
@@ -27,8 +28,10 @@ extension DataDirectory {
             foreign = log
         }
         guard let log = foreign,
-            let end = try epochEnds(through: zxid).first(where: { $0.last.epoch == log.epoch })?
-                .last
+            let end = try markers.epochEnds(through: zxid).first(where: {
+                $0.last.epoch == log.epoch
+            })?
+            .last
         else { return nil }
         var reader = try LogReader(self, after: end, through: end.next)
         do throws(StorageError) {

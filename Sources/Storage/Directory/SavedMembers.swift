@@ -45,20 +45,3 @@ package struct SavedMembers: Equatable, Sendable {
             as: FileNames.members, in: dataDirectory)
     }
 }
-
-extension DataDirectory {
-    /// Removes `aviary.members` if it exists. Durable on return.
-    ///
-    /// - Throws: `.disk`.
-    package func removeMembers() throws(StorageError) {
-        try disk.removeIfPresent(dataDirectory + "/" + FileNames.members)
-        try disk.syncDirectory(dataDirectory)
-    }
-
-    /// Saves the members. Durable on return.
-    ///
-    /// - Throws: `.disk`.
-    package func save(_ members: SavedMembers) throws(StorageError) {
-        try members.save(in: dataDirectory, on: disk)
-    }
-}

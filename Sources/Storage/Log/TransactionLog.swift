@@ -170,7 +170,7 @@ package struct TransactionLog: ~Copyable, Sendable {
     /// is created, because a log without a sidecar counts as written by ZooKeeper.
     private mutating func create(_ name: Zxid) throws(StorageError) {
         // An open file stays on its disk. A new one would go to whatever is mounted here now.
-        try owner.checkInPlace()
+        try owner.markers.checkInPlace()
         let path = directory + "/" + FileNames.log(name)
         if try disk.exists(path) {
             // The existing file has no valid record: otherwise the log would already have the
@@ -208,7 +208,8 @@ package struct TransactionLog: ~Copyable, Sendable {
         }
         let end = file.position + batch.count
         let size = LogFormat.preallocatedSize(
-            from: file.position, to: end, size: file.size, block: owner.preallocationBytes)
+            from: file.position, to: end, size: file.size,
+            block: owner.configuration.preallocationBytes)
         if size > file.size {
             try file.handle.resize(to: size)
             file.size = size

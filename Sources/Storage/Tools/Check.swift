@@ -59,16 +59,16 @@ package struct Check: Codable, Equatable, Sendable {
         let newest = try directory.snapshots.names().first?.zxid ?? .zero
         if let finding = try directory.unappliedLog(before: newest) { report(finding) }
         try checkEpochs(of: directory, last: last)
-        if directory.isOurs, directory.identity == nil {
+        if directory.findings.isOurs, directory.findings.identity == nil {
             report("the identity is damaged, or its two copies differ")
         }
-        switch try directory.storedLoss() {
+        switch try directory.markers.storedLoss() {
         case nil: break
         case .unknown: report("an earlier start has found a loss of unknown size")
         case .through(let zxid):
             report("an earlier start has found a loss up to this transaction", zxid)
         }
-        if try directory.isUnfinished() {
+        if try directory.markers.isUnfinished() {
             notes.append("its state is being replaced; the next start completes this")
         }
         if snapshots == 0, audit.files.isEmpty, problems.isEmpty { notes.append("it is empty") }
@@ -85,7 +85,7 @@ package struct Check: Codable, Equatable, Sendable {
         let files = try directory.epochFiles()
         for file in files.damaged { problems.append(Problem(file: file, what: "it is damaged")) }
         guard let accepted = files.highestAccepted, let current = files.highestCurrent else {
-            if directory.identity != nil { report("the epochs and both copies are lost") }
+            if directory.findings.identity != nil { report("the epochs and both copies are lost") }
             return
         }
         if current > accepted {

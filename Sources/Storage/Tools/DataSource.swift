@@ -51,7 +51,7 @@ package struct DataSource: Sendable {
             )
         }
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
-        if let logs = try disk.missingLogFolder(directory.folders) {
+        if let logs = try directory.markers.missingLogFolder() {
             throw .refused(
                 "the logs of \(path) are in \(logs): add --data-log-dir, or name a snapshot file")
         }
@@ -61,7 +61,7 @@ package struct DataSource: Sendable {
     /// Whether an Aviary process has the directory open now.
     package func isInUse() throws(StorageError) -> Bool {
         guard case .directory(let directory) = kind else { return false }
-        return try directory.isInUse()
+        return try directory.markers.isInUse()
     }
 
     /// Opens a snapshot file. The zxid comes from the file's name, or from the digest if the name

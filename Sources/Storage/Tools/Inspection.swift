@@ -76,8 +76,8 @@ package struct Inspection: Codable, Equatable, Sendable {
     }
 
     private mutating func look(into directory: DataDirectory) throws(StorageError) {
-        server = directory.myID
-        identity = directory.identity.map { identity in
+        server = directory.findings.myID
+        identity = directory.findings.identity.map { identity in
             Identity(
                 history: hexadecimal(identity.history), node: identity.node,
                 disk: hexadecimal(identity.disk))
@@ -89,8 +89,8 @@ package struct Inspection: Codable, Equatable, Sendable {
             try Self.snapshot(name, store.path(of: name), store)
         }
         try lookIntoLogs(of: directory)
-        loss = try directory.storedLoss()?.bound
-        markers = try directory.markers()
+        loss = try directory.markers.storedLoss()?.bound
+        markers = try directory.markers.special()
         detached = try directory.detachments()
     }
 

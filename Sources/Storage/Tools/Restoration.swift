@@ -87,7 +87,7 @@ package struct Restoration: Sendable {
             (tree, isKnownCommitted, loss) = (loaded.tree, true, nil)
             epoch = Self.epoch(above: name.zxid.epoch, at: now)
         case .directory(let directory):
-            if try directory.isUnfinished() {
+            if try directory.markers.isUnfinished() {
                 throw .refused(
                     """
                     \(source.path): its state is being replaced; start the node once to complete \
@@ -200,7 +200,7 @@ package struct Restoration: Sendable {
         // directories.
         let id = hexadecimal(.random(in: .min ... .max))
         try disk.write(values: ["epoch": "\(epoch)", "id": id], as: FileNames.restored, in: folder)
-        if case .directory(let directory) = source.kind, let id = directory.myID {
+        if case .directory(let directory) = source.kind, let id = directory.findings.myID {
             try disk.write(Array("\(id)\n".utf8), as: FileNames.myID, in: output)
         }
         let store = SnapshotStore(on: disk, in: folder)
