@@ -99,11 +99,19 @@ let package = Package(
 
         // MARK: The program.
 
+        // What one member decides. Production and simulation give it threads, clocks and sockets.
+        .target(
+            name: "NodeCore",
+            dependencies: [
+                "Jute", "Replica", "Storage", "Text", "Zab", "ZnodeTree", deque, logging,
+            ],
+            swiftSettings: strict),
         // One member: replica, disk and sockets on their threads; who waits for which changes.
         .target(
             name: "Node",
             dependencies: [
-                "JSON", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "PeerTransport", "Text",
+                "JSON", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "NodeCore",
+                "PeerTransport",
                 nioCore, nioPosix, logging,
             ],
             swiftSettings: strict),
@@ -112,7 +120,8 @@ let package = Package(
         .target(
             name: "Simulation",
             dependencies: [
-                "ClientProtocol", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "Node", heap,
+                "ClientProtocol", "Jute", "Zab", "ZnodeTree", "Replica", "Storage", "NodeCore",
+                heap,
                 logging,
             ],
             swiftSettings: strict),
@@ -130,14 +139,15 @@ let package = Package(
             dependencies: [
                 "CDashboard", "CDeflate", "COpenAPI", "JSON", "Jute", "Zab", "ZnodeTree", "Replica",
                 "Storage",
-                "Node", "PeerTransport", "HTTPServer", "TLS", "Text", logging,
+                "Node", "NodeCore", "PeerTransport", "HTTPServer", "TLS", "Text", logging,
             ],
             swiftSettings: strict),
         // The sockets of ZooKeeper's clients, and the four-letter words.
         .target(
             name: "ClientPort",
             dependencies: [
-                "ClientProtocol", "Jute", "Node", "PeerTransport", "Replica", "Storage", "TLS",
+                "ClientProtocol", "Jute", "Node", "NodeCore", "PeerTransport", "Replica", "Storage",
+                "TLS",
                 "Zab", "ZnodeTree", nioCore, logging,
             ],
             swiftSettings: strict),
@@ -154,7 +164,8 @@ let package = Package(
         .executableTarget(
             name: "aviary",
             dependencies: [
-                "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "HTTPServer",
+                "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "NodeCore",
+                "HTTPServer",
                 "Gateway", "Client", "ClientPort", "ClientProtocol", "JSON", "TLS", "CDeflate",
                 "CJemalloc", "CProcess", "Kerberos", "Text", arguments, logging, nioCore, nioPosix,
             ],
@@ -182,7 +193,8 @@ let package = Package(
             name: "Fuzz",
             dependencies: [
                 "ClientProtocol", "ClientTesting", "Gateway", "GatewayTesting", "HTTPServer",
-                "JSON", "Jute", "Node", "PeerTransport", "Replica", "Simulation", "Storage", "TLS",
+                "JSON", "Jute", "Node", "NodeCore", "PeerTransport", "Replica", "Simulation",
+                "Storage", "TLS",
                 "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
@@ -191,7 +203,8 @@ let package = Package(
         .target(
             name: "GatewayTesting",
             dependencies: [
-                "Gateway", "HTTPServer", "JSON", "Jute", "Node", "Replica", "Storage", "Zab",
+                "Gateway", "HTTPServer", "JSON", "Jute", "Node", "NodeCore", "Replica", "Storage",
+                "Zab",
                 "ZnodeTree", logging,
             ],
             path: "Tests/GatewayTesting",
@@ -233,12 +246,13 @@ let package = Package(
             dependencies: ["Jute", "Simulation", "Storage", "ZnodeTree", logging],
             swiftSettings: strict),
         .testTarget(
-            name: "WaitsTests", dependencies: ["Jute", "Node", "ZnodeTree"],
+            name: "WaitsTests", dependencies: ["Jute", "Node", "NodeCore", "ZnodeTree"],
             swiftSettings: strict),
         .testTarget(
             name: "GatewayTests",
             dependencies: [
                 "COpenAPI", "Gateway", "GatewayTesting", "HTTPServer", "JSON", "Jute", "Node",
+                "NodeCore",
                 "PeerTransport", "Replica", "Simulation", "Storage", "Zab", "ZnodeTree", logging,
             ],
             swiftSettings: strict),
@@ -253,7 +267,7 @@ let package = Package(
             name: "NodeTests",
             dependencies: [
                 "Jute", "Zab", "ZnodeTree", "Replica", "Simulation", "Storage", "PeerTransport",
-                "Node", nioCore, nioPosix, logging,
+                "Node", "NodeCore", nioCore, nioPosix, logging,
             ],
             swiftSettings: strict),
         .testTarget(
@@ -267,7 +281,8 @@ let package = Package(
         .testTarget(
             name: "ConfigurationTests",
             dependencies: [
-                "aviary", "ClientProtocol", "Gateway", "Jute", "Node", "Simulation", "Storage",
+                "aviary", "ClientProtocol", "Gateway", "Jute", "Node", "NodeCore", "Simulation",
+                "Storage",
                 "Zab",
             ],
             swiftSettings: strict),

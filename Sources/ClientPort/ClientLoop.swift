@@ -3,6 +3,7 @@ import Jute
 import Logging
 import NIOCore
 import Node
+import NodeCore
 import PeerTransport
 import Synchronization
 import TLS
@@ -137,8 +138,9 @@ final class ClientLoop: ReplicaCompanion {
         guard pause == nil, service.hasWork || service.hasStalledWrites else { return }
         let start = NIODeadline.now()
         let now = Milliseconds(start.uptimeNanoseconds / 1_000_000)
-        (service.delaysWrites, service.leastDelayedBytes) = thread.delayedWrites(
-            haveWaited: now - wroteAt >= ReplicaThread.longestDelay)
+        service.leastDelayedBytes = thread.core.leastDelayedBytes(
+            hasWaited: now - wroteAt >= WriteAdmission.longestSmallDelay)
+        service.delaysWrites = service.leastDelayedBytes == 0
         if !service.delaysWrites { wroteAt = now }
         service.retryWrites()
         var time = start

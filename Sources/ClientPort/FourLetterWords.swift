@@ -1,6 +1,7 @@
 import ClientProtocol
 import Jute
 import Node
+import NodeCore
 import Replica
 import Storage
 import Zab

@@ -36,8 +36,7 @@ package final class Gateway: HTTPHandler {
     /// Nil if no backups are configured.
     let backups: BackupSchedule?
     let disk: any Disk
-    /// The memory that this process may use.
-    let memoryBytes: Int
+    let memory: MemoryPlan
     let logger: Logger
     package let requestLog: RequestLog
     let tasks = PeriodicTasks()
@@ -86,7 +85,7 @@ package final class Gateway: HTTPHandler {
         self.snapshots = snapshots
         self.backups = backups
         self.disk = disk
-        memoryBytes = disk.memoryBytes
+        memory = ProcessMemory(on: disk).plan
         self.logger = logger
         budget = RequestBudget(options.budget)
         requestLog = RequestLog(logger)

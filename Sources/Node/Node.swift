@@ -2,6 +2,7 @@ package import Jute
 package import Logging
 import NIOCore
 import NIOPosix
+package import NodeCore
 import PeerTransport
 package import Replica
 package import Storage
@@ -18,7 +19,7 @@ package final class Node: NodeInterface {
     package let recovery: RecoveryDesk
     private let digestLog: DigestLog
     private let log: LogWriter
-    private let snapshots: SnapshotKeeper
+    private let board: StatusBoard
     private let alarmTime: Duration
     package let id: PeerID
     package let startedAt: Int64
@@ -31,35 +32,41 @@ package final class Node: NodeInterface {
     ///
     /// - Parameters:
     ///   - settings: The node's settings.
+    ///   - links: The addresses of the members.
     ///   - logger: For messages to the operator.
+    ///   - onFailure: Gets the reason when the node cannot continue. It must end the process without
+    ///     waiting for `stop`, because the disk may hang.
     /// - Throws: One line that describes the problem.
-    package init(_ settings: NodeSettings, logger: Logger) throws(NodeError) {
+    package init(
+        _ settings: NodeSettings, links: LinkSettings = LinkSettings(), logger: Logger,
+        onFailure: @escaping @Sendable (String) -> Void
+    ) throws(NodeError) {
         id = settings.id
         alarmTime = settings.alarmTime
         startedAt = Node.wallClock
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let shared = NodeShared(
             group.next(),
-            longestSilence: max(2_000, settings.timing.tickTime * settings.timing.syncLimit),
             waits: WaitService(limit: settings.waitLimit, perAddress: settings.waitsPerAddress))
         self.shared = shared
         do {
-            (loop, served, history, recovery, digestLog, log, snapshots) = try shared.eventLoop
-                .submit {
-                    let loop = try NodeLoop(settings, shared, logger: logger)
-                    shared.loop.value = loop
-                    return (
-                        loop.bound, loop.served, loop.storage.history, loop.desk, loop.digests,
-                        loop.storage.log, loop.storage.snapshots
-                    )
-                }.wait()
+            (loop, served, history, recovery, digestLog, log, board) = try shared.eventLoop.submit {
+                let loop = try NodeLoop(
+                    settings, links, shared, logger: logger, onFailure: onFailure)
+                shared.loop.value = loop
+                let core = ReplicaThread(loop).core
+                return (
+                    loop.bound, core.served, loop.history, core.desk, core.digests, loop.log,
+                    core.board
+                )
+            }.wait()
         } catch {
             throw NodeError(description: "\(error)")
         }
         sessionUses = SessionUses(tickTime: settings.timing.tickTime) { sessions in
-            shared.post { loop, replica in
+            shared.post { core in
                 for (session, silence) in sessions {
-                    replica.touch(session, silentFor: silence.milliseconds, now: loop.now)
+                    core.replica?.touch(session, silentFor: silence.milliseconds, now: core.now)
                 }
             }
         }
@@ -85,7 +92,7 @@ package final class Node: NodeInterface {
     /// Waits until the pending writes are finished, but not longer than `limit`.
     package func settle(within limit: Duration) async {
         let end = ContinuousClock.now + limit
-        while await onLoop({ $0.replica?.pendingCount ?? 0 }) > 0, ContinuousClock.now < end {
+        while await onLoop({ $0.core?.replica?.pendingCount ?? 0 }) > 0, ContinuousClock.now < end {
             guard (try? await Task.sleep(for: .milliseconds(5))) != nil else { return }
         }
     }
@@ -123,18 +130,17 @@ package final class Node: NodeInterface {
     // MARK: State
 
     package var status: NodeStatus {
-        var status = shared.status
+        var status = board.status(now: shared.now)
         // These values are read directly, because a disk that hangs can also block the thread that
         // publishes the status.
         status.isDiskSlow = log.wasSlow(within: alarmTime)
         status.slowSyncs = log.counters.slowSyncs
-        status.damagedViews = snapshots.damagedViews
         return status
     }
 
     /// The part of the status that is in every HTTP answer. Reading it takes no lock and copies
     /// nothing.
-    package var standing: NodeStanding { shared.standing }
+    package var standing: NodeStanding { board.standing }
 
     /// Digests of the served state at some zxids, including the present one. Other members must
     /// have the same digest at the same zxid.
@@ -145,15 +151,7 @@ package final class Node: NodeInterface {
     /// Replaces the served state with the leader's state. Called when the served state differs from
     /// the state of a quorum, or is damaged.
     package func distrust(_ reason: String) {
-        shared.post { loop, replica in
-            if loop.hasLeft { return }
-            loop.logger.critical("\(reason)")
-            // The history is marked as wrong now, before the new state arrives. If the node
-            // restarts in between, it still knows that its history is wrong.
-            loop.storage.history.restart(
-                at: replica.served.read { $0.lastApplied }, wasWrong: true)
-            replica.distrust(reason, now: loop.now)
-        }
+        shared.post { $0.distrust(reason) }
     }
 
     // MARK: Requests
@@ -172,65 +170,45 @@ package final class Node: NodeInterface {
     package func submit(
         _ write: Write, _ caller: Caller, timeout: Duration, complete: @escaping WriteCompletion
     ) {
-        if shared.isStuck { return complete(.unavailable(.noQuorum)) }
+        if board.isStuck(now: shared.now) { return complete(.unavailable(.noQuorum)) }
         // The client's connection is checked here, on the caller's thread, because the replica's
         // thread has more work.
         let (isAbandoned, askedAt) = (caller.hasLeft(), ContinuousClock.now)
-        shared.post { loop, replica in
+        shared.post { core in
             // If this job had to wait for the replica's thread, for example because of a slow disk,
             // the connection is checked again.
             if isAbandoned || (.now - askedAt > .milliseconds(20) && caller.hasLeft()) {
                 return complete(.unavailable(.abandoned))
             }
-            let deadline = loop.now + timeout.milliseconds
-            if loop.writeQueue.admits(write) {
-                return loop.submit(write, caller, deadline: deadline, complete)
-            }
-            let latest = loop.now + timeout.milliseconds / 2
-            let cameAfter = replica.peer.state.history.lastLogged
-            loop.queueWrite(write, until: latest) { hasRoom in
-                if !hasRoom { return complete(.unavailable(.busy)) }
-                if caller.hasLeft() { return complete(.unavailable(.abandoned)) }
-                loop.submit(write, caller, cameAfter: cameAfter, deadline: deadline, complete)
-            }
+            core.submit(write, caller, timeout: timeout.milliseconds, complete: complete)
         }
     }
 
     /// Waits until the served tree is new enough for a linearizable read.
     package func linearize(timeout: Duration, complete: @escaping ReadCompletion) {
-        if shared.isStuck { return complete(.unavailable) }
-        shared.post { loop, replica in
-            replica.linearize(
-                deadline: loop.now + timeout.milliseconds, now: loop.now, complete: complete)
+        if board.isStuck(now: shared.now) { return complete(.unavailable) }
+        shared.post { core in
+            core.replica?.linearize(
+                deadline: core.now + timeout.milliseconds, now: core.now, complete: complete)
         }
     }
 
     /// Waits until all transactions up to `zxid` are applied.
     package func wait(for zxid: Zxid, timeout: Duration, complete: @escaping ReadCompletion) {
-        if shared.isStuck { return complete(.late) }
-        shared.post { loop, replica in
-            if loop.hasLeft {
-                return complete(zxid <= replica.served.read { $0.lastApplied } ? .ready : .late)
-            }
-            replica.wait(
-                for: zxid, deadline: loop.now + timeout.milliseconds, now: loop.now,
-                complete: complete)
-        }
+        if board.isStuck(now: shared.now) { return complete(.late) }
+        shared.post { $0.wait(for: zxid, timeout: timeout.milliseconds, complete: complete) }
     }
 
     package func openSession(
         timeoutMs: Int32, timeout: Duration,
         complete: @escaping @Sendable (SessionID, WriteOutcome) -> Void
     ) {
-        if shared.isStuck { return complete(.none, .unavailable(.noQuorum)) }
-        shared.post { loop, replica in
-            if loop.refusesGrowth {
-                return complete(.none, .refused(.init(.noSpace)))
-            }
-            let session = replica.newSessionID()
-            replica.submit(
+        if board.isStuck(now: shared.now) { return complete(.none, .unavailable(.noQuorum)) }
+        shared.post { core in
+            guard let session = core.replica?.newSessionID() else { return }
+            core.submit(
                 .createSession(timeoutMs: timeoutMs), Caller(identities: [], session: session),
-                deadline: loop.now + timeout.milliseconds, now: loop.now
+                timeout: timeout.milliseconds
             ) { complete(session, $0) }
         }
     }
@@ -239,11 +217,7 @@ package final class Node: NodeInterface {
     package var ensembleName: String? { served.lineage.map { hexadecimal($0.ensemble) } }
 
     package func takeSnapshot(complete: @escaping SnapshotCompletion) {
-        shared.post { loop, replica in
-            guard !loop.hasLeft, loop.hasServed else { return complete(.unavailable) }
-            guard loop.storage.whenSaved(complete) else { return complete(.busy) }
-            replica.requestSnapshot()
-        }
+        shared.post { $0.takeSnapshot(complete: complete) }
     }
 
     /// Writes a snapshot of the current state while writes continue. First waits until the node
@@ -281,12 +255,12 @@ package final class Node: NodeInterface {
     package func end(of session: SessionID) -> SessionEnd? { shared.endedSessions[session] }
 
     package func note(full: Set<PeerID>) {
-        shared.post { loop, _ in loop.spaceGuard.note(full: full) }
+        shared.post { core in core.note(full: full) }
     }
 
     /// Called when a client has used its session on this node.
     package func touch(_ session: SessionID) {
-        shared.post { loop, replica in replica.touch(session, now: loop.now) }
+        shared.post { core in core.replica?.touch(session, now: core.now) }
     }
 
     /// Asks the leader whether a session still exists, and renews it. The result is nil if there is
@@ -294,12 +268,7 @@ package final class Node: NodeInterface {
     package func keepAlive(
         _ session: SessionID, timeout: Duration, complete: @escaping @Sendable (Bool?) -> Void
     ) {
-        if shared.isStuck { return complete(nil) }
-        shared.post { loop, replica in
-            if loop.hasLeft { return complete(nil) }
-            replica.keepAlive(
-                session, deadline: loop.now + timeout.milliseconds, now: loop.now,
-                complete: complete)
-        }
+        if board.isStuck(now: shared.now) { return complete(nil) }
+        shared.post { $0.keepAlive(session, timeout: timeout.milliseconds, complete: complete) }
     }
 }

@@ -1,4 +1,5 @@
 package import Jute
+package import NodeCore
 package import Replica
 package import Storage
 

@@ -1,3 +1,4 @@
+import NodeCore
 import Replica
 import Zab
 package import ZnodeTree

@@ -5,11 +5,20 @@ import ZnodeTree
 extension Replica {
     func perform(_ effect: Effect, _ now: Milliseconds) {
         switch effect {
-        case .notify, .saveAcceptedEpoch, .saveCurrentEpoch, .saveLoss, .trustHistory, .append,
-            .connect, .sendToLeader, .disconnectFromLeader, .restart, .listen, .stopListening,
-            .send, .sendSnapshot, .awaitLearner, .readLog, .close, .metStranger, .metOutsider,
-            .awaitsEmptyVoters, .saveMembers, .membersChanged:
-            environment.perform(effect)
+        case .network(let effect): environment.perform(effect)
+        case .disk(let effect): environment.perform(effect)
+        case .replica(let effect): perform(effect, now)
+        case .notice(let notice):
+            environment.report(notice)
+            // The name of the ensemble may be in a transaction that this node has logged but not
+            // applied.
+            if case .roleEnded = notice { consensus.learnLoggedLineage(from: served) }
+        }
+    }
+
+    @inline(__always)
+    private func perform(_ effect: ReplicaEffect, _ now: Milliseconds) {
+        switch effect {
         case .drainLog:
             // If the log cannot be written, the protocol must not get the input `drained`.
             // Otherwise, the only voter of an ensemble would commit transactions that are not on
@@ -22,7 +31,7 @@ extension Replica {
         case .beginSnapshot(let zxid, let isExact, let digest):
             incoming = IncomingState(
                 zxid, isExact: isExact, digest: digest, options: served.read { $0.options })
-            environment.perform(effect)
+            environment.beginReceiving(zxid)
         case .installSnapshot(let zxid, let ends, let losesTransactions):
             environment.installReceived(
                 zxid, digest: incoming?.exactDigest, ends,
@@ -31,7 +40,7 @@ extension Replica {
             serveStaged()
         case .discardSnapshot:
             incoming = nil
-            environment.perform(effect)
+            environment.discardReceived()
         case .revalidated(let session, let valid):
             revalidated(session, valid: valid)
         case .sessionMoved(let session):
@@ -54,11 +63,6 @@ extension Replica {
             deliver(proposal, now)
         case .changed(let status):
             changed(status, now)
-        case .roleEnded:
-            environment.perform(effect)
-            // The name of the ensemble may be in a transaction that this node has logged but not
-            // applied.
-            consensus.learnLoggedLineage(from: served)
         }
     }
 

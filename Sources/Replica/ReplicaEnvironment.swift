@@ -8,9 +8,10 @@ package import ZnodeTree
 /// the data are on the disk. The methods throw no errors: if the disk fails, the node leaves the
 /// ensemble.
 package protocol ReplicaEnvironment: AnyObject {
-    /// Performs an effect that concerns only sockets and files, as `Effect` describes it.
-    /// `sendSnapshot` sends the served state. Anything that must be durable is durable on return.
-    func perform(_ effect: Effect)
+    func perform(_ effect: NetworkEffect)
+    /// Anything that must be durable is durable on return.
+    func perform(_ effect: DiskEffect)
+    func report(_ notice: Notice)
 
     // MARK: Disk
 
@@ -29,6 +30,9 @@ package protocol ReplicaEnvironment: AnyObject {
     ///   - zxid: The last transaction of the new state.
     ///   - former: How the replaced state differs from the new one.
     func replacedState(through zxid: Zxid, insteadOf former: FormerState)
+    /// Called when a leader begins to send its whole state.
+    func beginReceiving(_ zxid: Zxid)
+    func discardReceived()
     /// Writes the next part of a leader's state to the disk.
     func receive(_ chunk: [UInt8])
     /// Replaces the old state on disk by the received one, and then sends `Input.snapshotInstalled`.

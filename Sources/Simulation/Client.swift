@@ -1,5 +1,7 @@
 import Jute
+import NodeCore
 import Replica
+import Storage
 import Zab
 import ZnodeTree
 
@@ -146,22 +148,13 @@ extension NodeSimulation {
         note("client \(client?.number ?? -1) sends \(attempt.number) to \(node.id): \(write)")
         ask(node, for: client, attempt.number) { [self] replica, complete in
             if let session { replica.touch(session, now: now) }
-            let submit = { [self] (replica: Replica, cameAfter: Zxid?) in
-                replica.submit(
-                    write, caller, cameAfter: cameAfter, deadline: now + Self.timeout, now: now,
-                    complete: complete)
+            // Sometimes writes must wait in the node, because its history is behind.
+            if !haveAllComeBack, let history = node.process?.history, history.backlog == .small,
+                random.oneIn(30)
+            {
+                history.behindUntil = now + delay(1_400)
             }
-            guard random.oneIn(20) else { return submit(replica, nil) }
-            // Simulates a large write, which waits in the node until there is room for it.
-            let (cameAfter, life) = (replica.peer.state.history.lastLogged, node.life)
-            node.unanswered.remove(attempt.number)
-            after(delay(2_000)) {
-                node.take(life) { replica, _ in
-                    node.unanswered.insert(attempt.number)
-                    if caller.hasLeft() { return complete(.unavailable(.abandoned)) }
-                    submit(replica, cameAfter)
-                }
-            }
+            node.core?.submit(write, caller, timeout: Self.timeout, complete: complete)
         } then: { [self] (outcome: WriteOutcome) in
             answered(attempt, outcome, at: node, client)
             then(outcome)
@@ -257,6 +250,9 @@ extension NodeSimulation {
         case .sessionExpired:
             try chronicle.denied(attempt)
             client?.session = nil
+        case .noSpace:
+            count(.growthRefused)
+            try chronicle.denied(attempt)
         case .contended:
             try chronicle.denied(attempt)
         case .conditionFailed, .code(.noNode), .code(.nodeExists):
@@ -327,10 +323,10 @@ extension NodeSimulation {
         guard let session = node.replica?.newSessionID() else { return }
         (client.session, client.isOpening) = (session, true)
         let timeout = timeout ?? Int32(4_000 + delay(6_000))
-        ask(node, for: client, number()) { [self] replica, complete in
-            replica.submit(
+        ask(node, for: client, number()) { _, complete in
+            node.core?.submit(
                 .createSession(timeoutMs: timeout), Caller(identities: [], session: session),
-                deadline: now + Self.timeout, now: now, complete: complete)
+                timeout: Self.timeout, complete: complete)
         } then: { [self] (outcome: WriteOutcome) in
             guard case .committed = outcome, client.session == session else { return }
             count(.sessionOpened)
@@ -340,10 +336,10 @@ extension NodeSimulation {
 
     private func close(_ client: Client, at node: SimulatedNode) {
         guard let session = client.session else { return }
-        ask(node, for: client, number()) { [self] replica, complete in
-            replica.submit(
+        ask(node, for: client, number()) { _, complete in
+            node.core?.submit(
                 .closeSession(session), Caller(identities: [], session: session),
-                deadline: now + Self.timeout, now: now, complete: complete)
+                timeout: Self.timeout, complete: complete)
         } then: { [self] (outcome: WriteOutcome) in
             guard case .committed = outcome else { return }
             count(.sessionClosed)
@@ -356,9 +352,9 @@ extension NodeSimulation {
     func confirm(_ client: Client, at node: SimulatedNode) {
         guard let session = client.session else { return }
         let begin = now
-        ask(node, for: client, number()) { [self] replica, complete in
-            replica.keepAlive(
-                session, deadline: now + Self.timeout, now: now, complete: complete)
+        ask(node, for: client, number()) { _, complete in
+            node.core?.keepAlive(
+                session, timeout: Self.timeout, complete: complete)
         } then: { [self] (lives: Bool?) in
             guard let lives, node.id != stranger else { return }
             if lives, let timeout = node.replica?.served.read({ $0.timeout(of: session) }) {

@@ -1,3 +1,5 @@
+import Storage
+
 /// The faults and delays of one run. A rate of 10 means once in 10 cases. Times are in
 /// milliseconds.
 struct Faults {
@@ -29,7 +31,19 @@ struct Faults {
     /// Whether the servers send heartbeats. Without them, a leader keeps its role much longer.
     let hasHeartbeats: Bool
 
-    init(using random: inout SeededGenerator) {
+    /// Where the data are. In every fifth run, the logs have their own disk.
+    let directory: DataDirectory.Configuration
+    /// Without a reserve, a full disk ends the process.
+    let reserveBytes: Int
+    /// See `NodeSettings.longLogBytes`.
+    let longLogBytes: Int
+
+    var folders: [String] { [directory.dataDirectory, directory.logDirectory].compactMap(\.self) }
+
+    init(seed: UInt64, using random: inout SeededGenerator) {
+        directory = .init(dataDirectory: "/data", logDirectory: seed % 5 == 2 ? "/logs" : nil)
+        reserveBytes = seed % 3 == 0 ? 0 : 32 << 10
+        longLogBytes = seed % 11 == 5 ? 10_000 : .max
         delay = .random(in: 1...40, using: &random)
         syncDelay = .random(in: 1...60, using: &random)
         lossRate = .random(in: 3...100, using: &random)

@@ -15,7 +15,8 @@ package enum Happening: Int, CaseIterable, Sendable {
     // Disks.
     case diskFailed, diskFull, diskHung, logDrainedLate, diskRotted, diskEmptied, logLost,
         epochsLost
-    case lossNoted, diskSetBack
+    case lossNoted, diskSetBack, logDiskSetBack
+    case growthRefused, leaderResignedForRoom, cameBackWithRoom, leaderUnread, flagObeyed
     case stateDistrusted, strangeDisk, digestsWrong, outvotedStateRepaired
 
     // Synchronization, and recovery from losses.

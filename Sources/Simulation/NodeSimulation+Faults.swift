@@ -1,4 +1,5 @@
 import Jute
+import NodeCore
 import Replica
 import Storage
 import Zab
@@ -41,6 +42,7 @@ extension NodeSimulation {
         case 31: stumble()
         case 32: replaceUnheard()
         case 33: leaveBehind()
+        case 34 where faults.folders.count > 1: setLogsBack(node)
         case 34: setBack(node)
         case 35: changeMinds()
         case 36: node.take(node.life) { replica, _ in replica.requestSnapshot() }
@@ -68,17 +70,21 @@ extension NodeSimulation {
         after(delay(100)) { node.start() }
     }
 
-    /// Called when a node has left the ensemble because of its disk. Its process ends a little
-    /// later.
+    /// Called when a node ends its process because of its disk. An operator makes room.
+    func restartAfterFailure(_ node: SimulatedNode) {
+        stop(node, powerLoss: false)
+        node.disk.freeBytes = nil
+        after(delay(1_000)) { node.start() }
+    }
+
+    /// Called when a node has closed all connections. It must answer the requests that wait.
     func left(_ node: SimulatedNode) {
         dropConnections(of: node.id, silently: false)
         reportLost(node.id)
-        let life = node.life
-        after(3_000) { [self] in
-            guard node.life == life, node.isRunning else { return }
-            stop(node, powerLoss: false)
-            node.disk.freeBytes = nil
-            after(delay(1_000)) { node.start() }
+        after(1_600) { [self, life = node.life, waiting = node.unanswered] in
+            guard node.life == life, node.pause == 0, !waiting.isDisjoint(with: node.unanswered)
+            else { return }
+            fail("\(node.id) leaves, and does not answer \(waiting.sorted())")
         }
     }
 
@@ -143,13 +149,6 @@ extension NodeSimulation {
         }
     }
 
-    private func fillDisk(of node: SimulatedNode) {
-        guard node.isRunning else { return }
-        count(.diskFull)
-        node.disk.freeBytes = Int.random(in: 0...100_000, using: &random)
-        after(delay(10_000)) { node.disk.freeBytes = nil }
-    }
-
     private func hangDisk(of node: SimulatedNode) {
         count(.diskHung)
         node.diskHangsUntil = now + delay(random.oneIn(4) ? 25_000 : 3_000)
@@ -187,7 +186,7 @@ extension NodeSimulation {
         default:
             // First records on the disk how far the log is synced. Without this record, damage at
             // the end of the log would look like an incomplete write.
-            guard node.flushWatermark() else { return }
+            guard !node.hasLeft, node.process?.log.flushWatermark() == true else { return }
             stop(node, powerLoss: random.oneIn(2))
             node.rot()
         }
@@ -199,6 +198,25 @@ extension NodeSimulation {
         stop(node, powerLoss: true)
         note("the disk of \(node.id) is empty")
         node.takeDisk(MemoryDisk())
+    }
+
+    /// Replaces the disk of a node's logs with a copy from an earlier epoch. The node must notice this.
+    private func setLogsBack(_ node: SimulatedNode) {
+        guard ensemble.voters.count > 1, memberChanges == nil, node.isWhole, !node.hasLeft,
+            let leader,
+            let epoch = node.core?.currentEpochOnDisk
+        else { return }
+        let copy = node.disk.copy()
+        stop(leader, powerLoss: false)
+        leader.start()
+        after(2_000) { [self] in
+            guard isChaotic, nodes.allSatisfy(\.isWhole), node.end.epoch > epoch else { return }
+            count(.logDiskSetBack)
+            note("the log disk of \(node.id) is an earlier one")
+            stop(node, powerLoss: false)
+            node.setLogsBack(to: copy)
+            node.start()
+        }
     }
 
     /// Replaces a node's disk with an earlier copy. The node has then forgotten everything that it
@@ -261,7 +279,7 @@ extension NodeSimulation {
         count(.stateDistrusted)
         let leads = replica.status.role == .leading && replica.status.isSynchronized
         let committed = replica.peer.state.history.lastCommitted
-        node.take(node.life) { $0.distrust("by lot", now: $1) }
+        node.receive(node.life) { $0.distrust("by lot") }
         if leads, case .mayHaveLost(let bound?) = node.integrity, bound.zxid > committed {
             fail("\(node.id) guarantees \(bound.zxid), but has committed only \(committed)")
         }

@@ -1,4 +1,5 @@
 import Jute
+import NodeCore
 import Replica
 import ZnodeTree
 
@@ -28,10 +29,10 @@ extension NodeSimulation {
         var caller = Caller(identities: [])
         caller.key = (key, fingerprint: [])
         note("a copy of write \(attempt.number) is sent to \(node.id)")
-        ask(node, for: nil, number()) { [self] replica, complete in
-            replica.submit(
+        ask(node, for: nil, number()) { _, complete in
+            node.core?.submit(
                 .put(attempt.written[0], data: attempt.data, .none, nil), caller,
-                deadline: now + 3_000, now: now, complete: complete)
+                timeout: 3_000, complete: complete)
         } then: { [self] (outcome: WriteOutcome) in
             guard node.id != stranger else { return }
             checking("\(node.id) answers a copy") { () throws(BrokenPromise) in

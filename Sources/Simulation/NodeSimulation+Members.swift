@@ -1,4 +1,5 @@
 import Jute
+import NodeCore
 import Replica
 import Zab
 
@@ -66,8 +67,8 @@ extension NodeSimulation {
     ) {
         note("an administrator sends to \(node.id): \(write)")
         let caller = Caller(identities: [Identity(scheme: "super", id: "")])
-        ask(node, for: nil, number()) { [self] replica, complete in
-            replica.submit(write, caller, deadline: now + 5_000, now: now, complete: complete)
+        ask(node, for: nil, number()) { _, complete in
+            node.core?.submit(write, caller, timeout: 5_000, complete: complete)
         } then: { [self] (outcome: WriteOutcome) in
             guard case .committed = outcome else {
                 note("the administrator gets \(outcome)")

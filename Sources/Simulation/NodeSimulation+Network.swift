@@ -1,4 +1,5 @@
 import Jute
+import NodeCore
 import Replica
 import Zab
 
@@ -57,7 +58,7 @@ extension NodeSimulation {
     private func latency(_ link: Link) -> Int64 {
         let sender = self[link.from]
         // While the sender transfers a whole state, its other messages take longer.
-        let share = sender.transfers > 0 ? 3 : 1
+        let share = sender.links.transfers > 0 ? 3 : 1
         return sender.pause + Int64(share) * delay(faults.delay) + (network.slow[link] ?? 0)
     }
 
@@ -97,7 +98,7 @@ extension NodeSimulation {
     func repeatNotifications(between one: PeerID, and other: PeerID) {
         guard network.joins(one, other) else { return }
         for link in [Link(from: one, to: other), Link(from: other, to: one)]
-        where self[link.from].isRunning {
+        where self[link.from].isRunning && !self[link.from].hasLeft {
             if let last = network.lastNotifications[link] { send(last, on: link) }
         }
     }
@@ -107,7 +108,7 @@ extension NodeSimulation {
     func reportLost(_ id: PeerID) {
         for node in nodes where node.id != id && network.joins(id, node.id) {
             let life = node.life
-            after(delay(faults.delay)) { node.tell(life, .lost(id)) }
+            after(delay(faults.delay)) { node.receive(life) { $0.lost(id) } }
         }
     }
 
@@ -119,22 +120,24 @@ extension NodeSimulation {
     /// Connects a learner to a leader, or tells the learner that this is impossible.
     func dial(_ leader: PeerID, from learner: SimulatedNode) {
         let life = learner.life
-        learner.dials += 1
-        let dial = learner.dials
+        learner.links.dials += 1
+        let dial = learner.links.dials
         let fail = {
-            if learner.dials == dial { learner.tell(life, .disconnectedFromLeader) }
+            if learner.links.dials == dial { learner.tell(life, .disconnectedFromLeader) }
         }
         after(learner.pause + delay(faults.delay)) { [self] in
-            guard learner.life == life, learner.isRunning, learner.dials == dial else { return }
+            guard learner.life == life, learner.isRunning, learner.links.dials == dial else {
+                return
+            }
             let target = self[leader]
             guard network.joins(learner.id, leader), target.hasPower, network.filtered != leader
             else { return after(Self.dialTimeout, fail) }
-            guard target.isListening else { return fail() }
+            guard target.links.isListening else { return fail() }
             network.lastConnection += 1
             let number = network.lastConnection
             network.connections[number] = Network.Connection(
                 learner: learner, leader: target, lives: (life, target.life))
-            learner.uplink = number
+            learner.links.uplink = number
             target.tell(target.life, .learnerConnected(number))
             learner.tell(life, .connectedToLeader)
         }
@@ -152,17 +155,17 @@ extension NodeSimulation {
         noteSent(packet, on: number, toLeader: true)
         send(on: number, toLeader: true) { [self] in
             guard let connection = network.connections[number] else { return }
-            connection.leader.tell(connection.lives.leader, .fromLearner(packet, number))
+            connection.leader.receive(connection.lives.leader) { $0.receive(packet, from: number) }
         }
     }
 
     func sendToLearner(_ packet: QuorumPacket, on number: Int) {
         noteSent(packet, on: number, toLeader: false)
         let packet = isChaotic && random.oneIn(2_000) ? damaged(packet) : packet
-        sendToLearner(on: number) { [self] replica, now in
+        sendToLearner(on: number) { [self] _, _ in
             if packet.kind == .leaderInfo { network.connections[number]?.epoch = packet.zxid.epoch }
             if packet.kind == .upToDate { network.connections[number]?.isUpToDate = true }
-            replica.step(.fromLeader(packet), now: now)
+            network.connections[number]?.learner.core?.receiveFromLeader(packet)
         }
     }
 
@@ -183,8 +186,10 @@ extension NodeSimulation {
         send(on: number, toLeader: false) { [self] in
             guard let connection = network.connections[number] else { return }
             let learner = connection.learner
-            learner.take(connection.lives.learner) { replica, now in
-                if learner.uplink == number { input(replica, now) }
+            learner.take(connection.lives.learner) { _, _ in
+                if learner.links.uplink == number {
+                    learner.links.read { if learner.links.uplink == number { input($0, $1) } }
+                }
             }
         }
     }
@@ -224,12 +229,12 @@ extension NodeSimulation {
         send(on: number, toLeader: toLeader) { [self] in
             network.connections[number]?.isBroken = true
             if toLeader {
-                connection.leader.tell(connection.lives.leader, .learnerClosed(number))
+                connection.leader.receive(connection.lives.leader) { $0.closed(number) }
             } else {
                 let learner = connection.learner
                 learner.take(connection.lives.learner) { replica, now in
-                    guard learner.uplink == number else { return }
-                    learner.uplink = nil
+                    guard learner.links.uplink == number else { return }
+                    learner.links.uplink = nil
                     replica.step(.disconnectedFromLeader, now: now)
                 }
             }

@@ -1,5 +1,7 @@
 import Jute
+import NodeCore
 import Replica
+import Storage
 import Zab
 
 // After the disturbances, the ensemble has to make progress again.
@@ -9,7 +11,7 @@ extension NodeSimulation {
     /// lead, and waits another `initLimit`, while the quorum follows a different leader. In both
     /// cases, the server may need an additional `syncLimit` to notice the failure. The transfer of
     /// a large state takes additional time.
-    private var healingLimit: Int64 { 60_000 + 2 * faults.transfer }
+    var healingLimit: Int64 { 60_000 + 2 * faults.transfer }
 
     /// Chooses a minimal quorum that has enough data to make progress.
     ///
@@ -109,11 +111,47 @@ extension NodeSimulation {
         }
         if random.oneIn(4) { try demandSessionOutlivesPause() }
         if faults.hasHeartbeats, random.oneIn(4) { try demandQuickFailover() }
+        if faults.reserveBytes > 0, random.oneIn(6) {
+            try demandFullDiskIsHandled()
+            try demandProgress(of: Set(ids))
+        }
         for node in nodes where node.id != stranger { try checkEnd(of: node) }
         if let version = committedMembers.keys.sorted().first(where: { !chronicle.contains($0) }) {
             throw BrokenPromise("the members of \(version) were used, but never committed")
         }
-        if let stranger { try demandHold(of: self[stranger]) }
+        guard let held = stranger.map({ self[$0] }) else { return }
+        try demandHold(of: held)
+        try demandFlagIsObeyed(by: held)
+    }
+
+    /// Requires that a held node gives up its data only for the digest of its report, and then joins.
+    private func demandFlagIsObeyed(by held: SimulatedNode) throws(BrokenPromise) {
+        func raise(_ digest: String) throws(BrokenPromise) {
+            do throws(StorageError) {
+                try held.disk.makeDirectory("/data/flags")
+                try held.disk.replaceContent(
+                    of: "/data/flags/force_recovery", with: Array(digest.utf8))
+            } catch {
+                throw BrokenPromise("the flag cannot be written: \(error)")
+            }
+        }
+        let life = held.life
+        try raise("0")
+        try run(for: 2_000 + held.pause)
+        guard held.life == life, let report = held.core?.desk.report else {
+            throw BrokenPromise("\(held.id) obeys a wrong flag")
+        }
+        try raise(report.digest)
+        let limit = now + 2_000
+        while held.life == life, held.isRunning {
+            guard now < limit else { throw BrokenPromise("\(held.id) ignores the flag") }
+            try run(for: 1)
+        }
+        stranger = nil
+        held.set(.mayHaveLost(bound: Bound(epoch: 0, zxid: .zero)))
+        count(.flagObeyed)
+        try demandProgress(of: Set(ids))
+        try checkEnd(of: held)
     }
 
     /// Requires that a node with wrong digests gets a leader's state.
@@ -170,7 +208,7 @@ extension NodeSimulation {
     private func areInLine(_ nodes: [SimulatedNode]) -> Bool {
         let replicas = nodes.compactMap(\.replica)
         let isConnected = nodes.allSatisfy { node in
-            node.uplink.map { network.connections[$0]?.isBroken == false } ?? true
+            node.links.uplink.map { network.connections[$0]?.isBroken == false } ?? true
         }
         return isConnected && replicas.count == nodes.count
             && nodes.allSatisfy { !$0.hasLeft && $0.pause == 0 }

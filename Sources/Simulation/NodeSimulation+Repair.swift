@@ -1,4 +1,5 @@
 import Jute
+import NodeCore
 import Replica
 import Zab
 
@@ -43,7 +44,7 @@ extension NodeSimulation {
             }
             note("\(node.id) is repaired: \(reason)")
             count(.outvotedStateRepaired)
-            node.take(node.life) { $0.distrust(reason, now: $1) }
+            node.receive(node.life) { $0.distrust(reason) }
         }
     }
 }

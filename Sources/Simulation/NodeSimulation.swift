@@ -63,7 +63,7 @@ package final class NodeSimulation {
         seed: UInt64, strangeDisk: (id: PeerID, disk: MemoryDisk)? = nil, keepsTrace: Bool = false
     ) {
         var random = SeededGenerator(seed: seed)
-        faults = Faults(using: &random)
+        faults = Faults(seed: seed, using: &random)
         let several: PeerID = [3, 3, 3, 5, 5, 7].randomElement(using: &random) ?? 3
         memberChanges = strangeDisk == nil ? MemberChanges(seed: seed) : nil
         let isAlone = memberChanges.map { $0 == .anySize && seed % 2 == 1 } ?? (seed % 10 == 1)
@@ -96,6 +96,7 @@ package final class NodeSimulation {
     // MARK: Time and chance
 
     var now: Int64 { events.now }
+    var wallClock: Int64 { 1_700_000_000_000 + now }
 
     func after(_ delay: Int64, _ event: @escaping () -> Void) {
         events.add(after: delay, event)
@@ -118,6 +119,7 @@ package final class NodeSimulation {
         after(faults.disturbanceInterval) { [self] in disturbAgainAndAgain() }
         if strangeDisk != nil { after(5_000) { [self] in exchangeDisk() } }
         if hasWrongDigests { planWrongDigests() }
+        if faults.reserveBytes > 0 { tellWhoIsFullAgainAndAgain() }
         if hasKeys { writeWithKey() }
         if hasPortClients {
             for isSteady in [false, false, true, true] {
@@ -219,7 +221,8 @@ package final class NodeSimulation {
     /// Checks that a learner serves no transactions of its leader before this leader is
     /// established. Until then, these transactions can still be lost if the leader fails.
     private func checkLeaderIsEstablished(_ node: SimulatedNode) {
-        guard let uplink = node.uplink.flatMap({ network.connections[$0] }), !uplink.isUpToDate
+        guard let uplink = node.links.uplink.flatMap({ network.connections[$0] }),
+            !uplink.isUpToDate
         else { return }
         guard let epoch = uplink.epoch, leaders[epoch] == uplink.leader.id else {
             return fail("\(node.id) serves what a leader has sent that is not established")
@@ -228,7 +231,6 @@ package final class NodeSimulation {
     }
 
     func changed(_ status: Status, at node: SimulatedNode) {
-        note("\(node.id) is \(status.role) in \(status.phase), epoch \(status.epoch)")
         if let hold = status.hold, node.id != stranger { fail("\(node.id) is held: \(hold)") }
         guard status.isSynchronized else { return }
         switch status.synchronizedBy {

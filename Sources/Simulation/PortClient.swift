@@ -53,7 +53,7 @@ final class PortClient {
     private var waiting: [(xid: Int32, expectation: Expectation)] = []
     /// A steady client stays at a node for as long as it can. So its connections meet elections.
     private let isSteady: Bool
-    fileprivate var timeoutMs: Int32 { isSteady ? 4_000 : 10_000 }
+    var timeoutMs: Int32 { isSteady ? 4_000 : 10_000 }
     /// The version of the own znode after the last write on this connection.
     private var version: Int32?
 
@@ -148,7 +148,7 @@ final class PortClient {
         link.lastArrival.atNode = max(link.lastArrival.atNode + 1, world.now + delay)
         world.after(link.lastArrival.atNode - world.now) { [packet] in
             link.arrived += packet.bytes
-            link.node.read(link)
+            link.node.process?.port?.read(link)
         }
     }
 
@@ -283,22 +283,6 @@ final class PortClient {
 }
 
 extension SimulatedNode {
-    /// Lets the process read what has arrived on a connection.
-    fileprivate func read(_ link: PortClient.Link) {
-        take(link.life, isFromClient: true) { [self] _, now in
-            guard let port else { return }
-            if link.connection == nil {
-                link.connection = port.accept(from: HostPort(host: "::1", port: 1), now: now)
-            }
-            guard let connection = link.connection, !connection.isClosed else { return }
-            links[connection.number] = link
-            exchange(&link.arrived, with: []).withUnsafeBytes {
-                port.receive($0, on: connection, now: now)
-            }
-            if link.isGivenUp, world.random.oneIn(2) { port.inputEnded(on: connection) }
-            if world.random.oneIn(20) { port.tick(now: now) }
-        }
-    }
 
     /// When a later epoch than this node's was first served anywhere; nil if there is none. From then
     /// on, this node's leader has certainly had no quorum.
@@ -307,31 +291,4 @@ extension SimulatedNode {
         return world.epochStarts.filter { $0.key > epoch }.values.min()
     }
 
-    /// Lets the port look at the time, and checks that it keeps no session too long without a leader.
-    func tickPort() {
-        guard let port else { return }
-        port.checkContact(now: world.now)
-        for link in links.values where link.connection?.isClosed == false && link.epoch != nil {
-            link.waitsSince = port.mode == .unavailable ? link.waitsSince ?? world.now : nil
-            guard let since = link.waitsSince, 2 * (world.now - since) > link.client.timeoutMs
-            else { continue }
-            world.fail("\(id) keeps a connection without a leader for over half its timeout")
-        }
-    }
-
-    /// Called at the end of each step.
-    func servePort() {
-        guard let port else { return }
-        if case .serving(let epoch) = port.mode, id != world.stranger {
-            for link in links.values { link.waitsSince = nil }
-            world.epochStarts[epoch] = world.epochStarts[epoch] ?? world.now
-        }
-        while port.hasWork { port.serveNext(now: world.now) }
-        port.flush(now: world.now) { connection, bytes in
-            guard let link = links[connection.number], !isDying else { return 0 }
-            if connection.isClosed { links[connection.number] = nil }
-            link.client.deliver(bytes, isClosed: connection.isClosed, on: link)
-            return 0
-        }
-    }
 }

@@ -4,7 +4,10 @@ import Zab
 
 // Damage to a disk while its node is down.
 extension SimulatedNode {
-    private static let folder = "/data/" + FileNames.version
+    private var dataFolder: String { "/data/" + FileNames.version }
+    var logFolder: String {
+        (world.faults.directory.logDirectory ?? "/data") + "/" + FileNames.version
+    }
 
     /// Ends all faults of the disk, so that writes succeed again.
     func healDisk() {
@@ -32,9 +35,9 @@ extension SimulatedNode {
     /// Flips a bit of the newest log file, so that everything after this bit is lost.
     func rot() {
         editing { () throws(StorageError) in
-            let logs = try disk.names(in: Self.folder).compactMap(FileNames.log(named:))
+            let logs = try disk.names(in: logFolder).compactMap(FileNames.log(named:))
             guard let newest = logs.max() else { return }
-            let path = Self.folder + "/" + FileNames.log(newest)
+            let path = logFolder + "/" + FileNames.log(newest)
             guard let content = try disk.content(of: path),
                 let size = content.lastIndex(where: { $0 != 0 }), size > 16
             else { return }
@@ -48,14 +51,30 @@ extension SimulatedNode {
     /// Deletes all log files or only the newest one, with their sidecars. Snapshots stay.
     func loseLog() {
         editing { () throws(StorageError) in
-            let names = try disk.names(in: Self.folder)
+            let names = try disk.names(in: logFolder)
             let logs = names.compactMap(FileNames.log(named:))
             guard let first = world.random.oneIn(2) ? logs.max() : logs.min() else { return }
             for name in names {
                 let log = FileNames.log(named: name) ?? FileNames.sidecar(named: name)
-                if let log, log >= first { try disk.remove(Self.folder + "/" + name) }
+                if let log, log >= first { try disk.remove(logFolder + "/" + name) }
             }
-            try disk.syncDirectory(Self.folder)
+            try disk.syncDirectory(logFolder)
+        }
+    }
+
+    /// Replaces the separate folder of the logs with the one on an earlier copy of the disk.
+    func setLogsBack(to earlier: MemoryDisk) {
+        editing { () throws(StorageError) in
+            for name in try disk.names(in: logFolder) where name != FileNames.setAside {
+                try disk.remove(logFolder + "/" + name)
+            }
+            for name in try earlier.names(in: logFolder) {
+                guard let content = try earlier.content(of: logFolder + "/" + name) else {
+                    continue
+                }
+                try disk.replaceContent(of: logFolder + "/" + name, with: content)
+            }
+            try disk.syncDirectory(logFolder)
         }
     }
 
@@ -63,7 +82,7 @@ extension SimulatedNode {
     func loseEpochs() {
         editing { () throws(StorageError) in
             for name in [FileNames.acceptedEpoch, FileNames.currentEpoch] + FileNames.epochCopies {
-                try disk.removeIfPresent(Self.folder + "/" + name)
+                try disk.removeIfPresent(dataFolder + "/" + name)
             }
         }
     }
@@ -74,7 +93,7 @@ extension SimulatedNode {
         var bound = end
         editing { () throws(StorageError) in
             let directory = try DataDirectory(
-                DataDirectory.Configuration(dataDirectory: "/data"), on: disk)
+                world.faults.directory, on: disk)
             try directory.markers.noteLoss(.through(bound.zxid))
             // An epoch can be on the disk even if saving it has failed.
             bound.epoch = try directory.epochs(lastZxid: bound.zxid).current

@@ -1,7 +1,6 @@
-import ClientProtocol
 import Jute
 import Logging
-import Node
+import NodeCore
 import Replica
 import Storage
 import Zab
@@ -16,28 +15,17 @@ final class SimulatedNode {
     private(set) var hasPower = true
     /// The number of the node's process, counted from the first start.
     private(set) var life = 0
-    private(set) var replica: Replica?
-    /// Nil if no client of the simulation uses ZooKeeper's protocol.
-    private(set) var port: ClientService?
-    /// The connections of `port`, by their numbers.
-    var links: [Int: PortClient.Link] = [:]
-    var directory: DataDirectory?
-    var log: TransactionLog?
-    var epochs: EpochStore?
+    private(set) var process: SimulatedProcess?
+    private(set) lazy var links = SimulatedLinks(of: self)
 
-    /// Whether the process is about to end. If so, its remaining effects are ignored.
-    private(set) var isDying = false
-    /// Whether the node has left the ensemble because its disk has failed or is full. Such a node
-    /// sends nothing to other nodes, but still answers local reads.
-    private(set) var hasLeft = false
+    enum Fate {
+        case death(powerLoss: Bool)
+        /// The node has asked for it.
+        case restart, failure
+    }
+
     /// What happens to the process at the end of this step.
     private var fate: Fate?
-
-    private enum Fate {
-        case death(powerLoss: Bool)
-        case restart
-        case leaving
-    }
 
     /// When the process continues after a pause. Until then, its inputs wait.
     private var goesOnAt: Int64 = 0
@@ -48,24 +36,6 @@ final class SimulatedNode {
     /// Until this time, no sync of the disk ends.
     var diskHangsUntil: Int64 = 0
 
-    // What the process is writing to the disk.
-    var unwritten: [(record: Proposal, generation: Int)] = []
-    var isWriting = false
-    var snapshot: (view: DataTree, ends: EpochEnds, awaited: Zxid?)?
-    // A leader's state that is being received and written to the disk.
-    var received: [UInt8] = []
-    var installation: (zxid: Zxid, digest: UInt64?, ends: EpochEnds)?
-
-    /// Whether the disk has a leader's state that the node does not serve yet.
-    var hasUnservedState = false
-
-    var isListening = false
-    /// The number of the connection to the node's leader.
-    var uplink: Int?
-    /// The number of the node's attempt to connect to a leader. A new number cancels the attempt.
-    var dials = 0
-    /// How many learners are receiving the whole state of this node.
-    var transfers = 0
     /// The answers that clients get at the end of the step.
     private var answers: [(number: Int, tell: () -> Void)] = []
 
@@ -74,8 +44,6 @@ final class SimulatedNode {
     /// The newest epoch and transaction that the node may have acknowledged. If the disk is intact,
     /// it has everything up to this point.
     private(set) var end = Bound(epoch: 0, zxid: .zero)
-    /// How often the log was truncated. If a sync began before a truncation, its result is ignored.
-    private(set) var cuts = 0
     /// The last transaction of the served state.
     private(set) var served = Zxid.zero
     /// Whether any node had applied a transaction when this process started.
@@ -92,7 +60,12 @@ final class SimulatedNode {
         self.world = world
     }
 
-    var isRunning: Bool { replica != nil }
+    var core: Core? { process?.core }
+    var replica: Replica? { process?.core.replica }
+    var isRunning: Bool { process != nil }
+    /// Whether the process ends in this step. If so, its remaining effects are ignored.
+    var isDying: Bool { if case .death? = fate { true } else { false } }
+    var hasLeft: Bool { process?.core.participation.isActive == false }
     var isVoter: Bool { world.ensemble.voters.contains(id) }
     /// Whether the node has everything that it has ever acknowledged.
     var isWhole: Bool { integrity == .trusted }
@@ -112,7 +85,8 @@ final class SimulatedNode {
         options.snapshots.transactions = world.faults.snapshotInterval
         options.ephemeralsAtOnce = 1
         options.keyRetentionMs = NodeSimulation.keyRetention
-        var directory = DataDirectory.Configuration(dataDirectory: "/data")
+        var directory = world.faults.directory
+        directory.reserveBytes = world.faults.reserveBytes
         // Smaller than in production. The allocated space is read at each start, and there are many
         // starts here.
         directory.preallocationBytes = 64 << 10
@@ -127,6 +101,10 @@ final class SimulatedNode {
         settings.recentHistory = History.Limits(
             count: world.faults.recentTransactions,
             batchBytes: 50 * world.faults.recentTransactions)
+        settings.pieceBytes = (log: 600, state: 128)
+        settings.longLogBytes = world.faults.longLogBytes
+        // Keep no log files for the history, so that as many as possible are purged.
+        settings.retention.historyTime = .zero
         // In a simulation, no committed transaction may ever be lost.
         settings.mostLostTransactions = 0
         return settings
@@ -140,22 +118,21 @@ final class SimulatedNode {
         life += 1
         startedAfterCommits = world.chronicle.last > .zero
         repair = Repair(id: id)
-        let logger = Logger(label: "node \(id)") { _ in SwiftLogNoOpLogHandler() }
+        links = SimulatedLinks(of: self)
+        let logger = Logger(label: "") { _ in TraceHandler(node: self) }
         if life == 1, !world.faults.beginsEmpty { allowEmptyDisk() }
         do throws(StorageError) {
-            var opened = try OpenedNode.open(settings, on: disk, now: world.now, logger: logger)
-            directory = opened.directory
-            log = opened.log.take()
-            epochs = opened.epochs
+            let opened = try OpenedNode.open(settings, on: disk, now: world.now, logger: logger)
             let state = opened.peer.state
             try checkStart(state)
             world.note("\(id) starts at \(state.history.lastLogged), \(state.integrity)")
             world.started(self, state.integrity)
-            if state.integrity == .trusted { trust(state) } else { set(state.integrity) }
-            replica = Replica(
-                peer: opened.peer, served: ServedTree(opened.tree), options: settings.replica,
-                environment: self, random: SeededGenerator(seed: world.random.next()),
-                clock: world.now, sinceSnapshot: opened.sinceSnapshot)
+            if state.integrity == .trusted {
+                trust(state, epochOnDisk: opened.epochs.current)
+            } else {
+                set(state.integrity)
+            }
+            process = SimulatedProcess(opened, settings, of: self, logger: logger)
         } catch {
             guard disk.freeBytes == nil else {
                 world.note("\(id) cannot start: \(error)")
@@ -163,13 +140,11 @@ final class SimulatedNode {
             }
             return world.fail("\(id) cannot start: \(error)")
         }
-        if world.hasPortClients, let replica {
-            port = ClientService(replica, options: .init(), random: SeededGenerator(seed: 0))
-        }
         serveReplacedState()
-        let life = life
-        tell(life, .start(heldFor: nil))
-        scheduleTick(life)
+        take(life) { [self] _, _ in
+            core?.start()
+            process?.port?.tickAgainAndAgain()
+        }
         world.greet(self)
     }
 
@@ -197,8 +172,9 @@ final class SimulatedNode {
     /// ZooKeeper servers.
     private func allowEmptyDisk() {
         do throws(StorageError) {
-            try disk.makeDirectory("/data")
-            try disk.replaceContent(of: "/data/" + FileNames.initialize, with: [])
+            for folder in world.faults.folders { try disk.makeDirectory(folder) }
+            try disk.replaceContent(
+                of: Markers(world.faults.directory, on: disk).initialize.path, with: [])
         } catch {
             world.fail("\(id) has no room for a marker: \(error)")
         }
@@ -206,15 +182,10 @@ final class SimulatedNode {
 
     /// Ends the process, or cuts the power of the whole machine.
     func stop(powerLoss: Bool) {
-        (replica, port, links) = (nil, nil, [:])
-        log = nil
-        directory = nil
-        epochs = nil
-        (isDying, hasLeft, fate) = (false, false, nil)
+        // What the process releases must not remove its unfinished files.
+        disk.changesUntilPowerLoss = 0
         (goesOnAt, waiting, answers, unanswered) = (0, [], [], [])
-        (unwritten, isWriting, snapshot) = ([], false, nil)
-        (received, installation, hasUnservedState) = ([], nil, false)
-        (isListening, uplink, transfers) = (false, nil, 0)
+        (process, fate, links) = (nil, nil, SimulatedLinks(of: self))
         if powerLoss {
             hasPower = false
             disk.crash(using: &world.random)
@@ -240,8 +211,7 @@ final class SimulatedNode {
         if isWhole { end.zxid = max(end.zxid, zxid) }
     }
 
-    func willCut(after zxid: Zxid) {
-        cuts += 1
+    func mayHaveCut(after zxid: Zxid) {
         if isWhole { end.zxid = min(end.zxid, zxid) }
     }
 
@@ -250,11 +220,11 @@ final class SimulatedNode {
     }
 
     /// Called when the node can rely on its history as it is now.
-    func trust(_ state: PeerState) {
+    func trust(_ state: PeerState, epochOnDisk: Epoch) {
         integrity = .trusted
         // The epoch is taken from the disk, because the epoch in memory is perhaps not saved yet.
         let durable = state.history.durable
-        end = Bound(epoch: max(epochs?.current ?? 0, durable.epoch), zxid: durable)
+        end = Bound(epoch: max(epochOnDisk, durable.epoch), zxid: durable)
     }
 
     // MARK: Steps
@@ -281,16 +251,25 @@ final class SimulatedNode {
         }
     }
 
-    /// Gives an input to the protocol of a process.
-    func tell(_ life: Int, _ input: Zab.Input) {
-        take(life) { $0.step(input, now: $1) }
+    /// Gives a process something that comes from another member, unless its connections are closed.
+    func receive(_ life: Int, _ input: @escaping (Core) -> Void) {
+        take(life) { [self] _, _ in if let core, !links.isStopped { input(core) } }
     }
 
+    func tell(_ life: Int, _ input: Zab.Input) { receive(life) { $0.step(input) } }
+
     private func step(_ input: Input) {
-        guard let replica, !hasLeft else { return }
-        input(replica, world.now)
-        servePort()
+        if let process, let replica = process.core.replica {
+            process.core.wake()
+            input(replica, world.now)
+            while !isDying, process.threads.takeBatch() { process.core.endBatch() }
+        }
         finishStep()
+    }
+
+    /// Called when the replica's thread uses the disk.
+    func waitForDisk() {
+        if diskHangsUntil > world.now { standStill(for: diskHangsUntil - world.now) }
     }
 
     func standStill(for duration: Int64) {
@@ -302,63 +281,37 @@ final class SimulatedNode {
         }
     }
 
-    private func scheduleTick(_ life: Int) {
-        guard life == self.life, let replica else { return }
-        let wait = min(50, max(1, replica.nextDeadline - world.now))
-        world.after(max(wait, pause)) { [self] in
-            take(life) { [self] in
-                $0.tick(now: $1)
-                tickPort()
-            }
-            scheduleTick(life)
-        }
-    }
-
     /// Whether to perform the next effect. Sometimes this method ends the process instead, because
     /// a real process can end between any two effects.
     func acts() -> Bool {
-        if isDying || hasLeft { return false }
-        if case .restart? = fate { return false }
-        guard world.mayDieInsideStep() else { return true }
-        world.count(.processDiedInsideStep)
-        die(powerLoss: false)
-        return false
+        if !isDying, world.mayDieInsideStep() {
+            world.count(.processDiedInsideStep)
+            meet(.death(powerLoss: false))
+        }
+        return !isDying
     }
 
-    /// Ends the process in the middle of a step.
-    func die(powerLoss: Bool) {
-        isDying = true
-        fate = .death(powerLoss: powerLoss)
-    }
-
-    func startAnew() { fate = .restart }
-
-    /// Leaves the ensemble because of the disk.
-    func leave() {
-        guard !hasLeft, !isDying else { return }
-        hasLeft = true
-        fate = .leaving
-    }
+    func meet(_ fate: Fate) { if !isDying { self.fate = fate } }
 
     func finishStep() {
-        let told = answers.sorted { $0.number < $1.number }
-        answers = []
-        for answer in told { answer.tell() }
-        switch fate {
-        case nil:
-            break
-        case .death(let powerLoss):
-            world.stop(self, powerLoss: powerLoss)
-        case .restart:
-            world.restart(self)
-        case .leaving:
-            fate = nil
-            replica?.stop()
-            finishStep()
-            if !unanswered.isEmpty {
-                world.fail("\(id) leaves, and does not answer \(unanswered.sorted())")
+        if case .restart? = fate { core?.stop() }
+        if disk.changesUntilPowerLoss == 0 {
+            world.count(.powerLostInsideDiskOperation)
+            fate = .death(powerLoss: true)
+        }
+        if case .failed(let error, _)? = core?.participation, error.reason == nil, error != .dead {
+            world.fail("\(id) cannot use its disk: \(error)")
+        }
+        if !answers.isEmpty {
+            for answer in exchange(&answers, with: []).sorted(by: { $0.number < $1.number }) {
+                answer.tell()
             }
-            world.left(self)
+        }
+        switch fate {
+        case nil: break
+        case .death(let powerLoss): world.stop(self, powerLoss: powerLoss)
+        case .restart: world.restart(self)
+        case .failure: world.restartAfterFailure(self)
         }
     }
 
@@ -399,17 +352,14 @@ final class SimulatedNode {
         world.applied(result, digest, after: served, at: self)
         recentDigests = recentDigests.suffix(7) + [(result.zxid, digest)]
         served = result.zxid
-        port?.applied(result, now: world.now)
     }
 
     /// Called when another tree has replaced the served one.
     func serveReplacedState() {
-        hasUnservedState = false
         guard !isDying, let replica else { return }
         let (zxid, digest) = replica.served.read { ($0.lastApplied, $0.digest) }
         world.replaced(zxid, digest, at: self)
         (recentDigests, hasWrongDigests) = ([(zxid, digest)], false)
         served = zxid
-        port?.closeSessions()
     }
 }

@@ -9,12 +9,34 @@ package typealias ReadToken = Int
 /// What the protocol asks its driver to do. Effects are performed in order. If the comment of an
 /// effect says "durable", its data must be on disk before the next effect begins.
 package enum Effect: Equatable, Sendable {
-    // MARK: Election
+    case network(NetworkEffect)
+    case disk(DiskEffect)
+    case replica(ReplicaEffect)
+    case notice(Notice)
+}
 
+/// What the connections to other members must do.
+package enum NetworkEffect: Equatable, Sendable {
     case notify(Notification, PeerID)
+    case connect(to: PeerID)
+    case sendToLeader(QuorumPacket)
+    case disconnectFromLeader
+    case listen
+    case stopListening
+    case send(QuorumPacket, LearnerConnection)
+    /// Send a SNAP packet with the zxid of the served state and with `data`, and then the served
+    /// state itself. Then send `Input.learnerReady`.
+    case sendSnapshot(LearnerConnection, data: [UInt8]?)
+    /// Send `Input.learnerReady` as soon as the learner has received almost everything that was sent
+    /// to it.
+    case awaitLearner(LearnerConnection)
+    case close(LearnerConnection, reason: String)
+    /// From now on, the protocol may talk to these servers.
+    case membersChanged([Server])
+}
 
-    // MARK: Files
-
+/// What the disk must do.
+package enum DiskEffect: Equatable, Sendable {
     /// Durable before the next effect.
     case saveAcceptedEpoch(Epoch)
     /// Durable before the next effect.
@@ -32,17 +54,21 @@ package enum Effect: Equatable, Sendable {
     /// Append to the log. When the proposal is on disk, send `Input.logged` with the same
     /// generation.
     case append(Proposal, generation: Int)
+    /// This server's history in memory may differ from its history on disk. Restart with the
+    /// history on disk, and send nothing before the restart.
+    case restart(reason: String)
+    /// Read some committed transactions from the log files, beginning after the given zxid. Then
+    /// send `Input.logRead` with these transactions.
+    case readLog(after: Zxid, LearnerConnection)
+}
+
+/// What needs the tree, the sessions or the waiting requests, or has an immediate result.
+package enum ReplicaEffect: Equatable, Sendable {
     /// Wait until everything appended is on disk, then send `Input.drained`.
     case drainLog
     /// Remove everything after this zxid from the log, durably. Then send `Input.truncated` with the
     /// outcome.
     case truncateLog(after: Zxid)
-
-    // MARK: Learner
-
-    case connect(to: PeerID)
-    case sendToLeader(QuorumPacket)
-    case disconnectFromLeader
     /// Answer a PING. The answer lists the sessions that clients used since the previous answer.
     case answerPing(QuorumPacket)
     /// The leader begins to send its whole state (SNAP). Build a new state from the bytes that
@@ -57,9 +83,6 @@ package enum Effect: Equatable, Sendable {
     case serveSnapshot
     /// Discard the unfinished new state.
     case discardSnapshot
-    /// This server's history in memory may differ from its history on disk. Restart with the
-    /// history on disk, and send nothing before the restart.
-    case restart(reason: String)
     /// The leader answered a REVALIDATE.
     case revalidated(SessionID, valid: Bool)
     /// A session of this server is now used through another server.
@@ -67,22 +90,6 @@ package enum Effect: Equatable, Sendable {
     /// The leader answered the oldest waiting SYNC. The read that caused this SYNC can be answered
     /// when `through` has been delivered.
     case synced(through: Zxid)
-
-    // MARK: Leader
-
-    case listen
-    case stopListening
-    case send(QuorumPacket, LearnerConnection)
-    /// Send a SNAP packet with the zxid of the served state and with `data`, and then the served
-    /// state itself. Then send `Input.learnerReady`.
-    case sendSnapshot(LearnerConnection, data: [UInt8]?)
-    /// Send `Input.learnerReady` as soon as the learner has received almost everything that was sent
-    /// to it.
-    case awaitLearner(LearnerConnection)
-    /// Read some committed transactions from the log files, beginning after the given zxid. Then
-    /// send `Input.logRead` with these transactions.
-    case readLog(after: Zxid, LearnerConnection)
-    case close(LearnerConnection, reason: String)
     /// A learner forwards a write.
     case forwarded(ForwardedRequest, identities: [Identity], LearnerConnection)
     /// A learner asks whether a session is alive. `takesOver`: the session now belongs to this
@@ -95,25 +102,23 @@ package enum Effect: Equatable, Sendable {
     case readConfirmed(ReadToken, through: Zxid)
     /// This server no longer leads, so the waiting reads cannot be confirmed.
     case readsAbandoned
-
-    // MARK: State
-
     /// Apply this transaction, which is committed. Transactions are delivered in zxid order, and
     /// each only once.
     case deliver(Proposal)
     case changed(Status)
-    /// From now on, the protocol may talk to these servers.
-    case membersChanged([Server])
-    /// A configured server has the history of another ensemble. Its messages are ignored. This
-    /// effect only tells the operator.
+}
+
+/// What the operator should know.
+package enum Notice: Equatable, Sendable {
+    /// A configured server has the history of another ensemble. Its messages are ignored.
     case metStranger(PeerID, EnsembleID)
     /// A member of another ensemble has sent a message with this id. Close its election connection,
     /// so that the real member can connect, and tell the operator.
     case metOutsider(PeerID)
     /// This server's disk is empty, and these voters have not yet said whether their disks are
-    /// empty too. This effect only tells the operator.
+    /// empty too.
     case awaitsEmptyVoters(Set<PeerID>)
-    /// A role ended. This effect only tells the operator.
+    /// A role ended.
     case roleEnded(RoleEnded)
 }
 

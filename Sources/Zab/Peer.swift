@@ -373,7 +373,7 @@ package struct Peer: Sendable {
     /// - Parameter isBeforeLongWork: Whether the learners should wait for the next heartbeat until
     ///   `syncLimit` is over.
     /// - Returns: The effects that send the heartbeats.
-    package func heartbeatsWhileBusy(isBeforeLongWork: Bool = false) -> [Effect] {
+    package func heartbeatsWhileBusy(isBeforeLongWork: Bool = false) -> [NetworkEffect] {
         switch role {
         case .following(let learner):
             guard let limit = learner.value.monitor?.limit else { return [] }

@@ -155,9 +155,10 @@ package struct PeerState: Sendable {
         return first.map { end.epoch < $0.epoch || end.zxid == $0 } ?? true
     }
 
-    mutating func perform(_ effect: Effect) {
-        effects.append(effect)
-    }
+    mutating func perform(_ effect: NetworkEffect) { effects.append(.network(effect)) }
+    mutating func perform(_ effect: DiskEffect) { effects.append(.disk(effect)) }
+    mutating func perform(_ effect: ReplicaEffect) { effects.append(.replica(effect)) }
+    mutating func perform(_ effect: Notice) { effects.append(.notice(effect)) }
 
     /// Stops relying on this server's history, because it may be wrong, or because it is about to
     /// be replaced. From now on, this server votes only for candidates that have everything up to

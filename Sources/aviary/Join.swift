@@ -4,6 +4,7 @@ import Foundation
 import Jute
 import Logging
 import Node
+import NodeCore
 import Storage
 import Zab
 

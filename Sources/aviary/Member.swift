@@ -5,6 +5,7 @@ import HTTPServer
 import Jute
 import Logging
 import Node
+import NodeCore
 import Storage
 
 /// A running node with its HTTP port.
@@ -31,7 +32,10 @@ struct Member {
         try checkTakeover(configuration)
         let security = try Security(configuration)
         security.checkOwnCertificate(logger: logger)
-        let node = try Node(NodeSettings(configuration, tls: security.members), logger: logger)
+        let node = try Node(
+            NodeSettings(configuration), links: LinkSettings(configuration, tls: security.members),
+            logger: logger
+        ) { exitProcess($0) }
         node.recovery.onRestart(onRestart)
         let disk = PosixDisk()
         let snapshots = SnapshotCatalog(

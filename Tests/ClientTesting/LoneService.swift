@@ -135,7 +135,12 @@ package final class LoneService: ReplicaEnvironment {
 
     // MARK: ReplicaEnvironment
 
-    package func perform(_ effect: Effect) {
+    package func perform(_ effect: NetworkEffect) {}
+    package func report(_ notice: Notice) {}
+    package func beginReceiving(_ zxid: Zxid) {}
+    package func discardReceived() {}
+
+    package func perform(_ effect: DiskEffect) {
         if case .append(let proposal, let generation) = effect {
             unsynced = (proposal.zxid, generation)
         }

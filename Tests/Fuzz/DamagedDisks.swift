@@ -2,6 +2,7 @@ import Foundation
 import Jute
 import Logging
 import Node
+import NodeCore
 import Replica
 import Simulation
 import Storage

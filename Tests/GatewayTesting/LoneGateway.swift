@@ -4,6 +4,7 @@ package import HTTPServer
 import Jute
 import Logging
 package import Node
+import NodeCore
 import Replica
 import Storage
 import Zab

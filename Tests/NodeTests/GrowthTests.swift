@@ -1,5 +1,6 @@
 import Jute
 import Node
+import NodeCore
 import Replica
 import Simulation
 import Storage

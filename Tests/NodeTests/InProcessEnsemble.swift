@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Node
+import NodeCore
 import PeerTransport
 import Replica
 import Storage

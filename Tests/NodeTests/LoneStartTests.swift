@@ -1,6 +1,7 @@
 import Jute
 import Logging
 import Node
+import NodeCore
 import Simulation
 import Storage
 import Testing

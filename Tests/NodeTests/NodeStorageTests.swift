@@ -1,6 +1,7 @@
 import Dispatch
 import Jute
 import Logging
+import NodeCore
 import Simulation
 import Testing
 import Zab

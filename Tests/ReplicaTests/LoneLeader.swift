@@ -84,7 +84,12 @@ final class LoneLeader: ReplicaEnvironment {
 
     // MARK: The world
 
-    func perform(_ effect: Effect) {
+    func perform(_ effect: NetworkEffect) {}
+    func report(_ notice: Notice) {}
+    func beginReceiving(_ zxid: Zxid) {}
+    func discardReceived() {}
+
+    func perform(_ effect: DiskEffect) {
         if case .append(let proposal, let generation) = effect {
             unsynced.append((proposal.zxid, generation))
             log.append(proposal)

@@ -99,11 +99,12 @@ import Testing
         follower.joinQuorum(of: 3)
         follower.connect()
         var large: [QuorumPacket.Kind] = []
-        for case .send(let packet, connection) in sent {
+        for case .network(.send(let packet, connection)) in sent {
             let answers = follower.step(.fromLeader(packet))
             for effect in [Effect.send(packet, connection)] + answers {
                 switch effect {
-                case .send(let packet, _), .sendToLeader(let packet), .answerPing(let packet):
+                case .network(.send(let packet, _)), .sendToLeader(let packet),
+                    .answerPing(let packet):
                     let size = packet.identities?.first?.id.utf8.count ?? 0
                     if size >= 9_000 { large.append(packet.kind) }
                 default: break

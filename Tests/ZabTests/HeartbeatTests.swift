@@ -89,7 +89,7 @@ extension PeerHarness {
         var (server, followers) = PeerHarness.leading()
         func limit() throws -> Milliseconds? {
             server.hearHeartbeats(on: followers)
-            for case .send(let packet, followers[0]) in server.pass(100)
+            for case .network(.send(let packet, followers[0])) in server.pass(100)
             where packet.kind == .heartbeat {
                 return try Heartbeat(packet).limit
             }
@@ -108,7 +108,7 @@ extension PeerHarness {
         _ = server.lead(with: [2])
         let far = server.admit(3, last: .zero, ends: epochEnds())
         var silences: Set<Milliseconds> = []
-        for case .send(let packet, far) in (0..<20).flatMap({ _ in server.pass(100) })
+        for case .network(.send(let packet, far)) in (0..<20).flatMap({ _ in server.pass(100) })
         where packet.kind == .heartbeat {
             silences.insert(try Heartbeat(packet).silence)
         }

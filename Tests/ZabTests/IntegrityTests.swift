@@ -369,7 +369,11 @@ extension Vote {
         #expect(leader.effects.contains(.saveLoss(through: .zero)))
         leader.drain()
         let votes = leader.effects.compactMap { effect in
-            if case .notify(let notification, _) = effect { notification.zxid } else { nil }
+            if case .network(.notify(let notification, _)) = effect {
+                notification.zxid
+            } else {
+                nil
+            }
         }
         #expect(!votes.isEmpty && votes.allSatisfy { $0 == .untrusted })
         #expect(leader.peer.state.integrity == .mayHaveLost(bound: Bound(epoch: 0, zxid: .zero)))

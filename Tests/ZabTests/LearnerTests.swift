@@ -223,7 +223,8 @@ import Testing
         follower.receive(.diff, zxid(1, 1))
         follower.receiveCommitted(log(1, 1...1))
         let effects = follower.receive(.newLeader, zxid(2, 0)) + follower.sync()
-        #expect(!effects.contains { if case .installSnapshot = $0 { true } else { false } })
+        #expect(
+            !effects.contains { if case .replica(.installSnapshot) = $0 { true } else { false } })
         #expect(follower.status.synchronizedBy == .diff)
     }
 
@@ -347,7 +348,7 @@ import Testing
         follower.discover(epoch: 2)
         follower.receive(.trunc, zxid(1, 3))
         let effects = follower.step(.truncated(.truncated(last: zxid(1, 3), reload: true)))
-        guard case .restart? = effects.first else {
+        guard case .disk(.restart)? = effects.first else {
             Issue.record("it continues with transactions that its disk no longer has: \(effects)")
             return
         }
@@ -477,7 +478,7 @@ import Testing
                     before: .installSnapshot(zxid(1, 7), EpochEnds(), losesTransactions: false)))
             if isInstalled { follower.installSnapshot() }
             let restarts = follower.disconnect().contains { effect in
-                if case .restart = effect { true } else { false }
+                if case .disk(.restart) = effect { true } else { false }
             }
             #expect(restarts)
         }

@@ -253,7 +253,7 @@ private func change(to members: Membership) -> Proposal {
         for isFirst in [true, false] {
             server.joinQuorum(of: 3)
             let sent = server.connect().compactMap { effect -> [UInt8]? in
-                if case .sendToLeader(let packet) = effect { packet.data } else { nil }
+                if case .network(.sendToLeader(let packet)) = effect { packet.data } else { nil }
             }
             #expect(try LearnerInfo(data: sent.first).configVersion == 0)
             #expect(server.disconnect().endsRole == isFirst)

@@ -16,7 +16,7 @@ import Testing
 
     private func sent(_ effects: [Effect]) -> [Notification] {
         effects.compactMap {
-            if case .notify(let notification, _) = $0 { notification } else { nil }
+            if case .network(.notify(let notification, _)) = $0 { notification } else { nil }
         }
     }
 
@@ -50,7 +50,7 @@ import Testing
         server.hear(.looking, for: 2, from: 2, nil)
         #expect(server.effects.isEmpty)
         server.hear(.looking, for: 3, from: 3, nil)
-        #expect(server.effects.contains { if case .restart = $0 { true } else { false } })
+        #expect(server.effects.contains { if case .disk(.restart) = $0 { true } else { false } })
     }
 
     @Test func `a hold ends when a voter of the own ensemble leaves the strangers no quorum`() {
@@ -58,7 +58,7 @@ import Testing
         for sender in PeerID(2)...3 { server.hear(.looking, for: sender, from: sender, 8) }
         #expect(server.status.hold == .otherEnsemble(8))
         server.hear(.looking, for: 2, from: 2, 7)
-        #expect(server.effects.contains { if case .restart = $0 { true } else { false } })
+        #expect(server.effects.contains { if case .disk(.restart) = $0 { true } else { false } })
     }
 
     /// Otherwise, one member that was restored from a backup would hold a whole healthy ensemble.

@@ -142,7 +142,8 @@ private func vote(
         leader.step(.learnerConnected(1))
         let effects = leader.step(
             .fromLearner(QuorumPacket(.followerInfo, zxid: .zero, data: info.data), 1))
-        #expect(effects.contains { if case .close = $0 { true } else { false } } == isRefused)
+        #expect(
+            effects.contains { if case .network(.close) = $0 { true } else { false } } == isRefused)
     }
 
     @Test func `an empty learner asks for the ensemble that its leader has named`() throws {
@@ -150,7 +151,7 @@ private func vote(
         server.hear(.following, for: 3, epoch: 1, from: 2, 7)
         server.hear(.leading, for: 3, epoch: 1, from: 3, 7)
         let infos = try server.step(.connectedToLeader).compactMap { effect -> LearnerInfo? in
-            guard case .sendToLeader(let packet) = effect else { return nil }
+            guard case .network(.sendToLeader(let packet)) = effect else { return nil }
             return try LearnerInfo(data: packet.data)
         }
         #expect(infos.map(\.ensemble) == [7] && infos.first?.clusterName == Array("one".utf8))

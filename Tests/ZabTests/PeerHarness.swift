@@ -43,7 +43,7 @@ struct PeerHarness {
     mutating func step(_ input: (inout Peer, Milliseconds) -> Void) -> [Effect] {
         input(&peer, now)
         effects = peer.takeEffects()
-        for case .truncateLog(let zxid) in effects { cut = zxid }
+        for case .replica(.truncateLog(let zxid)) in effects { cut = zxid }
         return effects
     }
 
@@ -326,7 +326,7 @@ extension [Effect] {
     /// What goes to the leader, by kind and zxid.
     var toLeader: [String] {
         compactMap { effect in
-            guard case .sendToLeader(let packet) = effect else { return nil }
+            guard case .network(.sendToLeader(let packet)) = effect else { return nil }
             return "\(packet.kind) \(name(packet.zxid))"
         }
     }
@@ -335,9 +335,9 @@ extension [Effect] {
     func to(_ connection: LearnerConnection) -> [String] {
         compactMap { effect in
             switch effect {
-            case .send(let packet, connection): "\(packet.kind) \(name(packet.zxid))"
-            case .sendSnapshot(connection, _): "SNAP"
-            case .close(connection, _): "close"
+            case .network(.send(let packet, connection)): "\(packet.kind) \(name(packet.zxid))"
+            case .network(.sendSnapshot(connection, _)): "SNAP"
+            case .network(.close(connection, _)): "close"
             default: nil
             }
         }
@@ -345,14 +345,14 @@ extension [Effect] {
 
     var delivered: [Zxid] {
         compactMap { effect in
-            guard case .deliver(let proposal) = effect else { return nil }
+            guard case .replica(.deliver(let proposal)) = effect else { return nil }
             return proposal.zxid
         }
     }
 
     var appended: [Zxid] {
         compactMap { effect in
-            guard case .append(let proposal, _) = effect else { return nil }
+            guard case .disk(.append(let proposal, _)) = effect else { return nil }
             return proposal.zxid
         }
     }
@@ -360,7 +360,7 @@ extension [Effect] {
     /// The notifications to one server.
     func notifications(to peer: PeerID) -> [Notification] {
         compactMap { effect in
-            guard case .notify(let notification, peer) = effect else { return nil }
+            guard case .network(.notify(let notification, peer)) = effect else { return nil }
             return notification
         }
     }
@@ -377,14 +377,14 @@ extension [Effect] {
 
     var confirmedReads: [ReadToken] {
         compactMap { effect in
-            guard case .readConfirmed(let token, _) = effect else { return nil }
+            guard case .replica(.readConfirmed(let token, _)) = effect else { return nil }
             return token
         }
     }
 
     var endsRole: Bool {
         contains { effect in
-            if case .roleEnded = effect { true } else { false }
+            if case .notice(.roleEnded) = effect { true } else { false }
         }
     }
 

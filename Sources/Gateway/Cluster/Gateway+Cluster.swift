@@ -99,7 +99,10 @@ extension Gateway {
             } else {
                 if let dated = reports[id] {
                     // The last report of a leader that was given up would show it as the leader.
-                    let isOutdated = status.silentLeaders[id].map { $0 >= dated.receivedAt } == true
+                    let isOutdated =
+                        status.silentLeaders[id].map {
+                            ContinuousClock.Instant(nodeTime: $0) >= dated.receivedAt
+                        } == true
                     member.fill(
                         from: dated.report, age: now - dated.receivedAt,
                         longestSilence: isOutdated ? .zero : longestSilence)
@@ -125,7 +128,6 @@ extension Gateway {
     /// Starts the periodic checks of the cluster and of the file `flags/force_recovery`.
     package func start() {
         tasks.start(pause: .milliseconds(200), of: self) { $0.watchCluster() }
-        tasks.start(pause: .seconds(1), of: self) { $0.lookForFlag() }
         tasks.start(pause: .seconds(1), of: self) {
             $0.metrics.endInterval(waiting: $0.node.waits.count)
         }

@@ -49,7 +49,9 @@ extension Gateway {
             }
             let deadline = ContinuousClock.now + call.timeLeft
             let isAdministrative = call.match.traits.contains(.administrative)
-            let growth = MemoryGrowth(mostBytes: self.memoryBytes / 8) { self.disk.residentBytes }
+            let growth = MemoryGrowth(mostBytes: self.memory.lookBackBytes) {
+                ProcessMemory(on: self.disk).residentBytes
+            }
             self.node.history.lookBack(
                 isUrgent: isAdministrative,
                 hasLeft: { call.client.hasLeft || !isAdministrative && growth.isExceeded() }

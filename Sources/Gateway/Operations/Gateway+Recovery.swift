@@ -1,4 +1,3 @@
-import Dispatch
 import HTTPServer
 import JSON
 import Jute
@@ -17,7 +16,7 @@ extension Gateway {
 
     /// The recovery report; nil if the node is not held.
     func reportDocument() -> ReportDocument? {
-        node.recovery.report.map { ReportDocument($0, of: node.id) }
+        node.recovery.report.map { ReportDocument(report: $0) }
     }
 
     /// `GET /v1/recovery`.
@@ -72,7 +71,14 @@ extension Gateway {
                 .preconditionFailed, "The report has changed. Read it before you decide.",
                 etag: document.tag)
         }
-        try rebuild(document, because: "flag over HTTP: \(reason)")
+        let refusal: String?
+        do throws(StorageError) {
+            refusal = try node.recovery.rebuild(
+                after: document.report, because: "flag over HTTP: \(reason)")
+        } catch {
+            throw Problem(.internalError, "\(error)")
+        }
+        if let refusal { throw Problem(.notHeld, refusal) }
         return json(call, status: 202, zxid: servedZxid) { json in
             json.member("state", "repairing")
             json.member("action", "adopt-quorum")
@@ -90,69 +96,6 @@ extension Gateway {
         return String(decoding: text, as: UTF8.self)
     }
 
-    /// Checks whether an administrator has created the file `flags/force_recovery` in the data
-    /// directory. Like `PUT /v1/recovery/flag`, this file permits the node to discard its data. Its
-    /// first line must be the report's digest. The node removes the file, even if the digest is
-    /// wrong.
-    func lookForFlag() {
-        let desk = node.recovery
-        if let document = reportDocument() {
-            desk.announce(
-                "this node is held, see /v1/recovery/report; its digest: \(document.digest)"
-            )
-        }
-        do throws(StorageError) {
-            guard let digest = try desk.fileFlag() else { return }
-            let document = reportDocument()
-            // Shortly after a start, the node does not know yet whether it is held. Keep the file
-            // until this is known.
-            if document == nil, !node.status.isSynchronized { return }
-            try desk.removeFileFlag()
-            guard let document else {
-                return desk.warn(
-                    "flags/force_recovery is refused: the node is not held")
-            }
-            guard document.digest == digest else {
-                return desk.warn(
-                    "flags/force_recovery is refused: the report's digest is \(document.digest)"
-                )
-            }
-            do throws(Problem) {
-                try rebuild(document, because: "the file flags/force_recovery")
-            } catch {
-                desk.warn("flags/force_recovery has no effect: \(error.detail)")
-            }
-        } catch {
-            desk.warn("flags/force_recovery cannot be read or removed: \(error)")
-        }
-    }
-
-    /// Tells the node to replace its data with the quorum's state, then restarts the node. A second
-    /// call is refused.
-    private func rebuild(_ document: ReportDocument, because reason: String) throws(Problem) {
-        guard !node.status.otherMembers.isEmpty else {
-            throw Problem(.notHeld, "No other member has data that could replace this node's data.")
-        }
-        let desk = node.recovery
-        // If the node's data belong to this ensemble, the node must keep its promise to follow no
-        // older epoch (acceptedEpoch).
-        let isWithinEnsemble = if case .wouldLose = document.report.hold { true } else { false }
-        let isFirst: Bool
-        do throws(StorageError) {
-            isFirst = try desk.orderRebuild(
-                keepingPromises: isWithinEnsemble,
-                because: "report \(document.digest), \(reason)")
-        } catch {
-            throw Problem(.internalError, "\(error)")
-        }
-        guard isFirst else {
-            throw Problem(.notHeld, "The recovery has already been ordered.")
-        }
-        // Restart the node after a moment, so that the answer to this request can be sent first.
-        DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(200)) {
-            desk.restartNow()
-        }
-    }
 }
 
 /// Whether this node is healthy, and if not, why. `/v1/recovery` and `/v1/cluster` show this.
@@ -239,22 +182,7 @@ extension Hold {
 /// A recovery report and its digest.
 struct ReportDocument: Sendable {
     let report: RecoveryReport
-    /// SHA-256 of the values that identify the report, as 64 hex digits.
-    let digest: String
-
-    init(_ report: RecoveryReport, of node: PeerID) {
-        self.report = report
-        // The digest is computed from the node's id, the reason why the node is held, and the end
-        // of its history. These values determine the list of lost transactions, so this list is not
-        // included. The leader's last transaction is not included either, because it changes all
-        // the time.
-        let held =
-            if case .wouldLose(let lost) = report.hold { "\(lost.common) \(lost.count)" } else {
-                "\(report.hold)"
-            }
-        let text = "node \(node)\nheld \(held)\nthrough \(report.end)\n"
-        digest = Digest.sha256(Array(text.utf8)).hexadecimal
-    }
+    var digest: String { report.digest }
 
     var tag: EntityTag { EntityTag(opaque: Array(digest.utf8)) }
 

@@ -43,7 +43,7 @@ struct TreeBody {
         let file = try reading { () throws(StorageError) in try disk.open(path, .read) }
         let magic = try reading { () throws(StorageError) in try file.read(4, at: 0) }
         // The tree may use a quarter of the memory. The served tree has the same limit.
-        let mostBytes = disk.memoryBytes / 4
+        let mostBytes = ProcessMemory(on: disk).plan.treeBytes
         if mustBeSnapshot || magic.elementsEqual("ZKSN".utf8) {
             let size = try reading { () throws(StorageError) in try file.size() }
             guard size <= mostBytes else { throw needsTooMuchMemory }

@@ -1,5 +1,6 @@
 package import JSON
 package import Jute
+package import NodeCore
 import PeerTransport
 import Replica
 import Storage
@@ -30,18 +31,22 @@ extension Members {
     ) -> PeerEvidence {
         var evidence = PeerEvidence(
             isRefused: poller.reports[peer]?.isRefused ?? false, hasAddress: hasAddress,
-            isConnected: status.connected.contains(peer), givenUpAt: status.silentLeaders[peer])
+            isConnected: status.connected.contains(peer),
+            givenUpAt: status.silentLeaders[peer].map { .init(nodeTime: $0) })
         // Usually, followers send each other no messages. If HTTP does not work either, an open
         // connection is the only sign that the member runs. But the connection also stays open if
         // the member hangs. So a leader whose heartbeats have stopped must send a message first.
         // And a leader does not need this sign, because its learners answer its PINGs.
-        let isGivenUp = evidence.givenUpAt.map { $0 >= status.heardAt[peer] ?? $0 } ?? false
+        let isGivenUp = status.silentLeaders[peer].map { $0 >= status.heardAt[peer] ?? $0 } ?? false
         let isLeading = status.role == .leading
         if reports[peer] == nil, evidence.isConnected, !isGivenUp, !isLeading {
             evidence.heardAt = .now
         }
-        evidence.heardAt = [evidence.heardAt, reports[peer]?.receivedAt, status.heardAt[peer]]
-            .compactMap { $0 }.max()
+        evidence.heardAt = [
+            evidence.heardAt, reports[peer]?.receivedAt,
+            status.heardAt[peer].map { .init(nodeTime: $0) },
+        ]
+        .compactMap { $0 }.max()
         // The other members know only that their connections to a ZooKeeper server are open.
         if isLeading, !hasAddress { return evidence }
         for (witness, dated) in reports where witness != peer && dated.isFresh {

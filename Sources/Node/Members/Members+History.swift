@@ -1,4 +1,5 @@
 package import Jute
+import NodeCore
 import PeerTransport
 import Storage
 import Synchronization

@@ -1,4 +1,5 @@
 package import Jute
+import NodeCore
 package import PeerTransport
 import Replica
 package import Storage

@@ -1,4 +1,5 @@
 import Jute
+import NodeCore
 import PeerTransport
 import Synchronization
 

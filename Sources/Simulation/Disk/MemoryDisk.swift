@@ -45,6 +45,9 @@ package final class MemoryDisk: Disk {
         set { state.withLock { $0.freeBytes = newValue } }
     }
 
+    /// `freeBytes` limits only the paths that begin with this, as if the others had their own disk.
+    func limit(_ folder: String) { state.withLock { $0.limitedFolder = folder } }
+
     /// The number of changes until the power is cut; nil for never. When the power is cut, every
     /// operation throws `.powerLoss` until `crash` or `restart`.
     package var changesUntilPowerLoss: Int? {

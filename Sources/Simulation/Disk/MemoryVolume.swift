@@ -20,6 +20,7 @@ struct MemoryVolume: Sendable {
     var bytesRead = 0
     var changesUntilPowerLoss: Int?
     var freeBytes: Int?
+    var limitedFolder = ""
     var syncsUntilFailure: Int?
     var failsNextWrite = false
     var syncFailure = DiskError.Reason.inputOutput
@@ -125,23 +126,26 @@ struct MemoryVolume: Sendable {
             files[inode].write(bytes.prefix(bytes.count / 2), at: offset)
             throw .disk(DiskError(.inputOutput, .write, path))
         }
-        let room = min(bytes.count, freeBytes ?? .max)
+        let isLimited = freeBytes != nil && path.hasPrefix(limitedFolder)
+        let room = isLimited ? min(bytes.count, freeBytes ?? .max) : bytes.count
         files[inode].write(bytes.prefix(room), at: offset)
         files[inode].modified = time
-        freeBytes? -= room
+        if isLimited { freeBytes? -= room }
         if room < bytes.count { throw .disk(DiskError(.noSpace, .write, path)) }
     }
 
     func free(in directory: String) throws(StorageError) -> Int {
         try checkPower(.examine, directory)
-        return freeBytes ?? .max / 4
+        return (directory.hasPrefix(limitedFolder) ? freeBytes : nil) ?? .max / 4
     }
 
     mutating func allocate(to size: Int, inode: Int, path: String) throws(StorageError) {
         let growth = size - files[inode].size
         guard growth > 0 else { return }
-        if growth > freeBytes ?? .max { throw .disk(DiskError(.noSpace, .resize, path)) }
-        freeBytes? -= growth
+        if path.hasPrefix(limitedFolder) {
+            if growth > freeBytes ?? .max { throw .disk(DiskError(.noSpace, .resize, path)) }
+            freeBytes? -= growth
+        }
         allocated[inode, default: 0] += growth
         files[inode].resize(to: size)
     }

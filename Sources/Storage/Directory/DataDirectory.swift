@@ -34,9 +34,9 @@ package final class DataDirectory: Sendable {
     /// Tells whether the disks have enough free space; nil if no disk space is reserved.
     package let room: DiskRoom?
 
-    let disk: any Disk
+    package let disk: any Disk
     let isReadOnly: Bool
-    let configuration: Configuration
+    package let configuration: Configuration
     package let markers: Markers
     package let findings: Findings
     /// The identity that replaces a damaged or missing one. It is saved when a leader's state

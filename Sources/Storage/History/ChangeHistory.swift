@@ -163,6 +163,15 @@ package final class ChangeHistory: Sendable {
     /// Whether the history is half way to `isNearlyLost`.
     package var isFarBehind: Bool { isUnwritten(above: 4 * windowLimit) }
 
+    /// How much of the history is not on the disk yet.
+    package enum Backlog: Sendable {
+        case small, behind, farBehind, nearlyLost
+    }
+
+    package var backlog: Backlog {
+        !isBehind ? .small : isNearlyLost ? .nearlyLost : isFarBehind ? .farBehind : .behind
+    }
+
     private func isUnwritten(above bytes: Int) -> Bool {
         state.withLock { !$0.hasFailed && $0.unwritten.new + $0.unwritten.oldACLs > bytes }
     }

@@ -21,6 +21,8 @@ package struct LogCounters: Equatable, Sendable {
     package var watermarkFlushes = 0
     /// The number of batches and of sidecar syncs that took longer than `slowSync`.
     package var slowSyncs = 0
+
+    package init() {}
 }
 
 /// The log thread. It writes queued records in batches, each with one write and one `fdatasync`.

@@ -39,7 +39,7 @@ extension Leader {
 
     private mutating func forward(
         _ packet: QuorumPacket, _ connection: LearnerConnection, _ state: inout PeerState,
-        _ effect: ([UInt8]?) throws(JuteError) -> Effect
+        _ effect: ([UInt8]?) throws(JuteError) -> ReplicaEffect
     ) {
         do throws(JuteError) {
             state.perform(try effect(packet.data))

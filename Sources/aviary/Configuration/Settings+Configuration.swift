@@ -7,6 +7,7 @@ import Glibc
 import HTTPServer
 import Jute
 import Node
+import NodeCore
 import PeerTransport
 import Replica
 import Storage
@@ -16,15 +17,8 @@ import Zab
 // Translates the operator's configuration into the settings of each layer.
 
 extension NodeSettings {
-    init(_ configuration: Configuration, tls: MemberTLS? = nil) {
+    init(_ configuration: Configuration) {
         let members = configuration.members.servers
-        let me = configuration.me
-        let listensEverywhere = configuration.ensemble.listensOnAllAddresses
-        func listening(_ address: HostPort) -> PeerAddress {
-            let everywhere = address.host.contains(":") ? "::" : "0.0.0.0"
-            return PeerAddress(
-                host: listensEverywhere ? everywhere : address.host, port: address.port)
-        }
         self.init(
             id: configuration.myID,
             ensemble: Ensemble(
@@ -68,21 +62,6 @@ extension NodeSettings {
         replica.isExtraConfirmed = configuration.clients.isMaxbufferConfirmed
         replica.extendedTypes = configuration.gateway.extendedTypes
 
-        election = me.map { me in
-            ElectionTransport.Configuration(
-                myID: me.id, listenAddress: listening(me.electionAddress),
-                peers: Dictionary(
-                    uniqueKeysWithValues: members.map { ($0.id, PeerAddress($0.electionAddress)) }))
-        }
-        election?.advertisedAddress = me.map { PeerAddress($0.electionAddress) }
-        election?.tls = tls
-        election?.trustsHello = allowsChanges
-        election?.connectTimeout = configuration.timing.electionConnectTimeout
-        election?.helloTimeout = configuration.timing.syncTimeout
-        election?.bindAttempts = configuration.ensemble.bindAttempts ?? .max
-        quorumListenAddress = me.map { listening($0.quorumAddress) }
-        quorumAddresses = Dictionary(
-            uniqueKeysWithValues: members.map { ($0.id, PeerAddress($0.quorumAddress)) })
         let secure = configuration.http.certificate == nil ? "" : #""tls":true,"#
         announcement = Array(
             """
@@ -98,6 +77,35 @@ extension NodeSettings {
     }
 }
 
+extension LinkSettings {
+    init(_ configuration: Configuration, tls: MemberTLS? = nil) {
+        self.init()
+        let members = configuration.members.servers
+        let me = configuration.me
+        let listensEverywhere = configuration.ensemble.listensOnAllAddresses
+        func listening(_ address: HostPort) -> PeerAddress {
+            let everywhere = address.host.contains(":") ? "::" : "0.0.0.0"
+            return PeerAddress(
+                host: listensEverywhere ? everywhere : address.host, port: address.port)
+        }
+        election = me.map { me in
+            ElectionTransport.Configuration(
+                myID: me.id, listenAddress: listening(me.electionAddress),
+                peers: Dictionary(
+                    uniqueKeysWithValues: members.map { ($0.id, PeerAddress($0.electionAddress)) }))
+        }
+        election?.advertisedAddress = me.map { PeerAddress($0.electionAddress) }
+        election?.tls = tls
+        election?.trustsHello = configuration.ensemble.allowsChanges
+        election?.connectTimeout = configuration.timing.electionConnectTimeout
+        election?.helloTimeout = configuration.timing.syncTimeout
+        election?.bindAttempts = configuration.ensemble.bindAttempts ?? .max
+        quorumListenAddress = me.map { listening($0.quorumAddress) }
+        quorumAddresses = Dictionary(
+            uniqueKeysWithValues: members.map { ($0.id, PeerAddress($0.quorumAddress)) })
+    }
+}
+
 extension HTTPServerConfiguration {
     init(_ http: Configuration.HTTP, _ security: Security) {
         self.init()
@@ -110,8 +118,8 @@ extension HTTPServerConfiguration {
         loops = http.loops ?? min(4, max(1, Node.coreCount / 2))
         connectionLimit = http.maximumConnections
         connectionsPerAddress = http.connectionLimitPerAddress
-        bodyMemoryBytes = http.memoryBytes / 2
-        answerMemoryBytes = http.memoryBytes / 2
+        bodyMemoryBytes = MemoryPlan.http(of: http.memoryBytes).bodies
+        answerMemoryBytes = MemoryPlan.http(of: http.memoryBytes).answers
         headLimitBytes = http.headBytes
         bodyTimeout = http.slowTime
         bodyBytesPerSecond = http.slowRate
@@ -131,8 +139,8 @@ extension ClientPort.Settings {
         unifiesPorts = clients.unifiesPorts
         words = Set(clients.words + ["srvr"] + (clients.allowsReadOnly ? ["isro"] : []))
         version = Aviary.version
-        let memoryBytes = PosixDisk().memoryBytes
-        isMemoryFragmented = { Allocator.fragmentedBytes > memoryBytes / 4 }
+        let memory = ProcessMemory().plan
+        isMemoryFragmented = { Allocator.fragmentedBytes > memory.fragmentedBytes }
 
         options = clients.options
         options.memoryBytes = clients.memoryBytes
@@ -170,8 +178,8 @@ extension GatewayOptions {
         // A client may have connected again before its last request is over.
         budget.requests = 2 * http.maximumConnections
         budget.perAddress = 2 * min(http.maximumConnections, http.connectionLimitPerAddress)
-        budget.bytes = http.memoryBytes / 2
-        unreadEventBytes = http.memoryBytes / 2
+        budget.bytes = MemoryPlan.http(of: http.memoryBytes).requests
+        unreadEventBytes = MemoryPlan.http(of: http.memoryBytes).events
         // With `http.hosts`, a proxy probably forwards the requests of other machines.
         let isPrivate = http.address.isLoopback && http.tokensFile == nil && hosts.isEmpty
         access.anonymous = http.anonymous ?? (isPrivate ? .write : Role.none)

@@ -4,6 +4,7 @@ import GatewayTesting
 import Jute
 import Logging
 import Node
+import NodeCore
 import Replica
 import Storage
 import Synchronization

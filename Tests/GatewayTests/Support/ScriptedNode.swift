@@ -1,6 +1,7 @@
 import Gateway
 import Jute
 import Logging
+import NodeCore
 import Replica
 import Simulation
 import Storage

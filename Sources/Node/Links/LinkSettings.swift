@@ -1,0 +1,12 @@
+package import Jute
+package import PeerTransport
+
+/// Where a node listens for other members, and where it finds them.
+package struct LinkSettings: Sendable {
+    /// Nil for a node that stands alone.
+    package var election: ElectionTransport.Configuration?
+    package var quorumListenAddress: PeerAddress?
+    package var quorumAddresses: [PeerID: PeerAddress] = [:]
+
+    package init() {}
+}

@@ -1,0 +1,63 @@
+import Jute
+import Replica
+import Zab
+import ZnodeTree
+
+/// What a node publishes about itself in `/aviary/nodes`.
+///
+/// `@unchecked Sendable` is correct, because the replica calls completions on its own thread.
+struct Announcement: @unchecked Sendable {
+    let ownPath: ZnodePath
+    let data: [UInt8]
+    weak var replica: Replica?
+    weak var host: (any NodeHost)?
+    let lanes: any Lanes
+
+    /// Publishes the address of this node in an ephemeral znode. The znode belongs to the node's
+    /// own session, so it is deleted when the node is gone.
+    func announce(_ session: SessionID) {
+        guard let replica else { return }
+        let previous = replica.served.read { $0.stat(of: ownPath)?.ephemeralOwner }
+        if previous == session { return }
+        // The system znodes are missing if all leaders so far were ZooKeeper servers.
+        var steps = replica.missingSystemZnodes().map { TransactionStep($0) }
+        if previous != nil { steps.append(TransactionStep(.delete(path: ownPath, version: -1))) }
+        steps.append(
+            TransactionStep(
+                .create(
+                    CreateOperation(
+                        path: ownPath, data: data, acl: SystemZnodes.acl,
+                        mode: .ephemeral(sequential: false)))))
+        submitOwn(.transaction(steps)) { outcome in
+            announced(session, replacing: previous, outcome)
+        }
+    }
+
+    private func announced(
+        _ session: SessionID, replacing previous: SessionID?, _ outcome: WriteOutcome
+    ) {
+        guard case .committed = outcome else {
+            // Another client has changed the same znodes, or there is no leader. Try again later.
+            host?.schedule(after: 1_000) {
+                lanes.post { _ in if replica?.gatewaySession == session { announce(session) } }
+            }
+            return
+        }
+        guard let replica else { return }
+        // An Aviary leader does this itself.
+        for path in SystemZnodes.open(in: replica.served) {
+            submitOwn(.setACL(path, SystemZnodes.acl, .none))
+        }
+        // The old znode belonged to the session that the node had before its last start. This
+        // session is not needed any more.
+        if let previous, previous != .none { submitOwn(.closeSession(previous)) }
+    }
+
+    /// Submits a write of the node itself. ACLs do not apply to it.
+    private func submitOwn(_ write: Write, complete: @escaping WriteCompletion = { _ in }) {
+        replica?.submit(
+            write, Caller(identities: [Identity(scheme: "super", id: "")]),
+            deadline: lanes.now + 10_000,
+            now: lanes.now, complete: complete)
+    }
+}

@@ -1,0 +1,277 @@
+package import Jute
+package import Logging
+package import Replica
+import Storage
+package import Zab
+import ZnodeTree
+
+/// One member: it gives inputs to its replica in batches, performs the replica's effects, and carries
+/// out what the policies decide. It has no thread, clock or socket of its own, so production and the
+/// simulation run the same code.
+///
+/// Used only on the replica's thread.
+package final class Core {
+    /// What a core is given.
+    package struct World {
+        package let lanes: any Lanes
+        package let links: any PeerLinks
+        /// Must outlive the core.
+        package unowned let host: any NodeHost
+        package let logger: Logger
+
+        package init(lanes: any Lanes, links: any PeerLinks, host: any NodeHost, logger: Logger) {
+            (self.lanes, self.links, self.logger) = (lanes, links, logger)
+            self.host = host
+        }
+    }
+
+    package let settings: NodeSettings
+    package let served: ServedTree
+    package let board: StatusBoard
+    package let desk: RecoveryDesk
+    package let digests: DigestLog
+    /// Nil after the node has stopped.
+    package private(set) var replica: Replica?
+    /// Nil without a client port, and after the node has stopped.
+    package var companion: (any ReplicaCompanion)?
+    package private(set) var participation = Participation.active
+
+    let lanes: any Lanes
+    let links: any PeerLinks
+    unowned let host: any NodeHost
+    let logger: Logger
+    let storage: NodeStorage
+    let room: RoomKeeper
+    let writeQueue: WriteQueue
+    var statusWriter = StatusWriter()
+    var operatorLog: OperatorLog
+    /// See `OpenedNode.hasOutdatedMembers`.
+    var hasOutdatedMembers: Bool
+    /// Why the node is held when it starts; nil if it is not held.
+    private let initialHold: Hold?
+    private var pulse: Pulse
+    private var isBatchOpen = false
+
+    /// - Parameters:
+    ///   - opened: What is on the disk.
+    ///   - settings: The settings with which it was opened.
+    ///   - world: Threads, clocks and connections.
+    ///   - log: Has the opened log, and posts its completions to `logged`.
+    ///   - history: Gets the applied transactions.
+    ///   - random: Real or seeded.
+    ///   - witness: Stands between the replica and this core, to see or drop each effect.
+    package init(
+        _ opened: borrowing OpenedNode, _ settings: NodeSettings, _ world: World, log: any LogLane,
+        history: any HistoryLane, random: any RandomNumberGenerator & Sendable,
+        witness: (any ReplicaEnvironment)? = nil
+    ) {
+        (self.settings, lanes, links, logger) = (settings, world.lanes, world.links, world.logger)
+        host = world.host
+        served = ServedTree(opened.tree)
+        board = StatusBoard(settings.timing)
+        storage = NodeStorage(
+            directory: opened.directory, log: log, epochs: opened.epochs, history: history,
+            found: (opened.sinceSnapshot.transactions, opened.sinceSnapshot.bytes),
+            settings: settings, lanes: lanes, logger: logger)
+        desk = RecoveryDesk(
+            opened.directory, firstMembers: settings.firstMembers, board: board, lanes: lanes,
+            logger: logger)
+        digests = DigestLog(exactAfter: opened.exactAfter)
+        (initialHold, hasOutdatedMembers) = (opened.hold, opened.hasOutdatedMembers)
+        room = RoomKeeper(settings, storage, lanes: lanes, logger: logger)
+        writeQueue = WriteQueue(history)
+        operatorLog = OperatorLog(logger, initializePath: opened.directory.markers.initialize.path)
+        pulse = Pulse(settings.timing)
+        replica = Replica(
+            peer: opened.peer, served: served, options: settings.replica,
+            environment: witness ?? self,
+            random: random, clock: wallClock, exactAfter: opened.exactAfter,
+            sinceSnapshot: opened.sinceSnapshot)
+        // Before any client can write: otherwise each start would accept writes for a moment, even if
+        // the log is too long.
+        room.start(with: served)
+        membersChanged(opened.peer.state.memberships?.servers)
+    }
+
+    package var now: Milliseconds { lanes.now }
+    package var currentEpochOnDisk: Epoch { storage.epochs.current }
+
+    /// Called at the start, and whenever the members have changed. Nil stands for static members.
+    func membersChanged(_ servers: [Server]?) {
+        if let servers { links.setMembers(servers) }
+        let quorum = replica?.peer.state.memberships?.committed.quorum ?? settings.ensemble.quorum
+        room.setQuorum(quorum)
+        writeQueue.voters = quorum.voters.count
+        publishStatus()
+    }
+
+    package func publishStatus() {
+        guard let replica else { return }
+        let now = now
+        var status = statusWriter.status(
+            of: replica, participation, room.present, settings, connected: links.connected, now: now
+        )
+        status.damagedViews = storage.snapshots.damagedViews
+        board.publish(status, now: now)
+    }
+
+    // MARK: Batches
+
+    /// Begins a batch, unless one is open. All inputs of one turn of the event loop are a batch. At
+    /// the end of the turn, there is one write to each connection, one write to the log and one
+    /// wake-up for all answers.
+    package func wake() {
+        guard let replica else { return }
+        replica.refusesGrowth = room.refusesGrowth(leader: replica.status.leader)
+        if !exchange(&isBatchOpen, with: true) { host.endBatchSoon() }
+    }
+
+    /// Tells the protocol what has happened, as a part of the present batch.
+    package func step(_ input: Input) {
+        wake()
+        replica?.step(input, now: now)
+    }
+
+    /// Runs the jobs of other threads.
+    package func run(_ jobs: [Lanes.Job]) {
+        guard !jobs.isEmpty, replica != nil else { return }
+        wake()
+        for job in jobs {
+            job(self)
+            beatIfBusy(now)
+        }
+    }
+
+    package func endBatch() {
+        // The companion's requests are a part of this batch.
+        companion?.work()
+        isBatchOpen = false
+        guard let replica else { return }
+        flush()
+        let now = now
+        if statusWriter.isDue(now) {
+            for input in room.review(replica, now: now) { step(input) }
+            publishStatus()
+        }
+        if participation.isActive, let delay = pulse.delay(until: replica.nextDeadline, now: now) {
+            host.setAlarm(after: delay)
+        }
+    }
+
+    /// Writes the transactions of a batch, sends its packets, and reports that it has ended.
+    private func flush() {
+        // A leader does not sync on this thread. During the sync, the followers' acknowledgements
+        // arrive, and this thread must handle them.
+        let writesAtOnce = storage.mayWriteAtOnce && replica?.status.role != .leading
+        let isActive = participation.isActive
+        if isActive {
+            if !writesAtOnce { storage.flushAppends() }
+            links.flush()
+        }
+        host.batchEnded()
+        companion?.flush()
+        if isActive, writesAtOnce { storage.writeAppends() }
+    }
+
+    // MARK: Timer
+
+    package func alarm() {
+        pulse.fired()
+        wake()
+        replica?.tick(now: now)
+    }
+
+    func beatIfBusy(_ now: Milliseconds) { if pulse.mustBeat(now) { beat() } }
+
+    package func continueWork() { beatIfBusy(now) }
+
+    package func beginLongWork() {
+        pulse.isInLongWork = true
+        beat()
+    }
+
+    private func beat() {
+        guard let replica, participation.isActive else { return }
+        for effect in replica.peer.heartbeatsWhileBusy(isBeforeLongWork: pulse.isInLongWork) {
+            perform(effect)
+        }
+        links.flush()
+    }
+
+    // MARK: Taking part
+
+    /// Begins the first election.
+    package func start() {
+        desk.lookForFlagAgainAndAgain()
+        step(.start(heldFor: initialHold))
+        // A long log gets its snapshot before a leader adds to it. But the folder of a held node may
+        // belong to another ensemble.
+        if storage.isLogLong, initialHold == nil, replica?.peer.state.integrity == .trusted {
+            replica?.requestSnapshot()
+        }
+    }
+
+    package func stop() {
+        guard let replica else { return }
+        replica.stop()
+        companion.take()?.stop()
+        flush()
+        (participation, self.replica) = (.stopped, nil)
+        disconnect()
+        desk.stop()
+        room.stop()
+        storage.stop()
+        // Waiting writes fail now, because the node stops.
+        writeQueue.release(now: .max)
+    }
+
+    func restart(because reason: String) {
+        guard participation.isActive else { return }
+        participation = .restarting
+        logger.notice("\(reason): this node restarts from its disk")
+        desk.restartNow()
+    }
+
+    /// Called when a necessary operation on the disk has failed. `bytes` is how much more room it needs.
+    func storageFailed(_ error: StorageError, _ reason: String, needing bytes: Int = 0) {
+        // The error `.dead` only says that the log has failed before.
+        let cause = error == .dead ? storage.log.failure ?? error : error
+        guard let next = participation.after(cause, watchesRoom: room.isWatched) else { return }
+        let wasActive = exchange(&participation, with: next).isActive
+        if next.hasFailed {
+            logger.critical("\(reason): \(error): this node takes no part any more, and ends")
+            // In this time, the other members poll this node, and read the reason in its status.
+            later(after: 3_000) { $0.host.fail("\(reason): \(error)") }
+        } else {
+            logger.critical("\(reason): \(error): this node takes no part until there is room")
+            room.leave(needing: bytes)
+        }
+        // The replica may still be performing its effects.
+        if wasActive { later { $0.finishLeaving() } } else { publishStatus() }
+    }
+
+    private func finishLeaving() {
+        guard let replica else { return }
+        replica.stop()
+        companion?.statusChanged()
+        flush()
+        storage.giveUpSnapshots()
+        disconnect()
+        publishStatus()
+    }
+
+    private func disconnect() {
+        host.setAlarm(after: nil)
+        links.stop()
+    }
+
+    func later(after delay: Milliseconds = 0, _ work: @escaping (Core) -> Void) {
+        host.schedule(after: delay) { work(self) }
+    }
+
+    func measured(_ found: RoomWatch.Measurement) {
+        guard let replica, room.mend(found, replica, participation) else { return }
+        logger.notice("there is room again: this node restarts")
+        desk.restartNow()
+    }
+}

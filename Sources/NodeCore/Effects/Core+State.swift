@@ -1,0 +1,62 @@
+package import Jute
+package import Replica
+package import Zab
+package import ZnodeTree
+
+extension Core: ReplicaEnvironment {
+    package var wallClock: Int64 { lanes.wallClock.milliseconds }
+
+    package func applied(_ result: TxnResult) {
+        expectWork(microseconds: 5 * result.changes.count)
+        storage.log.setCommitted(result.zxid)
+        if DigestLog.keepsDigest(at: result.zxid) {
+            digests.add(result.zxid, served.read { $0.digest })
+        }
+        if result.hasChanged(SystemPath.secret, kind: .deleted) {
+            served.wasSecretDeleted = true
+            operatorLog.reportDeletedSecret()
+        }
+        storage.history.applied(result)
+        host.applied(result)
+        companion?.applied(result)
+        if let mixed = MixedQueue(joinedBy: result, in: served) {
+            operatorLog.report(mixed, now: now)
+        }
+        beatIfBusy(now)
+    }
+
+    package func replacedState(through zxid: Zxid, insteadOf former: FormerState) {
+        digests.removeAll()
+        if former != .same { storage.history.restart(at: zxid, wasWrong: former == .wrong) }
+        host.replacedState(through: zxid)
+        companion?.stateReplaced()
+    }
+
+    package func changed(_ status: Status) {
+        operatorLog.report(status)
+        // This waits for a leader, because until then a restore may be a mistake.
+        if status.isSynchronized, participation.isActive,
+            exchange(&hasOutdatedMembers, with: false),
+            let known = replica?.peer.state.memberships
+        {
+            saveMembers(known.committed, known.announced)
+        }
+        if let hold = status.hold {
+            // Another machine may have this node's number now, and needs the place of these
+            // connections.
+            if case .otherEnsemble = hold { links.dropElectionConnections() }
+            if let history = replica?.peer.state.history {
+                desk.report(hold, of: settings.id, through: history.knownCommitted)
+            }
+        }
+        publishStatus()
+        companion?.statusChanged()
+    }
+
+    package func announce(_ session: SessionID) {
+        Announcement(
+            ownPath: SystemPath.node(settings.id), data: settings.announcement, replica: replica,
+            host: host, lanes: lanes
+        ).announce(session)
+    }
+}

@@ -1,0 +1,303 @@
+import Jute
+import Logging
+import Storage
+import Synchronization
+import Zab
+import ZnodeTree
+
+/// Gives the replica's thread access to the disk. Passes work to the log thread and to the snapshot
+/// thread, and waits for them only if the replica needs the result.
+final class NodeStorage {
+    let directory: DataDirectory
+    let history: any HistoryLane
+    let log: any LogLane
+    private(set) var epochs: EpochStore
+    private let logger: Logger
+    let snapshots: SnapshotKeeper
+    private let reading: any Lane
+    private let readingBytes: Int
+    private var pace: LogPace
+    private let readers = PausedReaders()
+    private var reception: Reception?
+    /// Called when the next snapshot has been written or has failed.
+    private var snapshotCompletion: SnapshotCompletion?
+
+    /// The transactions of this batch that were not passed to the log thread yet.
+    private var unsent: [Proposal] = []
+    /// The generation of the transactions in `unsent`.
+    private var unsentGeneration = 0
+
+    /// `found` is the part of the log that the start has found after its snapshot.
+    init(
+        directory: DataDirectory, log: any LogLane, epochs: EpochStore, history: any HistoryLane,
+        found: (transactions: Int, bytes: Int), settings: NodeSettings, lanes: any Lanes,
+        logger: Logger
+    ) {
+        self.directory = directory
+        self.history = history
+        self.log = log
+        self.epochs = epochs
+        snapshots = SnapshotKeeper(directory, history, settings.retention, lanes, logger)
+        pace = LogPace(longLogBytes: settings.longLogBytes)
+        (reading, readingBytes) = (lanes.makeLane(.logReading), settings.pieceBytes.log)
+        snapshots.savedPosition = -found.bytes - found.transactions * LogFormat.diskOverhead
+        self.logger = logger
+    }
+
+    // MARK: Epochs
+
+    func save(accepted epoch: Epoch) throws(StorageError) {
+        try directory.markers.checkInPlace()
+        try epochs.setAccepted(epoch)
+    }
+
+    func save(current epoch: Epoch) throws(StorageError) {
+        try directory.markers.checkInPlace()
+        try directory.noteNewEpoch()
+        try epochs.setCurrent(epoch)
+    }
+
+    // MARK: Log
+
+    func append(_ proposal: Proposal, generation: Int) {
+        if generation != unsentGeneration { flushAppends() }
+        unsentGeneration = generation
+        unsent.append(proposal)
+        if pace.append(bytes: proposal.payload.count) {
+            flushAppends()
+            beginLogFile()
+        }
+    }
+
+    private func beginLogFile() {
+        log.perform({ log throws(StorageError) in try log.roll() }, then: { _ in })
+    }
+
+    private var progress: LogPace.Progress {
+        .init(
+            writtenBytes: log.counters.bytes,
+            waitingBytes: reception?.waiting.load(ordering: .relaxed) ?? 0)
+    }
+
+    // See `LogPace`.
+    private var isSnapshotBehind: Bool { pace.mustAwaitSnapshot && snapshots.isWriting }
+    var isLogLong: Bool { pace.isLong(after: snapshots.savedPosition) }
+    var isBehind: Bool { isSnapshotBehind || pace.isBehind(progress) }
+    var hasCaughtUp: Bool { pace.hasCaughtUp(progress) && !isSnapshotBehind }
+    var isTooSlowToLead: Bool { pace.isTooSlowToLead(progress) }
+
+    /// Whether the batch is one small transaction. If so, the replica's thread should write the
+    /// batch itself, after it has sent all packets.
+    ///
+    /// If the log thread writes, two threads must be woken. The two wake-ups take about as long as
+    /// the sync of one small transaction. But during a sync, the replica's thread can do nothing
+    /// else. So this thread does not write a large transaction, whose sync might take long. It does
+    /// not write several transactions either, because under such a load it must stay free for the
+    /// next transactions.
+    var mayWriteAtOnce: Bool {
+        unsent.count == 1 && unsent[0].payload.count <= NodeStorage.bytesAtOnce
+    }
+
+    private static let bytesAtOnce = 4 << 10
+
+    /// Writes and syncs the batch on this thread, if the log thread sleeps and the last sync was
+    /// quick. Otherwise passes the batch to the log thread.
+    func writeAppends() {
+        if !unsent.isEmpty, log.writeAtOnce(unsent, generation: unsentGeneration) {
+            unsent.removeAll(keepingCapacity: true)
+        } else {
+            flushAppends()
+        }
+    }
+
+    /// Passes the batch to the log thread, which writes all its records with one sync.
+    func flushAppends() {
+        guard !unsent.isEmpty else { return }
+        log.append(unsent, generation: unsentGeneration)
+        unsent.removeAll(keepingCapacity: true)
+    }
+
+    func truncate(after zxid: Zxid) throws(StorageError) -> TruncationOutcome {
+        let outcome = Mutex(TruncationOutcome.needsSnapshot)
+        let directory = directory
+        flushAppends()
+        try log.performAndWait { log throws(StorageError) in
+            let done = try directory.truncate(to: zxid, &log)
+            outcome.withLock { $0 = done }
+        }
+        return outcome.withLock { $0 }
+    }
+
+    /// Reads committed transactions from the log files, on a separate thread.
+    ///
+    /// - Parameters:
+    ///   - zxid: Reading begins after this transaction.
+    ///   - last: The last transaction to read. It must already be on the disk.
+    ///   - complete: Gets the next transactions, up to about a megabyte. Gets none if the log files
+    ///     no longer have them.
+    func readLog(
+        after zxid: Zxid, through last: Zxid, complete: @escaping @Sendable ([Proposal]) -> Void
+    ) {
+        reading.run { [directory, logger, readers, readingBytes] in
+            var proposals: [Proposal] = []
+            do throws(StorageError) {
+                var reader = try readers.take(directory, after: zxid, through: last)
+                var bytes = 0
+                while bytes < readingBytes, let record = try reader.next() {
+                    proposals.append(Proposal(zxid: record.zxid, payload: record.payload))
+                    bytes += record.payload.count
+                }
+                readers.keep(reader)
+            } catch {
+                logger.warning("the log cannot be read after \(zxid): \(error)")
+            }
+            complete(proposals)
+        }
+    }
+
+    // MARK: Snapshots
+
+    /// Calls `complete` when the next snapshot has been written or has failed.
+    ///
+    /// - Returns: False if a snapshot is being written, or if another caller already waits for a
+    ///   snapshot.
+    func whenSaved(_ complete: @escaping SnapshotCompletion) -> Bool {
+        guard snapshotCompletion == nil, !snapshots.isWriting else { return false }
+        snapshotCompletion = complete
+        return true
+    }
+
+    /// Writes a snapshot, while the log thread continues to write. The log starts a new file, so
+    /// that old log files can be removed.
+    ///
+    /// - Parameters:
+    ///   - view: The state.
+    ///   - ends: The last transaction of each epoch up to this state.
+    ///   - awaited: Transactions after this one must still be sent to other servers, so the log
+    ///     keeps them.
+    func saveSnapshot(of view: DataTree, _ ends: EpochEnds, awaited: Zxid?) {
+        beginLogFile()
+        pace.beginSnapshot(after: snapshots.savedPosition)
+        // An open reader would keep the disk space of its log file after the file is purged.
+        reading.run { [readers] in readers.removeAll() }
+        snapshots.save(
+            view, ends, at: pace.position, awaited: awaited, then: snapshotCompletion.take())
+    }
+
+    // MARK: A leader's state
+
+    /// Starts to receive a leader's whole state. Each part is written to the disk when it arrives.
+    func beginReceiving(_ zxid: Zxid) {
+        let reception = Reception()
+        self.reception = reception
+        let directory = directory
+        snapshots.lane.run { [snapshots] in
+            // Remove the files that earlier repairs have set aside. The received state may need
+            // their room, and newer files will be set aside when it is installed.
+            snapshots.removeCopies()
+            reception.write { writer throws(StorageError) in
+                writer = try directory.snapshots.begin(zxid)
+            }
+        }
+    }
+
+    func receive(_ chunk: [UInt8]) {
+        guard let reception else { return }
+        pace.receive(bytes: chunk.count)
+        reception.waiting.add(chunk.count, ordering: .relaxed)
+        snapshots.lane.run {
+            reception.write { writer throws(StorageError) in try writer?.append(chunk) }
+            reception.waiting.subtract(chunk.count, ordering: .relaxed)
+        }
+    }
+
+    /// Replaces all data on the disk with the received state. The log then continues with the
+    /// transaction after this state.
+    ///
+    /// - Parameters:
+    ///   - bytes: The size of the state.
+    ///   - digest: The digest of the state; nil if the state is not exact.
+    ///   - ends: The last transaction of each epoch in the history of the state.
+    ///   - losesTransactions: Whether the replaced data have committed transactions that the
+    ///     received state does not contain.
+    ///   - complete: Called on another thread.
+    func installReceived(
+        bytes: Int, digest: SnapshotDigest?, _ ends: EpochEnds, losesTransactions: Bool,
+        then complete: @escaping @Sendable (Result<Void, StorageError>) -> Void
+    ) {
+        guard let reception = reception.take() else { return }
+        // Remove the readers, because they still have the replaced files open.
+        reading.run { [readers] in readers.removeAll() }
+        flushAppends()
+        let (directory, log, position) = (directory, log, pace.position)
+        snapshots.lane.run { [snapshots] in
+            snapshots.savedPosition = position
+            // The node leaves now, and comes back when there is room.
+            if reception.lacksSpace {
+                snapshots.removeAllOldFiles(forLeadersState: true)
+                snapshots.shortenHistory(toFit: bytes)
+            }
+            log.perform(
+                { open throws(StorageError) in
+                    guard let writer = try reception.finish() else { return }
+                    let zxid = writer.zxid
+                    try directory.markers.noteEpochEnds(ends.list)
+                    try directory.install(
+                        writer, digest: digest, losesTransactions: losesTransactions, &open)
+                    // Only now: after a failure, this zxid would mark the old log as committed. It
+                    // can be lower than before, if the received state ends before the replaced one.
+                    log.setCommitted(zxid)
+                    snapshots.installedLeadersState()
+                }, then: complete)
+        }
+    }
+
+    func discardReceived() {
+        reception = nil
+    }
+
+    /// Called when no more snapshots will be written. If a caller waits for a snapshot, it gets the
+    /// outcome `unavailable`.
+    func giveUpSnapshots() {
+        snapshotCompletion.take()?(.unavailable)
+    }
+
+    func stop() {
+        giveUpSnapshots()
+        flushAppends()
+        snapshots.lane.finish()
+        history.sync(through: history.last)
+        history.close()
+        log.stop()
+        directory.close()
+    }
+}
+
+/// Keeps log readers after they were used. If a learner then needs the next transactions, its
+/// reader continues where it stopped. A new reader would have to read the log file from its
+/// beginning.
+// Unchecked: used only on the queue that reads the log.
+private final class PausedReaders: @unchecked Sendable {
+    private var readers: [LogReader] = []
+    /// The largest number of readers. It is small, because each reader keeps a file open. Usually,
+    /// only a few learners need the log at the same time.
+    private static let most = 4
+
+    func take(
+        _ directory: DataDirectory, after zxid: Zxid, through last: Zxid
+    ) throws(StorageError) -> LogReader {
+        guard let index = readers.firstIndex(where: { $0.last == zxid }) else {
+            return try LogReader(directory, after: zxid, through: last)
+        }
+        var reader = readers.remove(at: index)
+        try reader.goOn(through: last)
+        return reader
+    }
+
+    func removeAll() { readers = [] }
+
+    func keep(_ reader: LogReader) {
+        if readers.count == Self.most { readers.removeFirst() }
+        readers.append(reader)
+    }
+}

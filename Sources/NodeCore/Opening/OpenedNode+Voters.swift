@@ -1,0 +1,162 @@
+import Jute
+import Logging
+import Replica
+package import Storage
+import Zab
+import ZnodeTree
+
+extension OpenedNode {
+    /// Opens the data directory, and compares the configured voters with those of the last start.
+    ///
+    /// If several nodes first ran alone and are now configured as one ensemble, their data belong
+    /// to different ensembles. They would never elect a leader. So if such a node has no znodes of
+    /// clients, its data are set aside, and it starts as a new member.
+    ///
+    /// - Parameters:
+    ///   - settings: The node's settings.
+    ///   - saved: The members, if they were changed at run time.
+    ///   - disk: The disk with the data directory.
+    ///   - logger: Gets a line if the data are set aside, or if more than one voter was added or
+    ///     removed.
+    /// - Returns: The directory.
+    /// - Throws: The errors of `DataDirectory.init`.
+    static func openDirectory(
+        _ settings: NodeSettings, saved: Memberships?, on disk: any Disk, logger: Logger
+    ) throws(StorageError) -> DataDirectory {
+        if let saved {
+            var configuration = settings.directory
+            configuration.isReplicated = saved.ensemble.voters != [settings.id]
+            return try DataDirectory(configuration, on: disk)
+        }
+        let directory = try DataDirectory(settings.directory, on: disk)
+        let voters = settings.ensemble.voters
+        guard voters != [settings.id], let before = try directory.markers.voters() else {
+            return directory
+        }
+        if let node = directory.findings.identity?.node, before == [node],
+            try !directory.markers.wasObserved()
+        {
+            guard try isUnused(settings.directory, by: node, on: disk) else { return directory }
+            logger.notice(
+                """
+                this node ran alone and has no znodes of clients: its data are set aside, and it \
+                starts as a new member
+                """)
+            try directory.markers.orderNewStart()
+            directory.close()
+            return try DataDirectory(settings.directory, on: disk)
+        }
+        // If the old and the new list differ by one voter, every quorum of the old list shares a
+        // voter with every quorum of the new list. If they differ by more, both lists can have a
+        // quorum at the same time. An old list with a single voter is an exception. This voter had
+        // to be stopped to get the new list, so it no longer accepts writes with the old list.
+        if before.count > 1, before.symmetricDifference(voters).count > 1 {
+            logger.warning(
+                """
+                the voters were \(before.listed), and are now \(voters.listed). If other members \
+                still run with the old list, writes can be lost (docs/operations/members.md)
+                """)
+        }
+        return directory
+    }
+
+    /// Makes sure that a node can join an ensemble with this data directory. If the node has run
+    /// alone and has no znodes of clients, its data are set aside.
+    ///
+    /// - Parameters:
+    ///   - settings: The node's settings.
+    ///   - ensemble: The `cluster.id` of the ensemble to join, and the name in its data.
+    ///   - disk: The disk with the data directory.
+    /// - Throws: `.locked` if a node uses the directory, `.layout` if the data must be kept.
+    package static func prepareToJoin(
+        _ settings: NodeSettings, ensemble: (id: String?, name: String?), on disk: any Disk
+    ) throws(StorageError) {
+        if let own = settings.clusterName, let other = ensemble.id, own != other {
+            throw .layout("the ensemble at this URL has the cluster.id \(other), not \(own)")
+        }
+        let directory = try DataDirectory(settings.directory, on: disk)
+        defer { directory.close() }
+        guard let node = directory.findings.identity?.node else {
+            // One of the two disks may be missing, or the data may be ZooKeeper's.
+            if !directory.findings.isFresh {
+                try checkMember(of: ensemble, settings, directory, on: disk)
+            }
+            return
+        }
+        let path = settings.directory.dataDirectory
+        let hasRunAlone = try directory.markers.voters() == [node]
+        if hasRunAlone, try !directory.markers.members.exists() {
+            guard try isUnused(settings.directory, by: node, on: disk) else {
+                throw .layout(
+                    "\(path) has the znodes of a node that ran alone: use an empty folder")
+            }
+            try directory.markers.orderNewStart()
+        } else if node != settings.id {
+            throw .layout("\(path) has the data of node \(node): use an empty folder")
+        } else {
+            try checkMember(of: ensemble, settings, directory, on: disk)
+        }
+    }
+
+    /// Checks that the data belong to an ensemble. Otherwise this node would tell its own ensemble
+    /// that the other's members have replaced it.
+    private static func checkMember(
+        of ensemble: (id: String?, name: String?), _ settings: NodeSettings,
+        _ directory: DataDirectory, on disk: any Disk
+    ) throws(StorageError) {
+        // A start would use the data before a damage, and find the name in them.
+        let tree = try DataDirectory(settings.directory, on: disk, readOnly: true)
+            .readableTree(skippingDamage: true)
+        // Without data, a start replaces the saved `cluster.id`. See `Opening.hold`.
+        let hasData = tree.map { directory.mayHaveData(readTo: $0.lastApplied) } ?? true
+        let pairs = [
+            (hasData ? try directory.markers.clusterName() : nil, ensemble.id),
+            (tree.flatMap { Lineage(in: $0) }?.name, ensemble.name),
+        ]
+        for case (let own?, let other?) in pairs where own != other {
+            throw .layout(
+                """
+                \(settings.directory.dataDirectory) has data of the ensemble \(own), not of \
+                \(other): correct the URL, or use an empty folder
+                """)
+        }
+    }
+
+    /// Whether the data contain only the znodes that every node creates itself, and no znodes of
+    /// clients.
+    private static func isUnused(
+        _ configuration: DataDirectory.Configuration, by node: PeerID, on disk: any Disk
+    ) throws(StorageError) -> Bool {
+        let directory = try DataDirectory(configuration, on: disk, readOnly: true)
+        guard try directory.knownLoss() == nil else { return false }
+        // Damaged data count as used, so they are kept. `open` then reports the damage.
+        guard let tree = try directory.readableTree(skippingDamage: false),
+            let root = tree.stat(of: ZnodePath.root),
+            root.version == 0, root.aversion == 0
+        else { return false }
+        let own =
+            SystemPath.builtIn + [
+                SystemPath.aviary, SystemPath.secret, SystemPath.lineage, SystemPath.nodes,
+                SystemPath.outcomes, SystemPath.node(node),
+            ]
+        let recordsOfKeys = Int(tree.stat(of: SystemPath.outcomes)?.numChildren ?? 0)
+        return tree.nodeCount == own.count(where: { tree.find($0) != nil }) + recordsOfKeys
+    }
+}
+
+extension DataDirectory {
+    /// Like `newestTree`, but nil for every error except `.disk`.
+    fileprivate func readableTree(skippingDamage: Bool) throws(StorageError) -> DataTree? {
+        do throws(StorageError) {
+            return try newestTree(skippingDamage: skippingDamage)
+        } catch {
+            if case .disk = error { throw error }
+            return nil
+        }
+    }
+}
+
+extension Set<PeerID> {
+    /// The ids in ascending order, for messages.
+    package var listed: String { sorted().map(String.init).joined(separator: ", ") }
+}

@@ -1,0 +1,35 @@
+package import Storage
+
+/// Whether a node takes part in the ensemble. Only a new start makes it active again.
+///
+/// After a failed write, the content of the file is unknown until a start reads it. So the write is
+/// not repeated. Until that start, the node sends nothing to other servers and does not change its
+/// disk, but still serves the state that it has applied.
+package enum Participation: Equatable, Sendable {
+    case active
+    /// It restarts from its disk.
+    case restarting
+    /// It restarts when its disk has room again.
+    case waitingForRoom
+    /// Its process is about to end.
+    case failed(StorageError, wasFull: Bool)
+    case stopped
+
+    package var isActive: Bool { if case .active = self { true } else { false } }
+    package var hasFailed: Bool { if case .failed = self { true } else { false } }
+
+    package var lacksRoom: Bool {
+        switch self {
+        case .waitingForRoom, .failed(_, wasFull: true): true
+        case .active, .restarting, .failed, .stopped: false
+        }
+    }
+
+    /// What follows a failure of the disk; nil if nothing changes. A node that does not watch its free
+    /// space cannot come back.
+    func after(_ error: StorageError, watchesRoom: Bool) -> Participation? {
+        if hasFailed || self == .stopped { return nil }
+        guard error.isLackOfSpace, watchesRoom else { return .failed(error, wasFull: lacksRoom) }
+        return isActive ? .waitingForRoom : nil
+    }
+}

@@ -1,0 +1,126 @@
+import Jute
+import Logging
+import Replica
+import Storage
+import Zab
+import ZnodeTree
+
+/// Gives measurements to `RoomPolicy`, and carries out its remedies. Used only on the replica's thread.
+final class RoomKeeper {
+    private var policy: RoomPolicy
+    /// Nil if no disk space is reserved.
+    private let watch: RoomWatch?
+    private let storage: NodeStorage
+    private let lanes: any Lanes
+    private let logger: Logger
+    private let fragmentedBytes: @Sendable () -> Int
+    /// Limits how often the allocator is asked, because it locks all its arenas to answer.
+    private var fragmentationChecks = Throttle()
+
+    init(_ settings: NodeSettings, _ storage: NodeStorage, lanes: any Lanes, logger: Logger) {
+        policy = RoomPolicy(settings.id, of: settings.ensemble.quorum, memory: settings.memory)
+        watch = storage.directory.room.map { RoomWatch($0, lanes, logger: logger) }
+        (self.storage, self.lanes, self.logger) = (storage, lanes, logger)
+        fragmentedBytes = settings.fragmentedBytes
+    }
+
+    var isWatched: Bool { watch != nil }
+
+    var present: RoomPolicy {
+        policy.isDiskLow = watch?.room.isLow == true
+        return policy
+    }
+
+    /// Whether this node refuses writes that make data grow. A leader also refuses them if they
+    /// come from other servers.
+    func refusesGrowth(leader: PeerID?) -> Bool {
+        policy.isDiskLow = watch?.room.isLow == true
+        return policy.refuses(leader: leader)
+    }
+
+    func setQuorum(_ quorum: QuorumVerifier) { policy.quorum = quorum }
+
+    func note(full: Set<PeerID>) { policy.note(full: full) }
+
+    func start(with served: ServedTree) {
+        keepRoomForSnapshot(of: served)
+        watch?.lookAgainAndAgain()
+    }
+
+    func stop() { watch?.stop() }
+
+    func leave(needing bytes: Int) {
+        policy.leave(now: lanes.now)
+        watch?.room.reserve(forDeleting: 0)
+        watch?.room.keepFree(forSnapshot: 0)
+        watch?.left(needing: bytes)
+    }
+
+    /// Makes the disk count as full before a long log takes the room for the next snapshot.
+    private func keepRoomForSnapshot(of served: ServedTree) {
+        watch?.room.keepFree(
+            forSnapshot: policy.kept(storage.isLogLong ? served.read { $0.snapshotBytes } : 0))
+    }
+
+    /// Called four times a second.
+    ///
+    /// - Returns: The inputs for the protocol.
+    func review(_ replica: Replica, now: Milliseconds) -> [Input] {
+        let (treeBytes, pathBytes) = replica.served.read { ($0.liveBytes, $0.pathBytes) }
+        let hasLeader = replica.status.isSynchronized
+        // Until then, a leader's state may need the room.
+        if hasLeader { watch?.room.reserve(forDeleting: policy.kept(pathBytes)) }
+        keepRoomForSnapshot(of: replica.served)
+        if fragmentationChecks.isDue(after: 1_000, now: now) {
+            policy.fragmentedBytes = fragmentedBytes()
+        }
+        if policy.note(treeBytes: treeBytes) {
+            if policy.isMemoryLow {
+                logger.error("the memory is nearly full: only reads and deletes are served")
+            } else {
+                logger.notice("the memory has room again")
+            }
+        }
+        return policy.retreat(
+            isSlow: storage.isTooSlowToLead, hasLeader: hasLeader,
+            followers: Set(replica.peer.learners.filter { $0.isActive }.map { $0.id }), now: now)
+    }
+
+    /// Frees the disk of the node's own old files.
+    ///
+    /// - Returns: Whether a node that has left should restart now.
+    func mend(_ found: RoomWatch.Measurement, _ replica: Replica, _ participation: Participation)
+        -> Bool
+    {
+        let isMismatched =
+            storage.directory.lacksIdentity && replica.peer.state.integrity != .trusted
+        let snapshots = storage.snapshots
+        for remedy in policy.remedies(
+            for: found, participation, isMismatched: isMismatched, now: lanes.now)
+        {
+            switch remedy {
+            case .removeAllOldFiles:
+                let bytes = replica.bytesSinceSnapshot
+                snapshots.lane.run { snapshots.prepareComeback(logAfterSnapshot: bytes) }
+            case .shortenLog:
+                let awaited = replica.peer.oldestAwaited
+                snapshots.lane.run { snapshots.purge(awaited: awaited) }
+                let isSaved = snapshots.lastSaved == replica.served.read { $0.lastApplied }
+                if isSaved { endNewestLog() } else { replica.requestSnapshot() }
+            case .comeBack:
+                return true
+            }
+        }
+        return false
+    }
+
+    /// The newest log can be purged only when a transaction has begun the next one. Clients may
+    /// never send one, because their writes are refused. So the node sends an empty write. If that
+    /// fails, the next remedy sends another one.
+    private func endNewestLog() {
+        storage.snapshots.lane.run { [lanes, snapshots = storage.snapshots] in
+            guard snapshots.isNewestLogLong else { return }
+            lanes.post { $0.submit(.barrier, Caller(identities: []), timeout: 5_000) { _ in } }
+        }
+    }
+}

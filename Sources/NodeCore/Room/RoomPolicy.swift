@@ -1,0 +1,166 @@
+package import Jute
+package import Zab
+
+/// Decides whether data may grow. Data must not grow if this node or the leader has too little room
+/// on its disk or in its memory. Data must not grow either if the voters with enough room are not a
+/// quorum. So a quorum always has room for the data that it accepts.
+///
+/// Writes that make data smaller are always accepted. No data are lost if a decision is wrong,
+/// because a node acknowledges only what it has written to its log.
+///
+/// It also decides what a node without room does: purge, write a snapshot, resign, come back. It gets
+/// measurements and the time, and touches nothing.
+package struct RoomPolicy {
+    private let id: PeerID
+    var quorum: QuorumVerifier
+    private let memory: MemoryPlan
+    /// `DiskRoom.isLow`.
+    package var isDiskLow = false
+    /// Whether the tree needs too much memory. Once this is true, it stays true until the tree is a
+    /// sixteenth smaller than the limit.
+    private(set) var isMemoryLow = false
+    /// The last measurement of `NodeSettings.fragmentedBytes`.
+    package var fragmentedBytes = 0
+    /// Other members that report too little room.
+    private var full: Set<PeerID> = []
+    /// When this node has left the ensemble because its disk was full.
+    private var leftAt: Milliseconds?
+    private var isComingBack = false
+    private var purges = Throttle()
+    /// The time when this node became unfit to lead, or when it last gave up the leadership because
+    /// it was unfit. See `retreat`.
+    private var unfitSince: Milliseconds?
+    /// When this node last had too little room.
+    private var lastFullAt: Milliseconds?
+    /// How long a leader that is unfit to lead waits before it gives up the leadership.
+    private var patienceIfUnfit = RoomPolicy.shortestPatience
+
+    private static let shortestPatience: Milliseconds = 5_000
+    /// The shortest time for which a node stays out of the ensemble after its disk was full.
+    private static let shortestAbsence: Milliseconds = 2_000
+    /// How long the node waits until the disk has room for a leader's state. This time begins after
+    /// `shortestAbsence`. When it is over, the node comes back even without this room.
+    private static let longestWait: Milliseconds = 120_000
+    private static let betweenPurges: Milliseconds = 5_000
+
+    package init(_ id: PeerID, of quorum: QuorumVerifier, memory: MemoryPlan = MemoryPlan()) {
+        (self.id, self.quorum, self.memory) = (id, quorum, memory)
+    }
+
+    /// Whether this node itself has too little room.
+    package var isFullHere: Bool { isDiskLow || leftAt != nil || isMemoryLow }
+
+    /// Stores how much memory the tree needs. Fragmented memory counts too, as far as it exceeds a
+    /// quarter of the memory, because a small ACL can keep a whole slab of the allocator in use.
+    ///
+    /// - Parameter treeBytes: `DataTree.liveBytes`.
+    /// - Returns: Whether `isMemoryLow` has changed.
+    package mutating func note(treeBytes: Int) -> Bool {
+        let wasLow = isMemoryLow
+        let bytes = treeBytes + max(0, fragmentedBytes - memory.fragmentedBytes)
+        isMemoryLow = bytes > (wasLow ? memory.treeBytes / 16 * 15 : memory.treeBytes)
+        return isMemoryLow != wasLow
+    }
+
+    /// How much to keep free for deletes, or for an overdue snapshot. A node that has left does not
+    /// wait for this room, because it can delete and purge only when it is back.
+    func kept(_ wantedBytes: Int) -> Int { leftAt == nil ? wantedBytes : 0 }
+
+    mutating func leave(now: Milliseconds) { leftAt = now }
+
+    package enum Remedy: Equatable {
+        /// The node has left, and its own old files must not keep it out.
+        case removeAllOldFiles
+        /// Purge, and then write a snapshot, so that more of the log can go.
+        case shortenLog
+        case comeBack
+    }
+
+    /// What to do after a look at the disk.
+    ///
+    /// - Parameters:
+    ///   - found: What the disk has said.
+    ///   - participation: That of this node.
+    ///   - isMismatched: Whether a disk is missing or wrong. A snapshot in one folder must then not
+    ///     replace files in the other.
+    ///   - now: The time.
+    /// - Returns: The steps, in order.
+    mutating func remedies(
+        for found: RoomWatch.Measurement, _ participation: Participation, isMismatched: Bool,
+        now: Milliseconds
+    ) -> [Remedy] {
+        var remedies: [Remedy] = []
+        if found.isLow, purges.isDue(after: Self.betweenPurges, now: now), !isMismatched {
+            if participation == .waitingForRoom { remedies.append(.removeAllOldFiles) }
+            if participation.isActive { remedies.append(.shortenLog) }
+        }
+        guard let leftAt, !isComingBack, now >= leftAt + Self.shortestAbsence else {
+            return remedies
+        }
+        // Without snapshots, a separate disk of the log fills up with old logs. A node that has left
+        // writes no snapshot, so it must restart before it can remove them. And it does not wait
+        // forever for room for a leader's state: perhaps the leader can now send single transactions.
+        isComingBack =
+            found.isLow
+            ? found.hasNewRoomForSnapshot
+            : found.hasNeededRoom || now >= leftAt + Self.shortestAbsence + Self.longestWait
+        return isComingBack ? remedies + [.comeBack] : remedies
+    }
+
+    /// Lets another server lead if this one has too little room, or if its disk is much too slow. A
+    /// leader first waits some seconds, so that the members can tell each other whose disks are full.
+    ///
+    /// - Returns: The inputs for the protocol.
+    mutating func retreat(
+        isSlow: Bool, hasLeader: Bool, followers: @autoclosure () -> Set<PeerID>, now: Milliseconds
+    ) -> [Input] {
+        if isFullHere { lastFullAt = now }
+        guard isSlow || isFullHere else {
+            // A disk that has room only for a moment does not make the leader wait again.
+            if let lastFullAt, now - lastFullAt < Self.shortestPatience { return [] }
+            (unfitSince, patienceIfUnfit) = (nil, Self.shortestPatience)
+            return []
+        }
+        // Ask the other voters to prefer other candidates in the next election. Stop asking when
+        // there is no leader, because perhaps only this server can lead.
+        let inputs: [Input] = hasLeader ? [.pause] : []
+        let since = unfitSince ?? now
+        unfitSince = since
+        guard now - since >= patienceIfUnfit,
+            isSlow ? quorum.isQuorum(followers()) : prefersOtherLeader(among: followers())
+        else { return inputs }
+        // This server may be elected again, if only its history is complete. So the next time, it
+        // waits twice as long before it gives up the leadership.
+        unfitSince = now
+        patienceIfUnfit *= 2
+        let reason =
+            isSlow
+            ? "the disk of this server is too slow"
+            : "this server has too little room, and others have enough"
+        return inputs + [.resign(reason: reason)]
+    }
+
+    /// Stores which other members report too little room.
+    package mutating func note(full: Set<PeerID>) { self.full = full.subtracting([id]) }
+
+    /// Whether this leader should give up its role, because it has too little room, and others have
+    /// enough.
+    ///
+    /// - Parameter followers: The servers that follow this leader.
+    /// - Returns: True if this leader has too little room, and the followers with enough room are a
+    ///   quorum. A follower that reports nothing, such as a ZooKeeper server, counts as having room.
+    package func prefersOtherLeader(among followers: Set<PeerID>) -> Bool {
+        isFullHere && quorum.isQuorum(followers.subtracting(full))
+    }
+
+    /// Whether to refuse writes that make data grow.
+    ///
+    /// - Parameter leader: The leader, if there is one.
+    /// - Returns: True if such writes must be refused.
+    package func refuses(leader: PeerID?) -> Bool {
+        if isFullHere { return true }
+        if full.isEmpty { return false }
+        if let leader, full.contains(leader) { return true }
+        return !quorum.isQuorum(quorum.voters.subtracting(full))
+    }
+}

@@ -1,0 +1,79 @@
+import Logging
+import Storage
+import Synchronization
+
+/// Measures the free space of the disk four times a second. It has a separate lane, so that a disk
+/// that hangs does not block anything else.
+final class RoomWatch: Sendable {
+    struct Measurement {
+        let isLow: Bool
+        // These are measured only while the node is out of the ensemble.
+        var hasNewRoomForSnapshot = false
+        var hasNeededRoom = false
+    }
+
+    private struct State {
+        var isLow = false
+        var hasFailed = false
+        /// Nil until the node has left the ensemble.
+        var neededBytes: Int?
+        var isStopped = false
+    }
+
+    let room: DiskRoom
+    private let logger: Logger
+    private let lanes: any Lanes
+    private let lane: any Lane
+    private let state = Mutex(State())
+
+    init(_ room: DiskRoom, _ lanes: any Lanes, logger: Logger) {
+        (self.room, self.lanes, self.logger) = (room, lanes, logger)
+        lane = lanes.makeLane(.room)
+    }
+
+    /// Returns after the first check, so that the node's first write already sees its result.
+    func lookAgainAndAgain() {
+        if state.withLock({ $0.isStopped }) { return }
+        look()
+        lane.run(after: 250) { [weak self] in self?.lookAgainAndAgain() }
+    }
+
+    /// Stops the checks. Returns when the last check has ended.
+    func stop() {
+        state.withLock { $0.isStopped = true }
+        lane.finish()
+    }
+
+    /// - Parameter bytes: The size of a leader's state that did not fit on the disk; otherwise 0.
+    func left(needing bytes: Int) { state.withLock { $0.neededBytes = bytes } }
+
+    private func look() {
+        do throws(StorageError) {
+            var found = Measurement(isLow: try room.update())
+            tell(found.isLow)
+            if let bytes = state.withLock({ $0.neededBytes }) {
+                found.hasNewRoomForSnapshot = try room.hasNewRoomForSnapshot()
+                found.hasNeededRoom = try room.hasRoom(for: bytes)
+            } else if !found.isLow {
+                return
+            }
+            lanes.post { [found] in $0.measured(found) }
+        } catch {
+            let hadFailed = state.withLock { exchange(&$0.hasFailed, with: true) }
+            if !hadFailed { logger.error("cannot determine the free space of the disk: \(error)") }
+        }
+    }
+
+    private func tell(_ isLow: Bool) {
+        let wasLow = state.withLock { state in
+            state.hasFailed = false
+            return exchange(&state.isLow, with: isLow)
+        }
+        if isLow == wasLow { return }
+        if isLow {
+            logger.error("the disk is nearly full: only reads and deletes are served")
+        } else {
+            logger.notice("the disk has room again")
+        }
+    }
+}

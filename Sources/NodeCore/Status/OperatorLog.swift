@@ -1,0 +1,89 @@
+import Jute
+import Logging
+import Replica
+import Zab
+import ZnodeTree
+
+/// What a node tells its operator about the protocol and about transactions.
+struct OperatorLog {
+    private let logger: Logger
+    /// The path of the operator's file `initialize`.
+    private let initializePath: String
+    private var outsiders = Throttle()
+    private var mixedQueues = Throttle()
+
+    init(_ logger: Logger, initializePath: String) {
+        (self.logger, self.initializePath) = (logger, initializePath)
+    }
+
+    /// `address` is that of an outsider.
+    mutating func report(_ notice: Notice, address: String?, now: Milliseconds) {
+        switch notice {
+        case .roleEnded(let ending):
+            logger.log(level: ending.successor == nil ? .warning : .notice, "\(ending.reason)")
+        case .metStranger(let server, let ensemble):
+            logger.error(
+                """
+                server \(server) has the data of another ensemble, \
+                \(Lineage(ensemble: ensemble).name): its messages are ignored. If both servers must \
+                be in one ensemble, decide whose data to keep, and move the folder version-2 and the \
+                file aviary.members of the other server to another place (docs/operations/members.md)
+                """
+            )
+        case .awaitsEmptyVoters(let voters):
+            let names = voters.listed
+            logger.warning(
+                """
+                this node's data directory is empty, so it waits for a leader's state. In a new \
+                ensemble, it votes when all voters have reported that they are empty too. These \
+                voters have not reported this: \(names). If too few members have data to elect a \
+                leader, or if the ensemble has ZooKeeper servers, a new member can need the file \
+                \(initializePath). Read docs/operations/members.md before you create it: \
+                if too many members have it, all data can be lost
+                """)
+        case .metOutsider(let server):
+            guard outsiders.isDue(after: 60_000, now: now) else { return }
+            logger.error(
+                """
+                server \(server) at \(address ?? "an unknown address") is refused, because its \
+                cluster.id or its list of members shows another ensemble. Perhaps two ensembles list \
+                the same address (docs/operations/members.md, "An address in two ensembles")
+                """)
+        }
+    }
+
+    func report(_ status: Status) {
+        var line = "\(status.role) in \(status.phase), epoch \(status.epoch)"
+        if let leader = status.leader, status.role != .leading { line += ", leader \(leader)" }
+        if status.isSynchronized, let way = status.synchronizedBy {
+            line += ", synchronized by \(way.rawValue.uppercased())"
+        }
+        logger.info("\(line)")
+        if let hold = status.hold { logger.critical("held: \(hold.explanation)") }
+    }
+
+    func report(_ members: Membership, at id: PeerID) {
+        let observers = Set(members.servers.map(\.id)).subtracting(members.voters)
+        logger.notice(
+            """
+            the members are now: voters \(Set(members.voters).listed); observers \
+            \(observers.isEmpty ? "none" : observers.listed)\
+            \(members[id] == nil ? "; this node is no member, so stop it" : "")
+            """)
+    }
+
+    mutating func report(_ queue: MixedQueue, now: Milliseconds) {
+        if mixedQueues.isDue(after: 10_000, now: now) { logger.warning("\(queue)") }
+    }
+
+    /// ZooKeeper 3.9.3 lets any client delete any znode without children, see
+    /// docs/operations/mixed-ensembles.md.
+    func reportDeletedSecret() {
+        logger.error(
+            """
+            a client of a ZooKeeper server has deleted the ensemble's secret, and may have planted \
+            its own: until it restarts, this node gives its history to no other member. Revoke \
+            the secret (docs/operations/security.md)
+            """)
+    }
+}

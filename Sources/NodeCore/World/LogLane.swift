@@ -1,0 +1,19 @@
+package import Jute
+package import Storage
+
+/// The log thread, real or simulated. `LogWriter` describes the methods.
+package protocol LogLane: AnyObject, Sendable {
+    var failure: StorageError? { get }
+    var counters: LogCounters { get }
+    func append(_ records: [Proposal], generation: Generation)
+    func writeAtOnce(_ records: [Proposal], generation: Generation) -> Bool
+    func setCommitted(_ zxid: Zxid)
+    func perform(
+        _ work: @escaping LogWriter.Work,
+        then: @escaping @Sendable (Result<Void, StorageError>) -> Void)
+    func performAndWait(_ work: @escaping LogWriter.Work) throws(StorageError)
+    func drain(late: @escaping @Sendable () -> Void) throws(StorageError) -> Bool
+    func stop()
+}
+
+extension LogWriter: LogLane {}

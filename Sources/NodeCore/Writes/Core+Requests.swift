@@ -1,0 +1,86 @@
+package import Jute
+import Logging
+package import Replica
+package import Zab
+import ZnodeTree
+
+// What clients and administrators ask of a node. `Node` describes these requests, and posts them.
+extension Core {
+    private var refusesGrowth: Bool { room.refusesGrowth(leader: replica?.status.leader) }
+
+    package func submit(
+        _ write: Write, _ caller: Caller, timeout: Milliseconds, complete: @escaping WriteCompletion
+    ) {
+        let now = now
+        if writeQueue.admits(write) {
+            return send(write, caller, deadline: now + timeout, now, complete)
+        }
+        let cameAfter = replica?.peer.state.history.lastLogged
+        if writeQueue.isEmpty { later(after: 10) { $0.releaseWrites() } }
+        writeQueue.wait(write, until: now + timeout / 2, now: now) { [unowned self] hasRoom in
+            if !hasRoom { return complete(.unavailable(.busy)) }
+            if caller.hasLeft() { return complete(.unavailable(.abandoned)) }
+            send(write, caller, cameAfter: cameAfter, deadline: now + timeout, self.now, complete)
+        }
+    }
+
+    private func send(
+        _ write: Write, _ caller: Caller, cameAfter: Zxid? = nil, deadline: Milliseconds,
+        _ now: Milliseconds, _ complete: @escaping WriteCompletion
+    ) {
+        guard let replica else { return complete(.unavailable(.stopping)) }
+        // Perhaps the deadline has passed while the write was in a queue.
+        if now >= deadline { return complete(.unavailable(.busy)) }
+        if let refusal = WriteAdmission.refusal(
+            of: write, by: caller, participation, refusesGrowth: refusesGrowth)
+        {
+            return complete(refusal)
+        }
+        var caller = caller
+        let complete = writeQueue.tracking(write, &caller, complete)
+        replica.submit(
+            write, caller, cameAfter: cameAfter, deadline: deadline, now: now, complete: complete)
+    }
+
+    private func releaseWrites() {
+        wake()
+        writeQueue.release(now: now)
+        if !writeQueue.isEmpty { later(after: 10) { $0.releaseWrites() } }
+    }
+
+    /// See `WriteAdmission.leastDelayedBytes`.
+    package func leastDelayedBytes(hasWaited: Bool) -> Int {
+        WriteAdmission.leastDelayedBytes(storage.history.backlog, hasWaited: hasWaited)
+    }
+
+    package func wait(for zxid: Zxid, timeout: Milliseconds, complete: @escaping ReadCompletion) {
+        guard participation.isActive else {
+            return complete(zxid <= served.read { $0.lastApplied } ? .ready : .late)
+        }
+        replica?.wait(for: zxid, deadline: now + timeout, now: now, complete: complete)
+    }
+
+    package func keepAlive(
+        _ session: SessionID, timeout: Milliseconds, complete: @escaping @Sendable (Bool?) -> Void
+    ) {
+        guard participation.isActive else { return complete(nil) }
+        replica?.keepAlive(session, deadline: now + timeout, now: now, complete: complete)
+    }
+
+    package func takeSnapshot(complete: @escaping SnapshotCompletion) {
+        guard participation.isActive, statusWriter.hasServed else { return complete(.unavailable) }
+        guard storage.whenSaved(complete) else { return complete(.busy) }
+        replica?.requestSnapshot()
+    }
+
+    package func distrust(_ reason: String) {
+        guard participation.isActive else { return }
+        logger.critical("\(reason)")
+        // The history is marked as wrong now, before the new state arrives. If the node restarts in
+        // between, it still knows that its history is wrong.
+        storage.history.restart(at: served.read { $0.lastApplied }, wasWrong: true)
+        replica?.distrust(reason, now: now)
+    }
+
+    package func note(full: Set<PeerID>) { room.note(full: full) }
+}

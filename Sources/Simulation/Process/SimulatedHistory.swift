@@ -1,0 +1,24 @@
+import Jute
+import NodeCore
+import Storage
+import ZnodeTree
+
+/// A history that keeps nothing, because `Chronicle` checks the changes. It can fall behind.
+final class SimulatedHistory: HistoryLane, @unchecked Sendable {
+    private unowned let world: NodeSimulation
+    private(set) var last = Zxid.zero
+    var behindUntil: Int64 = 0
+
+    init(in world: NodeSimulation) { self.world = world }
+
+    var backlog: ChangeHistory.Backlog { world.now < behindUntil ? .nearlyLost : .small }
+    var isFull: Bool { false }
+    var floor: Zxid { last }
+
+    func applied(_ result: TxnResult) { last = result.zxid }
+    func restart(at zxid: Zxid, wasWrong: Bool) { last = zxid }
+    func sync(through zxid: Zxid) {}
+    func purge(now: Duration) {}
+    func makeRoom(for bytes: Int, spare: Int, now: Duration) -> Bool { false }
+    func close() {}
+}

@@ -1,0 +1,70 @@
+import ClientProtocol
+import Jute
+import NodeCore
+import Replica
+import Zab
+import ZnodeTree
+
+/// The sockets of ZooKeeper's clients at one process.
+final class SimulatedPort: ReplicaCompanion {
+    private unowned let node: SimulatedNode
+    private var world: NodeSimulation { node.world }
+    private let port: ClientService
+    /// The connections of `port`, by their numbers.
+    private var links: [Int: PortClient.Link] = [:]
+
+    init(of node: SimulatedNode, _ replica: Replica) {
+        self.node = node
+        port = ClientService(replica, options: .init(), random: SeededGenerator(seed: 0))
+    }
+
+    /// Lets the process read what has arrived on a connection.
+    func read(_ link: PortClient.Link) {
+        node.take(link.life, isFromClient: true) { [self] _, now in
+            if link.connection == nil {
+                link.connection = port.accept(from: HostPort(host: "::1", port: 1), now: now)
+            }
+            guard let connection = link.connection, !connection.isClosed else { return }
+            links[connection.number] = link
+            exchange(&link.arrived, with: []).withUnsafeBytes {
+                port.receive($0, on: connection, now: now)
+            }
+            if link.isGivenUp, world.random.oneIn(2) { port.inputEnded(on: connection) }
+            if world.random.oneIn(20) { port.tick(now: now) }
+        }
+    }
+
+    /// Lets the port look at the time, and checks that it keeps no session too long without a leader.
+    func tickAgainAndAgain() {
+        node.process?.threads.schedule(after: port.contactPeriod, tickAgainAndAgain)
+        port.checkContact(now: world.now)
+        for link in links.values where link.connection?.isClosed == false && link.epoch != nil {
+            link.waitsSince = port.mode == .unavailable ? link.waitsSince ?? world.now : nil
+            guard let since = link.waitsSince, 2 * (world.now - since) > link.client.timeoutMs
+            else { continue }
+            world.fail("\(node.id) keeps a connection without a leader for over half its timeout")
+        }
+    }
+
+    func work() {
+        if case .serving(let epoch) = port.mode, node.id != world.stranger {
+            for link in links.values { link.waitsSince = nil }
+            world.epochStarts[epoch] = world.epochStarts[epoch] ?? world.now
+        }
+        while port.hasWork { port.serveNext(now: world.now) }
+    }
+
+    func flush() {
+        port.flush(now: world.now) { connection, bytes in
+            guard let link = links[connection.number], !node.isDying else { return 0 }
+            if connection.isClosed { links[connection.number] = nil }
+            link.client.deliver(bytes, isClosed: connection.isClosed, on: link)
+            return 0
+        }
+    }
+
+    func applied(_ result: TxnResult) { port.applied(result, now: world.now) }
+    func stateReplaced() { port.closeSessions() }
+    func statusChanged() { port.updateMode(now: world.now) }
+    func stop() { statusChanged() }
+}

@@ -1,0 +1,98 @@
+import Jute
+import NodeCore
+import Replica
+import Zab
+import ZnodeTree
+
+/// The threads and timers of one process, in virtual time.
+///
+/// `@unchecked Sendable` is correct in this folder, because a simulation runs on a single thread.
+final class SimulatedThreads: Lanes, NodeHost, @unchecked Sendable {
+    private unowned let node: SimulatedNode
+    private var world: NodeSimulation { node.world }
+    private var posted: [Lanes.Job] = []
+    /// The work that waits for its time. It is kept here, so that it ends with the process.
+    private var planned: [Int: () -> Void] = [:]
+    private var lastPlan = 0
+    private var alarm = 0
+    private var queues: [LaneName: [() -> Void]] = [:]
+    private var isBatchOpen = false
+
+    init(of node: SimulatedNode) { self.node = node }
+
+    func end() { (posted, planned, queues) = ([], [:], [:]) }
+
+    func restart() { node.meet(.restart) }
+
+    /// Whether a batch has begun since the last call.
+    func takeBatch() -> Bool { exchange(&isBatchOpen, with: false) }
+
+    /// Runs work of another thread than the replica's, unless the process ends before.
+    func inBackground(after delay: Milliseconds, _ work: @escaping () -> Void) {
+        lastPlan += 1
+        planned[lastPlan] = work
+        world.after(delay) { [self, lastPlan] in
+            if planned.removeValue(forKey: lastPlan)?() != nil { node.finishStep() }
+        }
+    }
+
+    // MARK: Lanes
+
+    var now: Milliseconds { world.now }
+    var wallClock: Duration { .milliseconds(world.wallClock) }
+
+    func post(_ job: @escaping Lanes.Job) {
+        posted.append(job)
+        if posted.count == 1 { schedule(after: 0) { self.runPosted() } }
+    }
+
+    func makeLane(_ name: LaneName) -> any Lane { Queue(name: name, threads: self) }
+
+    private struct Queue: Lane {
+        let name: LaneName
+        let threads: SimulatedThreads
+
+        func run(after delay: Milliseconds, _ work: @escaping @Sendable () -> Void) {
+            guard delay == 0 else { return threads.inBackground(after: delay, work) }
+            threads.queues[name, default: []].append(work)
+            guard threads.queues[name]?.count == 1 else { return }
+            let world = threads.world
+            let isLong =
+                name == .snapshot && !world.haveAllComeBack
+                && threads.node.core?.isSavingSnapshot == true
+            threads.inBackground(
+                after: world.delay(isLong ? min(1_500, world.faults.transfer) : 10), finish)
+        }
+
+        func finish() { for work in threads.queues.removeValue(forKey: name) ?? [] { work() } }
+    }
+
+    // MARK: NodeHost
+
+    func endBatchSoon() { isBatchOpen = true }
+
+    func schedule(after delay: Milliseconds, _ work: @escaping () -> Void) {
+        lastPlan += 1
+        planned[lastPlan] = work
+        world.after(delay) { [self, lastPlan, life = node.life] in
+            guard planned[lastPlan] != nil else { return }
+            node.take(life) { _, _ in self.planned.removeValue(forKey: lastPlan)?() }
+        }
+    }
+
+    func setAlarm(after delay: Milliseconds?) {
+        planned[alarm] = nil
+        guard let delay else { return }
+        schedule(after: delay) { [node] in node.core?.alarm() }
+        alarm = lastPlan
+    }
+
+    func runPosted() { node.core?.run(exchange(&posted, with: [])) }
+
+    func fail(_ reason: String) { node.meet(.failure) }
+
+    // No request waits for changes, and answers are told at the end of the step.
+    func applied(_ result: TxnResult) {}
+    func replacedState(through zxid: Zxid) {}
+    func batchEnded() {}
+}

@@ -1,0 +1,124 @@
+import Jute
+import NodeCore
+import Replica
+import Storage
+import Zab
+import ZnodeTree
+
+/// Stands between a replica and its core. It may end the process before any effect, and tells the
+/// checks what the node has promised. It performs nothing itself.
+final class Witness: ReplicaEnvironment {
+    private unowned let node: SimulatedNode
+    private var world: NodeSimulation { node.world }
+    /// Whether a leader's state replaces the data, and is not served yet.
+    private var hasUnservedState = false
+
+    init(of node: SimulatedNode) { self.node = node }
+
+    /// The core, unless the process ends before this effect.
+    private var acting: Core? { node.acts() ? node.core : nil }
+    /// The core, unless the process has ended in this step.
+    private var living: Core? { node.isDying ? nil : node.core }
+
+    func perform(_ effect: NetworkEffect) { acting?.perform(effect) }
+
+    func perform(_ effect: DiskEffect) {
+        guard let core = acting else { return }
+        let wasActive = !node.hasLeft
+        core.perform(effect)
+        guard wasActive else { return }
+        switch effect {
+        case .append(let proposal, _): return world.logged(proposal, at: node)
+        case .readLog: return world.count(.logReadForLearner)
+        case .restart: return
+        case .saveAcceptedEpoch: break
+        case .saveCurrentEpoch(let epoch): if !node.hasLeft { node.entered(epoch) }
+        case .saveMembers(let committed, _): world.committed(committed, at: node)
+        case .trustHistory: if !node.hasLeft { trusted(core) }
+        case .saveLoss(let zxid):
+            // After a failure, only the next start shows whether the loss is recorded.
+            let epoch = core.replica?.peer.state.currentEpoch ?? 0
+            node.set(.mayHaveLost(bound: Bound(epoch: max(epoch, zxid.epoch), zxid: zxid)))
+        }
+        node.waitForDisk()
+    }
+
+    private func trusted(_ core: Core) {
+        world.count(node.integrity == .empty ? .emptyDiskTrusted : .lossMadeGood)
+        guard let state = core.replica?.peer.state else { return }
+        if node.startedAfterCommits, state.history.lastLogged == .zero {
+            world.fail(
+                "\(node.id) votes with an empty disk, although the ensemble has transactions")
+        }
+        node.trust(state, epochOnDisk: core.currentEpochOnDisk)
+    }
+
+    func report(_ notice: Notice) {
+        if case .roleEnded(let ending) = notice, ending.successor == node.id {
+            world.count(.leadershipHandedOver)
+        }
+        if case .metStranger(let server, _) = notice { world.metStranger(node.id, server) }
+        living?.report(notice)
+    }
+
+    func drainLog() -> Bool { acting?.drainLog() ?? false }
+
+    func truncateLog(after zxid: Zxid) -> TruncationOutcome {
+        guard let outcome = acting?.truncateLog(after: zxid) else { return .needsSnapshot }
+        node.mayHaveCut(after: zxid)
+        return outcome
+    }
+
+    func applied(_ result: TxnResult) {
+        node.serve(result)
+        living?.applied(result)
+    }
+
+    func replacedState(through zxid: Zxid, insteadOf former: FormerState) {
+        hasUnservedState = false
+        node.serveReplacedState()
+        living?.replacedState(through: zxid, insteadOf: former)
+        // Only a disk without power cannot be read, and that ends the process.
+        let copies = (try? living?.desk.detachments())?.count { $0.cause == .receivedState } ?? 0
+        if copies > world.faults.folders.count {
+            world.fail("\(node.id) keeps \(copies) copies of replaced states")
+        }
+    }
+
+    func beginReceiving(_ zxid: Zxid) { living?.beginReceiving(zxid) }
+
+    func receive(_ chunk: [UInt8]) { living?.receive(chunk) }
+
+    func discardReceived() { living?.discardReceived() }
+
+    func installReceived(_ zxid: Zxid, digest: UInt64?, _ ends: EpochEnds, losesTransactions: Bool)
+    {
+        guard let core = acting else { return }
+        if losesTransactions { world.fail("\(node.id) loses committed transactions") }
+        hasUnservedState = true
+        core.installReceived(zxid, digest: digest, ends, losesTransactions: losesTransactions)
+    }
+
+    func saveSnapshot(of view: DataTree, _ ends: EpochEnds) {
+        guard let core = acting, let replica = core.replica else { return }
+        if hasUnservedState, !node.hasLeft {
+            world.fail("\(node.id) writes the state that a leader's has replaced")
+        }
+        if view.lastApplied < replica.peer.state.history.lastCommitted {
+            world.count(.snapshotOfEarlierState)
+        }
+        core.saveSnapshot(of: view, ends)
+    }
+
+    func changed(_ status: Status) {
+        world.changed(status, at: node)
+        living?.changed(status)
+    }
+
+    func announce(_ session: SessionID) { living?.announce(session) }
+    func beginLongWork() { living?.beginLongWork() }
+    func continueWork() { living?.continueWork() }
+    var isHistoryFull: Bool { living?.isHistoryFull ?? false }
+    var isSavingSnapshot: Bool { living?.isSavingSnapshot ?? false }
+    var wallClock: Int64 { world.wallClock }
+}
