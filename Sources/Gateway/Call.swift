@@ -10,6 +10,7 @@ import Text
 /// This is a class, because many closures keep the request. A struct would be copied into each
 /// closure, and one copy takes longer than most steps of a request.
 final class Call: Sendable {
+    let site: Site
     let request: HTTPRequest
     let match: MatchedRequest
     /// The value of the answer's header `Request-Id`.
@@ -22,7 +23,7 @@ final class Call: Sendable {
     let fence: Fence?
     /// The header `Idempotency-Key`.
     let key: IdempotencyKey?
-    /// Whether the request has looked for the record of its key; see `delayRefusal`.
+    /// Whether the request has looked for the record of its key; see `Outcomes.recheck`.
     let isKeyChecked = Atomic(false)
     /// The longest time that the request waits for a change. Nil if it must be answered
     /// immediately.
@@ -50,11 +51,12 @@ final class Call: Sendable {
     init(
         _ request: HTTPRequest, _ match: MatchedRequest, _ credentials: Credentials,
         _ requestID: ArraySlice<UInt8>, _ client: any Client,
-        _ gateway: Gateway
+        _ site: Site, _ budget: RequestBudget
     ) throws(Problem) {
-        share = try gateway.budget.share(
+        share = try budget.share(
             for: request, of: credentials, parameters: match.query.count,
             traits: match.traits)
+        self.site = site
         self.request = request
         self.requestID = requestID
         self.client = client
@@ -64,19 +66,19 @@ final class Call: Sendable {
         // A client that has lost the role for sessions must not be able to keep its session alive.
         // And a request that is served above all limits must not wait for a session.
         let ignoresSession = credentials.role < .write || match.traits.contains(.essential)
-        session = try ignoresSession ? nil : gateway.session(request.headers)
+        session = try ignoresSession ? nil : site.node.session(request.headers)
         fence = try Fence.parse(request.headers)
         if let fence { try credentials.requireWithinSubtree(fence.lock) }
         key = try IdempotencyKey.parse(request.headers, credentials)
         wait =
             match.traits.contains(.waits)
             ? try WaitPreference.parse(
-                headers: request.headers, query: match.query, maximum: gateway.options.maximumWait)
+                headers: request.headers, query: match.query, maximum: site.options.maximumWait)
             : nil
         let stated = try Call.timeout(request.headers, match.query)
-        timeout = min(stated ?? gateway.options.requestTimeout, gateway.options.requestTimeout)
+        timeout = min(stated ?? site.options.requestTimeout, site.options.requestTimeout)
         deadline = stated != nil && wait == nil ? receivedAt + timeout : nil
-        use = gateway.node.sessionUses.begin(session, silence: { client.peerSilence })
+        use = site.node.sessionUses.begin(session, silence: { client.peerSilence })
     }
 
     /// Reads `?timeout=` or `Request-Timeout`.

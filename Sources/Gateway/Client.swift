@@ -2,7 +2,7 @@ package import HTTPServer
 
 /// The client of a request. If the answer is not ready immediately, it is sent later with `reply`.
 package protocol Client: Sendable {
-    /// Queues the answer. The next call of `Gateway.flush` sends it.
+    /// Queues the answer. The next call of `Site.flush` sends it.
     func reply(_ response: HTTPResponse)
     /// Reserves memory for the answer to a write. Returns nil if there is none.
     func reserveAnswer(bytes: Int) -> AnswerReservation?

@@ -1,3 +1,5 @@
+import Replica
+
 /// An error code. Clients get it in the members `code` and `type` of an error answer.
 ///
 /// There is one object for each code, so a code is quick to copy and to compare.

@@ -55,8 +55,10 @@ package struct Resource: Sendable {
 
 extension Resource {
     package struct Operation: Sendable {
-        /// Answers a request. Returns nil if the answer comes later.
-        typealias Handler = @Sendable (Gateway) -> (Call) throws(Problem) -> HTTPResponse?
+        /// Returns the answer to a request, or its next step.
+        typealias Run = @Sendable (Call) throws(Problem) -> Reply
+        /// Picks the method of a resource. A gateway calls this once.
+        typealias Handler = @Sendable (Handlers) -> Run
 
         package let method: HTTPMethod
         let run: Handler

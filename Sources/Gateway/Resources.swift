@@ -1,3 +1,5 @@
+import NodeCore
+
 extension Resource {
     /// All resources of a node. This table determines the routing, the header `Allow`, the metrics,
     /// the allowed parameters and the size limits of bodies. It also says which role each
@@ -11,55 +13,55 @@ extension Resource {
         Resource(
             "/v1/znodes/{path}", metric: "znodes",
             .get(
-                Gateway.readZnode,
+                { $0.znodeReads.readZnode },
                 ["raw", "encoding", "consistency", "maxStale", "wait", "until", "at"], .waits
             ),
-            .put(Gateway.putZnode, ["parents", "mode", "ttl", "version"], .fenced),
+            .put({ $0.znodeWrites.putZnode }, ["parents", "mode", "ttl", "version"], .fenced),
             .post(
-                Gateway.createChild, ["name", "sequential", "parents", "mode", "ttl"],
+                { $0.znodeWrites.createChild }, ["name", "sequential", "parents", "mode", "ttl"],
                 [.fenced, .unconditional]),
-            .delete(Gateway.deleteZnode, ["recursive", "atomic", "version"], .fenced)),
+            .delete({ $0.znodeWrites.deleteZnode }, ["recursive", "atomic", "version"], .fenced)),
         Resource(
             "/v1/children/{path}", metric: "children",
             .get(
-                Gateway.readChildren,
+                { $0.children.readChildren },
                 ["limit", "cursor", "prefix", "include", "consistency", "maxStale", "wait", "at"],
                 .waits)),
         Resource(
             "/v1/acl/{path}", metric: "acl",
-            .get(Gateway.readACL, ["consistency", "maxStale", "wait"], .waits),
-            .put(Gateway.putACL, ["version"], [.json, .audited])),
+            .get({ $0.acls.readACL }, ["consistency", "maxStale", "wait"], .waits),
+            .put({ $0.acls.putACL }, ["version"], [.json, .audited])),
         Resource(
             "/v1/transactions", metric: "transactions",
-            .post(Gateway.transact, [], [.json, .fenced, .unconditional])),
+            .post({ $0.transactions.transact }, [], [.json, .fenced, .unconditional])),
         Resource(
             "/v1/reads", metric: "reads",
             .post(
-                Gateway.readSeveral, ["consistency", "maxStale"],
+                { $0.multiReads.readSeveral }, ["consistency", "maxStale"],
                 [.json, .unconditional, .onlyReads])),
         Resource(
             "/v1/outcomes/{key}", metric: "outcomes",
-            .get(Gateway.readOutcome, [], .unconditional),
-            .delete(Gateway.cancelKey, [], .unconditional)),
+            .get({ $0.outcomes.readOutcome }, [], .unconditional),
+            .delete({ $0.outcomes.cancelKey }, [], .unconditional)),
         Resource(
             "/v1/quotas/{path}", metric: "quotas",
-            .get(Gateway.readQuota, ["consistency", "maxStale"], .unconditional),
-            .put(Gateway.putQuota, [], [.json, .administrative, .unconditional]),
-            .delete(Gateway.deleteQuota, [], [.administrative, .unconditional])),
+            .get({ $0.quotas.readQuota }, ["consistency", "maxStale"], .unconditional),
+            .put({ $0.quotas.putQuota }, [], [.json, .administrative, .unconditional]),
+            .delete({ $0.quotas.deleteQuota }, [], [.administrative, .unconditional])),
 
         // MARK: Coordination
 
         Resource(
             "/v1/sessions", metric: "sessions",
-            .get(Gateway.listSessions, [], .administrative),
-            .post(Gateway.openSession, [], [.json, .unconditional])),
+            .get({ $0.sessions.listSessions }, [], .administrative),
+            .post({ $0.sessions.openSession }, [], [.json, .unconditional])),
         Resource(
             "/v1/sessions/{id}", metric: "session",
-            .get(Gateway.readSession),
-            .delete(Gateway.closeSession, [], .unconditional)),
+            .get({ $0.sessions.readSession }),
+            .delete({ $0.sessions.closeSession }, [], .unconditional)),
         Resource(
             "/v1/sessions/{id}/keepalive", metric: "keepalive",
-            .post(Gateway.keepSessionAlive, [], [.unconditional, .renews])),
+            .post({ $0.sessions.keepSessionAlive }, [], [.unconditional, .renews])),
         contention(.lock, "/v1/locks/{path}", metric: "locks"),
         contention(.election, "/v1/elections/{path}", metric: "elections"),
 
@@ -68,83 +70,88 @@ extension Resource {
         Resource(
             "/v1/events", metric: "events",
             .get(
-                Gateway.readEvents,
+                { $0.events.readEvents },
                 ["path", "scope", "types", "since", "limit", "include", "credentials", "wait"],
                 [.waits, .severalPaths, .unconditional])),
         Resource(
             "/v1/history", metric: "history",
             .get(
-                Gateway.readHistory, ["path", "scope", "since", "limit", "cursor"],
+                { $0.history.readHistory }, ["path", "scope", "since", "limit", "cursor"],
                 [.administrative, .unconditional])),
         Resource(
             "/v1/rollbacks", metric: "rollbacks",
-            .post(Gateway.rollBack, [], [.json, .administrative])),
+            .post({ $0.trees.rollBack }, [], [.json, .administrative])),
         Resource(
             "/v1/tree/{path}", metric: "tree",
             .get(
-                Gateway.readTree, ["consistency", "maxStale", "at", "depth"],
+                { $0.trees.readTree }, ["consistency", "maxStale", "at", "depth"],
                 [.administrative, .unconditional, .audited]),
             .put(
-                Gateway.putTree, ["onConflict", "prune", "dryRun", "atomic", "parents"],
+                { $0.trees.putTree }, ["onConflict", "prune", "dryRun", "atomic", "parents"],
                 [.uploads, .administrative])),
 
         // MARK: Operation
 
-        Resource("/livez", metric: "livez", .get(Gateway.live, ["verbose"], [.open, .essential])),
         Resource(
-            "/readyz", metric: "readyz", .get(Gateway.ready, ["verbose"], [.open, .essential])),
-        Resource("/metrics", metric: "metrics", .get(Gateway.readMetrics, [], .essential)),
+            "/livez", metric: "livez", .get({ $0.health.live }, ["verbose"], [.open, .essential])),
         Resource(
-            "/v1/node", metric: "node", .get(Gateway.readNode, [], [.forMembers, .essential])),
-        Resource("/v1/whoami", metric: "whoami", .get(Gateway.whoAmI, [], .open)),
+            "/readyz", metric: "readyz",
+            .get({ $0.health.ready }, ["verbose"], [.open, .essential])),
+        Resource("/metrics", metric: "metrics", .get({ $0.metrics.readMetrics }, [], .essential)),
         Resource(
-            "/v1/cluster", metric: "cluster", .get(Gateway.readCluster, ["wait"], .waits)),
+            "/v1/node", metric: "node",
+            .get({ $0.cluster.readNode }, [], [.forMembers, .essential])),
+        Resource("/v1/whoami", metric: "whoami", .get({ $0.pages.whoAmI }, [], .open)),
+        Resource(
+            "/v1/cluster", metric: "cluster", .get({ $0.cluster.readCluster }, ["wait"], .waits)),
         Resource(
             "/v1/cluster/members", metric: "members",
-            .get(Gateway.readMembers, ["consistency"]),
-            .post(Gateway.addMember, [], [.json, .administrative])),
+            .get({ $0.memberChanges.readMembers }, ["consistency"]),
+            .post({ $0.memberChanges.addMember }, [], [.json, .administrative])),
         Resource(
             "/v1/cluster/members/{member}", metric: "member",
-            .patch(Gateway.changeMember, [], [.json, .administrative]),
-            .delete(Gateway.removeMember, [], .administrative)),
+            .patch({ $0.memberChanges.changeMember }, [], [.json, .administrative]),
+            .delete({ $0.memberChanges.removeMember }, [], .administrative)),
         Resource(
             "/v1/cluster/leadership", metric: "leadership",
-            .post(Gateway.handOver, [], [.json, .administrative, .unconditional])),
+            .post({ $0.memberChanges.handOver }, [], [.json, .administrative, .unconditional])),
         Resource(
             "/v1/cluster/secret", metric: "secret",
-            .post(Gateway.replaceSecret, ["revoke"], [.administrative, .unconditional])),
+            .post({ $0.sessions.replaceSecret }, ["revoke"], [.administrative, .unconditional])),
         Resource(
             "/v1/watchers", metric: "watchers",
-            .get(Gateway.readWatchers, [], [.administrative, .unconditional])),
+            .get({ $0.events.readWatchers }, [], [.administrative, .unconditional])),
         Resource(
             "/v1/snapshots", metric: "snapshots",
-            .get(Gateway.listSnapshots, [], [.administrative, .unconditional]),
-            .post(Gateway.takeSnapshot, [], [.administrative, .unconditional])),
+            .get({ $0.snapshots.listSnapshots }, [], [.administrative, .unconditional]),
+            .post({ $0.snapshots.takeSnapshot }, [], [.administrative, .unconditional])),
         Resource(
             "/v1/snapshots/{zxid}", metric: "snapshot",
-            .get(Gateway.readSnapshot, [], [.administrative, .audited])),
+            .get({ $0.snapshots.readSnapshot }, [], [.administrative, .audited])),
         Resource(
             "/v1/recovery", metric: "recovery",
-            .get(Gateway.readRecovery, [], .administrative)),
+            .get({ $0.recovery.readRecovery }, [], .administrative)),
         Resource(
             "/v1/recovery/report", metric: "recovery-report",
-            .get(Gateway.readReport, ["limit", "cursor"], .administrative)),
+            .get({ $0.recovery.readReport }, ["limit", "cursor"], .administrative)),
         Resource(
             "/v1/recovery/flag", metric: "recovery-flag",
-            .put(Gateway.raiseFlag, [], [.json, .administrative]),
-            .delete({ OldRecovery($0).lowerFlag }, [], [.administrative, .unconditional])),
-        Resource("/v1/openapi.json", metric: "openapi", .get(Gateway.openAPI)),
+            .put({ $0.recovery.raiseFlag }, [], [.json, .administrative]),
+            .delete({ $0.oldRecovery.lowerFlag }, [], [.administrative, .unconditional])),
+        Resource("/v1/openapi.json", metric: "openapi", .get({ $0.pages.openAPI })),
         Resource(
-            "/v1/problems/{code}", metric: "problems", .get(Gateway.explainProblem)),
+            "/v1/problems/{code}", metric: "problems", .get({ $0.pages.explainProblem })),
         Resource(
-            "/commands/{name}", metric: "commands", .get(Gateway.runCommand, [], .unconditional)),
-        Resource("/", metric: "dashboard", .get(Gateway.readDashboard, [], .open)),
-        Resource("/dashboard/{name}", metric: "files", .get(Gateway.readDashboard, [], .open)),
+            "/commands/{name}", metric: "commands",
+            .get({ $0.commands.runCommand }, [], .unconditional)),
+        Resource("/", metric: "dashboard", .get({ $0.pages.readDashboard }, [], .open)),
+        Resource("/dashboard/{name}", metric: "files", .get({ $0.pages.readDashboard }, [], .open)),
         // Only for other members. The request must contain a proof that only a member can make.
         Resource(
             "/v1/peer/history", metric: "peer",
             .get(
-                Gateway.exportHistory, ["after", "through", "remaining"], [.forMembers, .essential])
+                { $0.history.exportHistory }, ["after", "through", "remaining"],
+                [.forMembers, .essential])
         ),
     ]
 
@@ -154,11 +161,11 @@ extension Resource {
         Resource(
             address, metric: metric,
             .get(
-                { gateway in { call throws(Problem) in try gateway.readContention(kind, call) } },
+                { all in { call throws(Problem) in try all.locks.readContention(kind, call) } },
                 ["consistency", "maxStale", "wait"], .waits),
             .post(
-                { gateway in { call throws(Problem) in try gateway.contend(kind, call) } },
+                { all in { call throws(Problem) in try all.locks.contend(kind, call) } },
                 ["wait"], [.waits, .json, .unconditional, .onQueue]),
-            .delete(Gateway.leaveContention, [], [.unconditional, .onEntry]))
+            .delete({ $0.locks.leaveContention }, [], [.unconditional, .onEntry]))
     }
 }

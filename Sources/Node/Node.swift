@@ -6,6 +6,7 @@ package import NodeCore
 import PeerTransport
 package import Replica
 package import Storage
+import Synchronization
 import Zab
 import ZnodeTree
 
@@ -27,6 +28,7 @@ package final class Node: NodeInterface {
     private let group: MultiThreadedEventLoopGroup
     private let loop: NIOLoopBound<NodeLoop>
     private let shared: NodeShared
+    private let members = Mutex<Members?>(nil)
 
     /// Opens the data directory. Nothing is sent or served before `start`.
     ///
@@ -78,8 +80,10 @@ package final class Node: NodeInterface {
 
     /// Opens the election port and starts the first election.
     ///
+    /// - Parameter members: Watches the others, compares digests and scrubs the memory until the node
+    ///   stops; nil for one with the default options.
     /// - Throws: One line that describes the problem, if the port is not available.
-    package func start() async throws(NodeError) {
+    package func start(with members: Members? = nil) async throws(NodeError) {
         let loop = loop
         let result = await withCheckedContinuation { continuation in
             shared.eventLoop.execute {
@@ -87,6 +91,9 @@ package final class Node: NodeInterface {
             }
         }
         try result.get()
+        let members = members ?? Members(self, Members.Options())
+        self.members.withLock { $0 = members }
+        members.start()
     }
 
     /// Waits until the pending writes are finished, but not longer than `limit`.
@@ -115,6 +122,7 @@ package final class Node: NodeInterface {
 
     /// Ends the replica, closes the connections and syncs the log.
     package func stop() async {
+        await members.withLock { $0.take() }?.stop()
         await onLoop { $0.stop() }
         shared.mailbox.close()
         // After an error there is nothing to do: the threads end when the process ends.

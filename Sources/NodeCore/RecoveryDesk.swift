@@ -92,6 +92,8 @@ package final class RecoveryDesk: Sendable {
         var found: [RecoveryReport.Transaction] = []
         do throws(StorageError) {
             _ = try directory.auditLogs { record throws(StorageError) in
+                // A stop waits for this lane, and the logs may be long.
+                if isStopped.load(ordering: .relaxed) { throw .refused("the node is stopping") }
                 guard record.zxid > first, record.zxid <= end else { return }
                 // An unreadable transaction would be lost too, so it is counted.
                 let decoded = try? TxnRecord(payload: record.payload)
@@ -212,7 +214,7 @@ package final class RecoveryDesk: Sendable {
     private var flagPath: String { dataDirectory + "/flags/force_recovery" }
 
     /// The first line of `flags/force_recovery`; nil if the file does not exist.
-    private func fileFlag() throws(StorageError) -> String? {
+    package func fileFlag() throws(StorageError) -> String? {
         guard try disk.exists(flagPath), let bytes = try disk.content(of: flagPath) else {
             return nil
         }
@@ -220,7 +222,7 @@ package final class RecoveryDesk: Sendable {
     }
 
     /// Removes the file `flags/force_recovery`, so that it is used only once.
-    private func removeFileFlag() throws(StorageError) {
+    package func removeFileFlag() throws(StorageError) {
         try disk.removeIfPresent(flagPath)
         try disk.syncDirectory(dataDirectory + "/flags")
     }

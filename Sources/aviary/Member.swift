@@ -54,9 +54,10 @@ struct Member {
             ? ClientPort(ClientPort.Settings(configuration, security), logger: logger) : nil
         options.clientPortCounts = { clientPort?.counts }
         if let clientPort { options.clientPortReport = clientPort.report }
+        let members = Members(node, options.cluster, backups: schedule)
         let gateway = Gateway(
             node: node, options: options, snapshots: snapshots,
-            backups: schedule, disk: disk, logger: logger)
+            members: members, disk: disk, logger: logger)
         gateway.requestLog.setSlow(configuration.output.slowRequest)
         let server = HTTPServer(
             HTTPServerConfiguration(configuration.http, security), handler: gateway)
@@ -74,7 +75,7 @@ struct Member {
         do {
             try server.start()
             try await clientPort?.start(on: node)
-            try await node.start()
+            try await node.start(with: members)
         } catch {
             server.stop()
             await node.stop()

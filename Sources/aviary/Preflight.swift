@@ -54,8 +54,8 @@ struct Preflight {
             guard knowsID else { return }
             let opened = try DataDirectory(directory, on: disk, readOnly: true)
             // A start may set such data aside, whichever node they belong to.
-            if try opened.isUnfinished() { return }
-            let ranAlone = try opened.voters()?.count == 1
+            if try opened.markers.isUnfinished() { return }
+            let ranAlone = try opened.markers.voters()?.count == 1
             if ranAlone, configuration.members.servers.count > 1 { return }
             try opened.check(belongsTo: configuration.myID)
         } catch {

@@ -156,7 +156,7 @@ final class Security: Sendable {
     func reload(for gateway: Gateway, logger: Logger) {
         func report(_ text: String, hasFailed: Bool = false) {
             logger.log(level: hasFailed ? .error : .info, "\(text)")
-            gateway.audit(change: text, hasFailed: hasFailed)
+            gateway.auditor.audit(change: text, hasFailed: hasFailed)
         }
         lastTokens.withLock { last in
             for (use, context) in contexts {

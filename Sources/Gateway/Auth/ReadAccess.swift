@@ -28,17 +28,19 @@ extension SystemPath {
     }
 }
 
-extension Gateway {
+extension Credentials {
+    func mayRead(_ acl: [ACL]) -> Bool { AccessPolicy.allows(.read, to: identities, by: acl) }
+
     /// Checks that the client has a permission on a znode.
     ///
     /// - Throws: The problem that `refusal` returns, if the ACL does not give the client the
     ///   permission. `forbidden` for the znode with the key that signs session tokens.
     func check(
-        _ permission: Permissions, on path: ZnodePath, _ acl: [ACL], _ credentials: Credentials
+        _ permission: Permissions, on path: ZnodePath, _ acl: [ACL]
     ) throws(Problem) {
         if path == SystemPath.secret { throw Problem(.forbidden, path: path) }
-        if AccessPolicy.allows(permission, to: credentials.identities, by: acl) { return }
-        throw refusal(permission, by: acl, path, credentials)
+        if AccessPolicy.allows(permission, to: identities, by: acl) { return }
+        throw refusal(permission, by: acl, path)
     }
 
     /// The problem to report when an ACL does not give the client a permission.
@@ -46,14 +48,14 @@ extension Gateway {
     /// The problem is `unauthenticated` if the client has sent no credentials, and the ACL gives
     /// the permission to some user. Otherwise it is `forbidden`.
     func refusal(
-        _ permission: Permissions, by acl: [ACL], _ path: ZnodePath, _ credentials: Credentials
+        _ permission: Permissions, by acl: [ACL], _ path: ZnodePath
     ) -> Problem {
         let credentialsHelp = acl.contains { entry in
             entry.permissions.contains(permission)
                 && !["world", "ip"].contains(entry.identity.scheme)
         }
         return Problem(
-            credentialsHelp && !credentials.areGiven ? .unauthenticated : .forbidden, path: path)
+            credentialsHelp && !areGiven ? .unauthenticated : .forbidden, path: path)
     }
 }
 
@@ -72,10 +74,10 @@ struct ReadAccess {
     mutating func allows(_ acl: [ACL]) -> Bool { access.allows(.read, by: acl) }
 
     mutating func refusal(
-        by acl: [ACL], _ gateway: Gateway, _ path: ZnodePath
+        by acl: [ACL], _ path: ZnodePath
     ) -> ProblemCode {
         if let refused, refused.acl == acl { return refused.code }
-        let code = gateway.refusal(.read, by: acl, path, credentials).code
+        let code = credentials.refusal(.read, by: acl, path).code
         refused = (acl, code)
         return code
     }

@@ -1,6 +1,7 @@
 import JSON
 import Jute
 import Node
+import NodeCore
 import Zab
 
 /// What this node knows about the ensemble at one moment.

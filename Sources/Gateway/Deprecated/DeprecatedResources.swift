@@ -9,18 +9,18 @@ extension Resource {
     static let deprecated: [Resource] = [
         Resource(
             "/v1/recovery/detached", metric: "detached",
-            .get({ OldRecovery($0).listDetached }, [], old)),
+            .get({ $0.oldRecovery.listDetached }, [], old)),
         Resource(
             "/v1/recovery/detached/{id}", parameter: .name, metric: "detachment",
-            .delete({ OldRecovery($0).deleteDetached }, [], old)),
+            .delete({ $0.oldRecovery.deleteDetached }, [], old)),
         Resource(
             "/v1/recovery/detached/{id}/restore", parameter: .name, metric: "detachment-restore",
-            .post({ OldRecovery($0).restoreDetached }, [], old)),
+            .post({ $0.oldRecovery.restoreDetached }, [], old)),
         Resource(
             "/v1/restore", metric: "restore",
-            .get({ OldRestore($0).read }, [], old),
-            .post({ OldRestore($0).begin }, [], [old, .uploads]),
-            .delete({ OldRestore($0).abort }, [], old)),
+            .get({ $0.oldRestore.read }, [], old),
+            .post({ $0.oldRestore.begin }, [], [old, .uploads]),
+            .delete({ $0.oldRestore.abort }, [], old)),
     ]
 
     private static let old: Traits = [.administrative, .unconditional]

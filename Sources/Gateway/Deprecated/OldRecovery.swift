@@ -2,15 +2,14 @@ import HTTPServer
 import JSON
 import Jute
 import Node
+import NodeCore
 import Storage
 import Zab
 
 /// The parts of `/v1/recovery` that only version 0.1 had.
 struct OldRecovery {
-    private let gateway: Gateway
-    private var desk: RecoveryDesk { gateway.node.recovery }
-
-    init(_ gateway: Gateway) { self.gateway = gateway }
+    let node: any NodeInterface
+    private var desk: RecoveryDesk { node.recovery }
 
     /// Checks the members `action` and `dead` of a flag.
     static func checkAction(of flag: JSONObject) throws(Problem) {
@@ -55,18 +54,18 @@ struct OldRecovery {
     }
 
     /// `DELETE /v1/recovery/flag`: removes a file `flags/force_recovery` that was not used yet.
-    func lowerFlag(_ call: Call) throws(Problem) -> HTTPResponse? {
+    func lowerFlag(_ call: Call) throws(Problem) -> Reply {
         try onDisk(call) { () throws(StorageError) in
             if try desk.fileFlag() != nil { try desk.removeFileFlag() }
-            return gateway.done(call, zxid: gateway.servedZxid)
+            return call.done(zxid: node.servedZxid)
         }
     }
 
     /// `GET /v1/recovery/detached`.
-    func listDetached(_ call: Call) throws(Problem) -> HTTPResponse? {
+    func listDetached(_ call: Call) throws(Problem) -> Reply {
         try onDisk(call) { () throws(StorageError) in
             let all = try desk.detachments()
-            return gateway.json(call, zxid: gateway.servedZxid) { json in
+            return call.json(zxid: node.servedZxid) { json in
                 json.objects("detached", all) { json, detachment in
                     json.member("id", detachment.number)
                     json.member("time", detachment.time)
@@ -79,17 +78,17 @@ struct OldRecovery {
     }
 
     /// `DELETE /v1/recovery/detached/{id}`.
-    func deleteDetached(_ call: Call) throws(Problem) -> HTTPResponse? {
+    func deleteDetached(_ call: Call) throws(Problem) -> Reply {
         guard case .name(let name) = call.match.target, let number = Int(decimal: name) else {
             throw Problem(.noDetachment)
         }
         return try onDisk(call) { () throws(StorageError) in
-            try desk.removeDetachment(number) ? gateway.done(call, zxid: gateway.servedZxid) : nil
+            try desk.removeDetachment(number) ? call.done(zxid: node.servedZxid) : nil
         }
     }
 
     /// `POST /v1/recovery/detached/{id}/restore`.
-    func restoreDetached(_ call: Call) throws(Problem) -> HTTPResponse? {
+    func restoreDetached(_ call: Call) throws(Problem) -> Reply {
         throw Problem(
             .replaced,
             """
@@ -102,10 +101,10 @@ struct OldRecovery {
     /// Answers away from the HTTP thread. `work` returns nil if there is no such detachment.
     private func onDisk(
         _ call: Call, _ work: @escaping @Sendable () throws(StorageError) -> HTTPResponse?
-    ) throws(Problem) -> HTTPResponse? {
-        try gateway.answer(call, aside: true) { () throws(Problem) in
+    ) throws(Problem) -> Reply {
+        .lane(.reading) { () throws(Problem) in
             switch Result(catching: work) {
-            case .success(let response?): return response
+            case .success(let response?): return .now(response)
             case .success(nil): throw Problem(.noDetachment)
             case .failure(let error): throw Problem(.internalError, "\(error)")
             }

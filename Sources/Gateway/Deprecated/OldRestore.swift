@@ -2,6 +2,7 @@ import HTTPServer
 import JSON
 import Jute
 import Node
+import NodeCore
 import Replica
 import Storage
 import Zab
@@ -12,49 +13,47 @@ import ZnodeTree
 /// The answer comes only at the end. So a client that then asks any node whether a restore is
 /// running is never told "none" too early, and an interruption is the failure of its request.
 struct OldRestore {
-    private let gateway: Gateway
-    private var record: RestoreRecord { gateway.restores }
+    let node: any NodeInterface
+    let trees: Trees
+    private let record = RestoreRecord()
 
     private static let warning: String = """
         /v1/restore is deprecated: use PUT /v1/tree. Clients are not blocked during a restore. An \
         interrupted restore fails, and is not continued.
         """
 
-    init(_ gateway: Gateway) { self.gateway = gateway }
-
-    func read(_ call: Call) throws(Problem) -> HTTPResponse? {
-        gateway.json(call, zxid: gateway.servedZxid) { record.write(to: &$0) }
+    func read(_ call: Call) throws(Problem) -> Reply {
+        .now(call.json(zxid: node.servedZxid) { record.write(to: &$0) })
     }
 
-    func abort(_ call: Call) throws(Problem) -> HTTPResponse? {
+    func abort(_ call: Call) throws(Problem) -> Reply {
         try record.abort()
-        return gateway.done(call, zxid: gateway.servedZxid)
+        return .now(call.done(zxid: node.servedZxid))
     }
 
-    func begin(_ call: Call) throws(Problem) -> HTTPResponse? {
+    func begin(_ call: Call) throws(Problem) -> Reply {
         guard let upload = call.request.receiver as? UploadFile else {
             throw Problem(.badSnapshot, "The body is empty.")
         }
-        gateway.perform(call) { () throws(Problem) in
-            let target = try await gateway.tree(in: upload, at: .root, mustBeSnapshot: true)
-            try await gateway.linearized(call)
-            guard gateway.node.status.protocolStatus.isLedByAviary else {
+        return .task { () throws(Problem) in
+            let target = try await trees.tree(in: upload, at: .root, mustBeSnapshot: true)
+            try await node.linearized(call)
+            guard node.status.protocolStatus.isLedByAviary else {
                 throw Problem(.needsAviaryLeader)
             }
             // What cannot be imported is refused before a session is closed.
             _ = try await change(.root, to: target, call).compare()
             let restore = RestoreRecord.Restore(
-                node: gateway.node.id, snapshot: target.lastApplied, startedAt: Node.wallClock)
+                node: node.id, snapshot: target.lastApplied, startedAt: Node.wallClock)
             try record.begin(restore)
             try await run(target, call)
-            var response = gateway.json(call, status: 202, zxid: gateway.servedZxid) { json in
+            var response = call.json(status: 202, zxid: node.servedZxid) { json in
                 restore.write(to: &json)
                 json.member("warning", Self.warning)
             }
             response.headers.add("Location", "/v1/restore")
             return response
         }
-        return nil
     }
 
     private func run(_ target: DataTree, _ call: Call) async throws(Problem) {
@@ -68,7 +67,7 @@ struct OldRestore {
                 var progress = TreeChange.Progress()
                 _ = try await change(path, to: tree, call).apply(&progress)
             }
-            record.end(at: gateway.servedZxid)
+            record.end(at: node.servedZxid)
         } catch {
             record.end(at: nil)
             var problem = error
@@ -81,25 +80,25 @@ struct OldRestore {
 
     private func change(_ path: ZnodePath, to tree: DataTree, _ call: Call) -> TreeChange {
         TreeChange(
-            call: call, gateway: gateway, path: path, target: tree, changesACL: path.isRoot,
+            call: call, lane: trees.lane, path: path, target: tree, changesACL: path.isRoot,
             isAtomic: false, outlivesClient: true, willApply: record.advance)
     }
 
     private func closeSessions(_ call: Call) async throws(Problem) {
-        let tree = gateway.node.served.view()
+        let tree = node.served.view()
         let announced = tree.find(SystemPath.nodes).map { tree.namedChildren(of: $0) } ?? []
         let members = announced.map {
             tree.stat(of: SystemPath.nodes.appending($0.name))?.ephemeralOwner
         }
         for session in tree.sessions where !members.contains(session.id) {
-            while gateway.node.served.read({ $0.timeout(of: session.id) }) != nil {
+            while node.served.read({ $0.timeout(of: session.id) }) != nil {
                 try record.advance(done: 0, left: 0)
                 let close = Write.closeSession(session.id)
-                switch await gateway.submitted(close, Caller(identities: []), call) {
+                switch await node.submitted(close, Caller(identities: []), call) {
                 case .committed: break
                 // The leader is already closing it.
-                case .unavailable(.busy): try await gateway.linearized(call)
-                case let outcome: throw gateway.problem(outcome, nil, call)
+                case .unavailable(.busy): try await node.linearized(call)
+                case let outcome: throw call.problem(outcome, nil)
                 }
             }
         }

@@ -19,7 +19,7 @@ struct EventBatch: Sendable {
     /// Whether it takes long to write the events as JSON.
     func isLong(_ filter: EventFilter) -> Bool {
         let bytes = events.reduce(0) { $0 + $1.valueBytes(filter) }
-        return events.count > Gateway.shortWorkZnodes || bytes > Gateway.shortWorkBytes
+        return events.count > ShortWork.znodes || bytes > ShortWork.bytes
     }
 }
 
@@ -37,7 +37,7 @@ struct EventReader: Sendable {
 
     let filter: EventFilter
     let credentials: Credentials
-    let gateway: Gateway
+    let source: EventSource
     /// The number of events at which a batch ends.
     var limit = 500
     /// Whether a batch can end within a transaction. If false, a batch that has reached the limit
@@ -60,7 +60,7 @@ struct EventReader: Sendable {
     private static let longestPiece = 256 << 10
     /// A client that reads an answer slowly is disconnected if the answer uses more than half of the
     /// memory for answers. So a batch must be smaller, or such a client could never continue.
-    private var longestBatch: Int { min(8 << 20, gateway.options.unreadEventBytes / 4) }
+    private var longestBatch: Int { min(8 << 20, source.site.options.unreadEventBytes / 4) }
     /// A batch also ends after a transaction if this many bytes of paths and ACLs were examined.
     /// Otherwise events that the client does not get could keep the thread busy.
     private static let mostExaminedBytes = 1 << 20
@@ -75,7 +75,7 @@ struct EventReader: Sendable {
     /// - Returns: A batch of events, or the reason why they are not in memory.
     func read(from cursor: EventCursor, _ progress: EventProgress = EventProgress()) -> Outcome {
         outcome(
-            gateway.node.history.recent(
+            source.node.history.recent(
                 after: cursor.after, limit: EventReader.mostTransactions), cursor, progress)
     }
 
@@ -93,7 +93,7 @@ struct EventReader: Sendable {
     ) {
         let outcome = read(from: cursor, progress)
         guard case .onDisk = outcome else { return complete(outcome) }
-        gateway.node.history.older(after: cursor.after, hasLeft: hasLeft) { excerpt in
+        source.node.history.older(after: cursor.after, hasLeft: hasLeft) { excerpt in
             complete(self.outcome(excerpt, cursor, progress))
         }
     }
@@ -111,7 +111,7 @@ struct EventReader: Sendable {
 
     /// Nil if the event's znode was deleted. A later znode with the same path must not hide it.
     private func presentACL(of event: Event) -> [ACL]? {
-        gateway.node.served.read { tree in
+        source.node.served.read { tree in
             guard let znode = tree.find(event.path),
                 tree.stat(of: znode).czxid == event.znode.stat.czxid
             else { return nil }
@@ -142,7 +142,7 @@ struct EventReader: Sendable {
                 examinedBytes += event.path.bytes.count
                 guard !isTooSlow, filter.matches(event) else { return !isTooSlow }
                 let acls = [event.znode.acl, presentACL(of: event)]
-                examinedBytes += acls.reduce(0) { $0 + Gateway.work(toCheck: $1 ?? []) }
+                examinedBytes += acls.reduce(0) { $0 + ShortWork.work(toCheck: $1 ?? []) }
                 if isTooSlow { return false }
                 // The ACL that the znode had at the time of the event must allow reading. If the
                 // znode still exists, its present ACL must allow this too.
@@ -179,7 +179,7 @@ struct EventReader: Sendable {
             // has changed nothing.
             if batch.next.zxid == through { batch.next.position = nil }
         }
-        batch.hasMore = batch.next.zxid < gateway.node.history.last
+        batch.hasMore = batch.next.zxid < source.node.history.last
         return batch
     }
 }

@@ -56,26 +56,26 @@ final class EventStream: Sendable {
     private let use: SessionUse?
     private let state: Mutex<State>
 
-    private var gateway: Gateway { reader.gateway }
+    private var source: EventSource { reader.source }
 
     private static let heartbeat = Duration.seconds(15)
     /// The largest number of events in a piece.
     static let pieceLimit = 64
 
     private init(_ form: Form, _ reader: EventReader, _ start: EventCursor?, _ call: Call) {
-        let (gateway, stream) = (reader.gateway, HTTPBodyStream())
+        let (source, stream) = (reader.source, HTTPBodyStream())
         self.form = form
         self.reader = reader
         self.stream = stream
         // The stream of a revoked client ends only after its present piece, which the client can
         // read very slowly. So the session is not renewed that long.
-        use = gateway.node.sessionUses.begin(call.session) { [credentials = call.credentials] in
-            gateway.authenticator.isCurrent(credentials) ? stream.peerSilence : nil
+        use = source.node.sessionUses.begin(call.session) { [credentials = call.credentials] in
+            source.authenticator.isCurrent(credentials) ? stream.peerSilence : nil
         }
         state = Mutex(
             State(
-                cursor: start ?? gateway.cursor(gateway.node.history.last),
-                revocations: gateway.node.history.revocations))
+                cursor: start ?? source.node.cursor(source.node.history.last),
+                revocations: source.node.history.revocations))
     }
 
     /// Opens a stream.
@@ -94,12 +94,12 @@ final class EventStream: Sendable {
         _ call: Call
     ) throws(Problem) -> HTTPResponse {
         let opened = EventStream(form, reader, start, call)
-        let id = try reader.gateway.beginWait(
+        let id = try reader.source.node.beginWait(
             call, form == .lines ? "lines" : "stream", reader.filter.interests,
             for: form == .serverSentEvents ? heartbeat : call.wait, opened.take)
         opened.begin(id, fromNow: start == nil, isReset: isReset, waits: call.wait != nil)
         let type: StaticString = form == .lines ? "application/x-ndjson" : "text/event-stream"
-        return reader.gateway.streamed(opened.stream, type, call)
+        return call.streamed(opened.stream, type)
     }
 
     /// Starts the stream. It is already registered for changes, so it misses no change from now on.
@@ -108,7 +108,7 @@ final class EventStream: Sendable {
         state.withLock { state in
             state.wait = id
             if fromNow {
-                state.cursor = gateway.cursor(gateway.node.history.last)
+                state.cursor = source.node.cursor(source.node.history.last)
             }
             if isReset { resetToNow(&state) }
             switch form {
@@ -118,7 +118,7 @@ final class EventStream: Sendable {
         }
         // The HTTP thread must not wait for the lock while the waits thread filters many events.
         stream.onClosed {
-            self.gateway.node.waits.perform { self.state.withLock { self.close(&$0) } }
+            self.source.node.waits.perform { self.state.withLock { self.close(&$0) } }
         }
         // The server calls this when it stops.
         stream.onStopping {
@@ -135,15 +135,11 @@ final class EventStream: Sendable {
         }
     }
 
-    /// The queue for pieces that take long to make. They would delay other connections if they were
-    /// made on an HTTP thread.
-    private static let catchingUp = DispatchQueue(label: "aviary.streams", qos: .userInitiated)
-
     /// Reads the next events and sends them on another thread. It can
     /// take long to skip the events that the client does not want, so the read holds no lock.
     private func pumpAside(_ state: inout State) {
         state.isReading = true
-        EventStream.catchingUp.async { [cursor = state.cursor, progress = state.progress] in
+        source.catchingUp.async { [cursor = state.cursor, progress = state.progress] in
             let isOver: @Sendable () -> Bool = { self.state.withLock { $0.isOver } }
             if isOver() { return self.continueAside(.slow) }
             // The batch is sent in the same job. Many batches in a queue could fill the memory.
@@ -158,15 +154,15 @@ final class EventStream: Sendable {
             if state.isOver { return endWait(&state) }
             let before = state.cursor
             // The token or the history may have been revoked while the job was in the queue.
-            if gateway.authenticator.isCurrent(reader.credentials),
-                state.revocations == gateway.node.history.revocations
+            if source.authenticator.isCurrent(reader.credentials),
+                state.revocations == source.node.history.revocations
             {
                 proceed(outcome, &state, isAside: true)
             }
             // If the cursor has not moved, the same read would be repeated forever.
             pump(&state, prefersAside: state.cursor != before)
         }
-        gateway.flush()
+        source.site.flush()
     }
 
     // MARK: Signals
@@ -192,7 +188,7 @@ final class EventStream: Sendable {
             state.ending = "wait"
         case .serverSentEvents:
             if let wait = state.wait {
-                gateway.node.waits.postpone(wait, by: EventStream.heartbeat)
+                source.node.waits.postpone(wait, by: EventStream.heartbeat)
             }
             // Send nothing more to a client that does not read.
             guard state.isDrained, !state.isReading else { return }
@@ -215,17 +211,19 @@ final class EventStream: Sendable {
     ///   - prefersAside: Whether new transactions must be read by `pumpAside`.
     private func pump(_ state: inout State, prefersAside: Bool = false) {
         guard isIdle(state), !state.isOver else { return }
-        guard gateway.authenticator.isCurrent(reader.credentials) else {
+        guard source.authenticator.isCurrent(reader.credentials) else {
             return dismiss("revoked", &state)
         }
-        guard state.revocations == gateway.node.history.revocations else {
+        guard state.revocations == source.node.history.revocations else {
             return expire(&state)
         }
         // When the stream was opened, this node perhaps did not know yet to which ensemble it
         // belongs.
-        if state.cursor.history == 0 { state.cursor.history = gateway.historyName }
-        guard [0, state.cursor.history].contains(gateway.historyName) else { return expire(&state) }
-        if prefersAside, state.cursor.after < gateway.node.history.last { return pumpAside(&state) }
+        if state.cursor.history == 0 { state.cursor.history = source.node.historyName }
+        guard [0, state.cursor.history].contains(source.node.historyName) else {
+            return expire(&state)
+        }
+        if prefersAside, state.cursor.after < source.node.history.last { return pumpAside(&state) }
         proceed(reader.quick.read(from: state.cursor, state.progress), &state, isAside: false)
     }
 
@@ -253,7 +251,7 @@ final class EventStream: Sendable {
             }
         case .expired:
             let cursor = state.cursor
-            if state.missing != cursor, gateway.members.mayComplete(historyAfter: cursor.after) {
+            if state.missing != cursor, source.members.mayComplete(historyAfter: cursor.after) {
                 waitForHistory(&state)
             } else {
                 expire(&state)
@@ -270,16 +268,16 @@ final class EventStream: Sendable {
         let cursor = state.cursor
         Task {
             var looks = 0
-            while looks < EventStream.mostLooks, gateway.node.history.floor > cursor.after,
+            while looks < EventStream.mostLooks, source.node.history.floor > cursor.after,
                 !self.state.withLock({ $0.isOver }),
                 // Check whether another member can still send the history. Do this only every tenth
                 // time, because the check has to parse the members' reports.
-                looks % 10 > 0 || gateway.members.mayComplete(historyAfter: cursor.after),
+                looks % 10 > 0 || source.members.mayComplete(historyAfter: cursor.after),
                 (try? await Task.sleep(for: .milliseconds(100))) != nil
             {
                 looks += 1
             }
-            gateway.node.waits.perform {
+            source.node.waits.perform {
                 self.state.withLock { state in
                     state.isIncomplete = false
                     state.missing = cursor
@@ -307,7 +305,7 @@ final class EventStream: Sendable {
 
     private func written(_ events: [Event], _ state: inout State) -> [UInt8] {
         // Perhaps this node did not know the name of the history yet when the stream began.
-        if state.cursor.history == 0 { state.cursor.history = gateway.historyName }
+        if state.cursor.history == 0 { state.cursor.history = source.node.historyName }
         let history = state.cursor.history
         var bytes: [UInt8] = []
         bytes.reserveCapacity(512 * events.count)
@@ -342,8 +340,8 @@ final class EventStream: Sendable {
     /// Tells the client to read the current state, because the events after its cursor are not
     /// available. The stream then continues at the present end of the history.
     private func resetToNow(_ state: inout State) {
-        state.revocations = gateway.node.history.revocations
-        state.cursor = gateway.cursor(gateway.node.history.last)
+        state.revocations = source.node.history.revocations
+        state.cursor = source.node.cursor(source.node.history.last)
         tellCursor("reset", &state)
     }
 
@@ -365,7 +363,7 @@ final class EventStream: Sendable {
     }
 
     private func endWait(_ state: inout State) {
-        if let wait = state.wait.take() { gateway.node.waits.end(wait) }
+        if let wait = state.wait.take() { source.node.waits.end(wait) }
     }
 
     /// Ends the stream early. The last message contains the cursor, so that the client can
@@ -387,17 +385,17 @@ final class EventStream: Sendable {
     ///
     /// - Returns: Whether the piece can be sent. Always true if no other long piece is being sent.
     private func reserve(_ bytes: Int, _ state: inout State) -> Bool {
-        guard bytes > Gateway.shortWorkBytes else { return true }
-        let total = gateway.unreadEvents.add(bytes, ordering: .relaxed).newValue
+        guard bytes > ShortWork.bytes else { return true }
+        let total = source.unreadEvents.add(bytes, ordering: .relaxed).newValue
         state.unreadBytes = bytes
-        if total <= gateway.options.unreadEventBytes || total == bytes { return true }
+        if total <= source.site.options.unreadEventBytes || total == bytes { return true }
         release(&state)
         return false
     }
 
     private func release(_ state: inout State) {
         guard state.unreadBytes > 0 else { return }
-        gateway.unreadEvents.subtract(state.unreadBytes, ordering: .relaxed)
+        source.unreadEvents.subtract(state.unreadBytes, ordering: .relaxed)
         state.unreadBytes = 0
     }
 }

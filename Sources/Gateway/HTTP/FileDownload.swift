@@ -3,24 +3,6 @@ import HTTPServer
 import Storage
 import Synchronization
 
-/// Counts as one download as long as it exists. The number of downloads is limited, because no
-/// budget counts their open files and their pieces.
-final class DownloadSlot: Sendable {
-    private static let most = 32
-    private let gateway: Gateway
-
-    /// - Throws: `busy`.
-    init(_ gateway: Gateway) throws(Problem) {
-        self.gateway = gateway
-        // If this throws, `deinit` runs too.
-        guard gateway.downloads.add(1, ordering: .relaxed).newValue <= Self.most else {
-            throw Problem(.busy, "Too many exports and snapshots are being sent.")
-        }
-    }
-
-    deinit { gateway.downloads.subtract(1, ordering: .relaxed) }
-}
-
 extension HTTPBodyStream {
     /// The queue on which the pieces of bodies are made, so that the HTTP threads do not wait for a
     /// disk or for long work.
@@ -34,7 +16,7 @@ extension HTTPBodyStream {
     /// - Parameters:
     ///   - slot: Is kept until the body has ended.
     ///   - next: Makes a piece, on a separate queue. An empty piece ends the body.
-    func send(in slot: DownloadSlot, _ next: @escaping @Sendable () -> [UInt8]) {
+    func send(in slot: Slots.Slot, _ next: @escaping @Sendable () -> [UInt8]) {
         onDrained {
             Self.writing.async {
                 let piece = withExtendedLifetime(slot, next)
@@ -49,7 +31,7 @@ extension HTTPBodyStream {
     ///   - file: The file, which stays open until all of it is sent.
     ///   - sizeBytes: The size of the file.
     ///   - slot: Is kept until the body has ended.
-    convenience init(_ file: any DiskFile, sizeBytes: Int, in slot: DownloadSlot) {
+    convenience init(_ file: any DiskFile, sizeBytes: Int, in slot: Slots.Slot) {
         self.init(lengthBytes: sizeBytes)
         let sent = Mutex(0)
         send(in: slot) {

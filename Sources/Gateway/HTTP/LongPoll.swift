@@ -38,9 +38,9 @@ enum Found: Sendable {
     /// request has waited, the closure runs on another queue.
     case maker(isLong: Bool = false, AnswerMaker)
 
-    func made() throws(Problem) -> HTTPResponse? {
+    func made() throws(Problem) -> Reply {
         switch self {
-        case .answer(let response): response
+        case .answer(let response): .now(response)
         case .maker(_, let make): try make()
         }
     }
@@ -61,7 +61,7 @@ final class LongPoll: Sendable {
         /// Returns the changes to wait for. Called after each attempt that has found no answer. If
         /// this is nil, the request always waits for the same changes.
         var next: (@Sendable () -> [Interest])?
-        /// Called if the client disconnects before the answer.
+        /// Called if the client disconnects before the answer, or if `begin` throws.
         var onLeave: (@Sendable () -> Void)?
     }
 
@@ -77,22 +77,38 @@ final class LongPoll: Sendable {
         var postponed: Occasion?
     }
 
-    private let gateway: Gateway
-    private let call: Call
+    /// What a request waits for.
+    struct Plan: Sendable {
+        let kind: String
+        let interests: [Interest]
+        let manner: Manner
+        let attempt: Attempt
+    }
+
+    private let pending: Pending
+    private var call: Call { pending.call }
+    private var node: any NodeInterface { call.site.node }
     private let attempt: Attempt
     private let manner: Manner
     private let state = Mutex(State())
 
-    init(_ call: Call, _ gateway: Gateway, _ manner: Manner, _ attempt: @escaping Attempt) {
-        self.call = call
-        self.gateway = gateway
-        self.manner = manner
-        self.attempt = attempt
+    private init(_ plan: Plan, _ pending: Pending) {
+        (self.pending, manner, attempt) = (pending, plan.manner, plan.attempt)
+    }
+
+    /// - Returns: Nil if the request waits now.
+    static func begin(_ plan: Plan, _ pending: Pending) throws(Problem) -> Reply? {
+        do throws(Problem) {
+            return try LongPoll(plan, pending).begin(plan.kind, plan.interests)
+        } catch {
+            plan.manner.onLeave?()
+            throw error
+        }
     }
 
     /// Begins to wait.
     ///
-    /// `Gateway.hold` has already made an attempt, but something may have changed since. So this
+    /// `Freshness.hold` has already made an attempt, but something may have changed since. So this
     /// method registers the request for changes, and then makes another attempt. Later, each change
     /// causes an attempt. Long attempts run on the queue for long reads, short ones on the waits
     /// thread.
@@ -102,8 +118,8 @@ final class LongPoll: Sendable {
     ///   - interests: The changes after which there may be an answer.
     /// - Returns: The answer, if the attempt has found one.
     /// - Throws: `busy` if too many requests are waiting, and the errors of the attempt.
-    func begin(_ kind: String, _ interests: [Interest]) throws(Problem) -> HTTPResponse? {
-        let id = try gateway.beginWait(call, kind, interests, for: call.wait, proceed)
+    private func begin(_ kind: String, _ interests: [Interest]) throws(Problem) -> Reply? {
+        let id = try node.beginWait(call, kind, interests, for: call.wait, proceed)
         state.withLock { ($0.wait, $0.interests) = (id, interests) }
         do throws(Problem) {
             if let found = try attemptAndFollow(.anything) {
@@ -125,7 +141,7 @@ final class LongPoll: Sendable {
     @discardableResult
     private func claim() -> Bool {
         let (isFirst, wait) = state.withLock { (!exchange(&$0.isAnswered, with: true), $0.wait) }
-        if let wait { gateway.node.waits.end(wait) }
+        if let wait { node.waits.end(wait) }
         return isFirst
     }
 
@@ -145,7 +161,7 @@ final class LongPoll: Sendable {
         }
         // `isTrying` stays true until `catchUp` runs. So signals that arrive before `catchUp` are
         // added to `postponed`.
-        if mustTryAgain { gateway.node.waits.perform { self.catchUp() } }
+        if mustTryAgain { node.waits.perform { self.catchUp() } }
     }
 
     private func catchUp() {
@@ -161,14 +177,14 @@ final class LongPoll: Sendable {
     /// client gets an error instead: if it takes long to make this answer, and if `manner.onLeave`
     /// is set.
     private func leave() {
-        gateway.node.waits.perform {
+        node.waits.perform {
             guard let onLeave = self.manner.onLeave else {
                 return self.proceed(.deadline(quietThrough: nil))
             }
             guard self.claim() else { return }
             onLeave()
             // The client may still be connected, because `leave` also runs when the server stops.
-            self.gateway.fail(self.call, Problem(self.call.client.hasLeft ? .abandoned : .stopping))
+            self.pending.fail(Problem(self.call.client.hasLeft ? .abandoned : .stopping))
         }
     }
 
@@ -184,7 +200,7 @@ final class LongPoll: Sendable {
                 return state.wait
             }
             guard let id else { break }
-            gateway.node.waits.change(id, to: interests)
+            node.waits.change(id, to: interests)
             if let found = try attempt(.anything) { return found }
         }
         return nil
@@ -193,13 +209,13 @@ final class LongPoll: Sendable {
     private func answer(_ occasion: Occasion) {
         guard let isShort = manner.isShort, !isShort() else { return answerHere(occasion) }
         state.withLock { $0.isTrying = true }
-        gateway.continueOnQueue(call, isBegun: true) {
+        pending.continueOn(.reading) {
             // Do no work for a client that has disconnected while its request was in the queue.
             // There can be thousands of such clients.
             if self.call.client.hasLeft {
                 guard self.claim() else { return }
                 self.manner.onLeave?()
-                self.gateway.fail(self.call, Problem(.abandoned))
+                self.pending.fail(Problem(.abandoned))
             } else {
                 self.answerHere(occasion)
                 self.attemptEnded()
@@ -215,9 +231,9 @@ final class LongPoll: Sendable {
             }
             guard claim() else { return }
             switch found {
-            case .answer(let response): gateway.complete(call) { () throws(Problem) in response }
+            case .answer(let response): pending.resume { .now(response) }
             case .maker(let isLong, let make):
-                gateway.complete(call, aside: isLong, isBegun: true) {
+                let step: AnswerMaker = {
                     [call, manner] () throws(Problem) in
                     if isLong, call.client.hasLeft {
                         manner.onLeave?()
@@ -225,94 +241,11 @@ final class LongPoll: Sendable {
                     }
                     return try make()
                 }
-            }
-        } catch {
-            if claim() { gateway.fail(call, error) }
-        }
-    }
-}
-
-extension Gateway {
-    /// Adds a request or a stream to the waiting ones, see `WaitService.begin`.
-    ///
-    /// - Throws: `busy` if too many requests are waiting.
-    func beginWait(
-        _ call: Call, _ kind: String, _ interests: [Interest], for duration: Duration?,
-        _ signal: @escaping @Sendable (Occasion) -> Void
-    ) throws(Problem) -> WaitService.ID {
-        let description = WaitService.Description(
-            kind: kind, interests: interests, address: call.request.head.peerAddress,
-            network: call.request.head.peerNetwork, session: call.session)
-        guard let id = node.waits.begin(description, for: duration, signal: signal) else {
-            throw Problem(.busy, "This node, or your address, has too many waiting requests.")
-        }
-        return id
-    }
-
-    /// Reads the served tree when it is new enough, and lets the request wait for changes.
-    ///
-    /// - Parameters: See `whenFresh` and `hold`.
-    func readOrWait(
-        _ call: Call, _ kind: String, _ interests: [Interest], after earliest: Zxid? = nil,
-        isShort: @escaping @Sendable () -> Bool, attempt: @escaping Attempt
-    ) throws(Problem) -> HTTPResponse? {
-        try whenFresh(call, after: earliest, isShort: isShort) { () throws(Problem) in
-            try self.hold(call, kind, interests, .init(isShort: isShort)) {
-                occasion throws(Problem) in
-                if call.wait != nil { self.noteAge(call) }
-                return try attempt(occasion)
-            }
-        }
-    }
-
-    /// Answers now, or lets the request wait until there is an answer.
-    ///
-    /// - Parameters:
-    ///   - call: The request, with or without a wait.
-    ///   - kind: The name of this kind of wait in `/v1/watchers`.
-    ///   - interests: The changes after which there may be an answer.
-    ///   - manner: Optional behaviour of the wait.
-    ///   - isCurrent: Whether the request has already waited for this node to be up to date.
-    ///   - attempt: Reads the served state and tries to answer. It is called on different threads,
-    ///     but never on two threads at the same time.
-    /// - Returns: The answer, or nil if it comes later.
-    /// - Throws: The errors of the attempt, and `busy`.
-    func hold(
-        _ call: Call, _ kind: String, _ interests: [Interest],
-        _ manner: LongPoll.Manner = LongPoll.Manner(), isCurrent: Bool = false,
-        _ attempt: @escaping Attempt
-    ) throws(Problem) -> HTTPResponse? {
-        let occasion = call.wait == nil ? Occasion.deadline(quietThrough: nil) : .anything
-        // The client may have got its tag from a node that is ahead of this one. The client must
-        // not get an older state, so first wait until this node is up to date. This is not needed
-        // for the cluster's state, which is not part of the tree (`interests` is then empty).
-        let mayBeBehind =
-            !isCurrent && call.wait != nil && !interests.isEmpty && node.standing.role != .looking
-            && call.headers.contains("If-None-Match")
-        var hasAnswer = true
-        do throws(Problem) {
-            if let found = try attempt(occasion) {
-                if !mayBeBehind { return try found.made() }
-            } else {
-                hasAnswer = false
-            }
-        } catch {
-            if !mayBeBehind { throw error }
-        }
-        if hasAnswer {
-            node.linearize(timeout: min(call.wait ?? .zero, call.timeLeft)) { _ in
-                // Without a quorum, the client gets this node's state as it is.
-                self.completeAfterWaiting(call, { manner.isShort?() != false }) {
-                    () throws(Problem) in
-                    try self.hold(call, kind, interests, manner, isCurrent: true, attempt)
+                pending.resume { () throws(Problem) in try .run(aside: isLong, isBegun: true, step)
                 }
             }
-            return nil
+        } catch {
+            if claim() { pending.fail(error) }
         }
-        // `next` returns the changes to wait for. They can depend on the first attempt, so `next`
-        // must be called after this attempt. `begin` registers the request for these changes and
-        // then makes another attempt, so the request misses no change.
-        let interests = manner.next?() ?? interests
-        return try LongPoll(call, self, manner, attempt).begin(kind, interests)
     }
 }

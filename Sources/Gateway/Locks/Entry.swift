@@ -17,7 +17,8 @@ struct Entry: Sendable {
     let session: SessionID
     let request: ContentionRequest
     let call: Call
-    let gateway: Gateway
+    let locks: Locks
+    private var node: any NodeInterface { locks.node }
     var attempts = 0
     /// The entry that this request has created. The version in its stat is always 0, as at the
     /// creation. Only set if the request does not want to wait in the queue.
@@ -41,38 +42,37 @@ struct Entry: Sendable {
     /// yet.
     private var own: Contention.Contender? {
         Contention.Contender(
-            of: session, isShared: request.isShared, at: path, in: gateway.node.served.view())
+            of: session, isShared: request.isShared, at: path, in: node.served.view())
     }
 
     /// The contenders that the session has to wait for. `own` is the session's entry, or nil if
     /// there is none yet.
     private func blockers(of own: Contention.Contender? = nil) -> Blockers {
         Blockers(
-            at: path, in: gateway.node.served.view(), isShared: request.isShared, before: own)
+            at: path, in: node.served.view(), isShared: request.isShared, before: own)
     }
 
     // MARK: Taking a place
 
-    func begin() throws(Problem) -> HTTPResponse? {
+    func begin() throws(Problem) -> Reply {
         // If this node is behind, the entry may already be deleted. This does no harm: `join`
         // writes to the entry, this write fails, and the request starts again.
         if request.queues, let own { return try join(own) }
         // Wait until this node has applied all acknowledged writes. Perhaps the session has created
         // an entry through another node, or another client has released the lock.
-        gateway.node.linearize(timeout: call.timeLeft) { outcome in
+        return node.linearizing(timeout: call.timeLeft) { outcome throws(Problem) in
             guard outcome == .ready else {
                 giveUpOwnEntry()
-                return gateway.fail(call, gateway.unconfirmed(outcome))
+                throw node.unconfirmed(outcome)
             }
-            proceed { () throws(Problem) in
+            return try proceed { () throws(Problem) in
                 guard !call.client.hasLeft else {
                     giveUpOwnEntry()
                     throw Problem(.abandoned)
                 }
                 if let own {
                     if !request.queues, let blocker = blockers(of: own).last {
-                        leaveQueue(own, behind: blocker)
-                        return nil
+                        return leaveQueue(own, behind: blocker)
                     }
                     return try made?.name == own.name ? wait(own) : join(own)
                 }
@@ -80,21 +80,19 @@ struct Entry: Sendable {
                     let blockers = blockers()
                     if blockers.count > 0 { throw Problem(.held, path: path, zxid: blockers.zxid) }
                 }
-                create()
-                return nil
+                return create()
             }
         }
-        return nil
     }
 
     /// Makes the answer with `next`. If the lock has many entries, `next` takes long. It then runs
     /// on the dispatch queue for long reads.
-    private func proceed(_ next: @escaping AnswerMaker) {
-        gateway.complete(call, aside: gateway.isCrowded(path), isBegun: true, next)
+    private func proceed(_ next: @escaping AnswerMaker) throws(Problem) -> Reply {
+        return try .run(aside: node.isCrowded(path), isBegun: true, next)
     }
 
     /// Starts again, because another request has changed the queue since this request read it.
-    private func again() throws(Problem) -> HTTPResponse? {
+    private func again() throws(Problem) -> Reply {
         guard attempts < Entry.mostAttempts else {
             giveUpOwnEntry()
             throw Problem(.contended, path: path)
@@ -110,7 +108,7 @@ struct Entry: Sendable {
     /// The transaction also checks that `blocker`, an earlier entry, still exists. If not, the
     /// session may hold the lock now, and must keep its entry. The entry also stays if this request
     /// has created it and another request now uses it too.
-    private func leaveQueue(_ own: Contention.Contender, behind blocker: [UInt8]) {
+    private func leaveQueue(_ own: Contention.Contender, behind blocker: [UInt8]) -> Reply {
         let entry = made?.name == own.name ? made ?? own : own
         let write = Write.transaction([
             TransactionStep(.check(path: path.appending(blocker), version: -1)),
@@ -118,25 +116,24 @@ struct Entry: Sendable {
                 .delete(path: path.appending(entry.name), version: entry.stat.version)),
         ])
         call.asksEnsemble()
-        gateway.node.submit(write, caller, timeout: gateway.options.requestTimeout) { outcome in
-            gateway.complete(call) { () throws(Problem) in
-                switch outcome {
-                case .committed(let committed):
-                    throw Problem(.held, path: path, zxid: committed.zxid)
-                case .refused(let refusal) where refusal.reason == .conditionFailed:
-                    // Another request has begun to use the session's entry. Perhaps the client has
-                    // already cancelled that request, which would then not delete the entry. So
-                    // start again, unless this request has created the entry.
-                    if made == nil { return try again() }
-                    giveUpOwnEntry()
-                    throw Problem(.held, path: path, zxid: refusal.zxid)
-                // `blocker` or the session's entry no longer exists. Start again.
-                case .refused(let refusal) where refusal.reason == .code(.noNode):
-                    return try again()
-                default:
-                    giveUpOwnEntry()
-                    throw gateway.problem(outcome, path, call)
-                }
+        return .submit(write, caller, timeout: call.site.options.requestTimeout) {
+            outcome throws(Problem) in
+            switch outcome {
+            case .committed(let committed):
+                throw Problem(.held, path: path, zxid: committed.zxid)
+            case .refused(let refusal) where refusal.reason == .conditionFailed:
+                // Another request has begun to use the session's entry. Perhaps the client has
+                // already cancelled that request, which would then not delete the entry. So
+                // start again, unless this request has created the entry.
+                if made == nil { return try again() }
+                giveUpOwnEntry()
+                throw Problem(.held, path: path, zxid: refusal.zxid)
+            // `blocker` or the session's entry no longer exists. Start again.
+            case .refused(let refusal) where refusal.reason == .code(.noNode):
+                return try again()
+            default:
+                giveUpOwnEntry()
+                throw call.problem(outcome, path)
             }
         }
     }
@@ -148,29 +145,31 @@ struct Entry: Sendable {
         if let made { withdraw(made.name) }
     }
 
+    private func withdraw(_ name: [UInt8]) { locks.withdrawals.withdraw(path.appending(name)) }
+
     /// Lets this request use the entry of an earlier request.
     ///
     /// The method writes to the entry. Each write increases the version of the entry's znode, so
     /// the version counts the requests that use the entry. If the client of the earlier request
     /// disconnects, `withdraw` sees from the version that the entry is still needed. If this
     /// request has a value, the write stores this value in the entry.
-    private func join(_ own: Contention.Contender) throws(Problem) -> HTTPResponse? {
+    private func join(_ own: Contention.Contender) throws(Problem) -> Reply {
         // If the request has no value, the write contains the present value again. Check its
         // length, because a ZooKeeper client may have set a value that is too long.
         let copied = request.data == nil ? own.data : nil
         try Entry.checkValue(copied, path)
         // The budget has counted only the request's own bytes. The write and its packet each have
         // a copy of the value.
-        let reservation = try gateway.budget.reserve(2 * (copied?.count ?? 0), for: call)
+        let reservation = try locks.budget.reserve(2 * (copied?.count ?? 0), for: call)
         let write = Write.put(
             path.appending(own.name), data: request.data ?? copied ?? [],
             .version(own.stat.version), nil)
         let own = own.withoutData
         var caller = caller
         caller.learnsLate = { if case .committed = $0 { withdraw(own.name) } }
-        gateway.node.submit(write, caller, timeout: call.timeLeft) { outcome in
+        return .submit(write, caller, timeout: call.timeLeft) { outcome throws(Problem) in
             reservation?.end()
-            proceed { () throws(Problem) in
+            return try proceed { () throws(Problem) in
                 switch outcome {
                 case .committed:
                     return try wait(own)
@@ -179,17 +178,16 @@ struct Entry: Sendable {
                     refusal.reason):
                     return try again()
                 default:
-                    throw gateway.problem(outcome, path, call)
+                    throw call.problem(outcome, path)
                 }
             }
         }
-        return nil
     }
 
-    private func create() {
+    private func create() -> Reply {
         let name = Contention.prefix(request.names, isShared: request.isShared)
         // The entry gets the ACL of the lock, so that it is protected in the same way.
-        let acl = gateway.node.served.read { $0.acl(of: path) }
+        let acl = node.served.read { $0.acl(of: path) }
         var caller = call.caller
         caller.mayWriteEntries = true
         // The write may be committed after the client has got an error. The client then does not
@@ -201,7 +199,7 @@ struct Entry: Sendable {
             case .unknown:
                 // A leader's state has replaced this node's state. The new state shows whether the
                 // entry exists.
-                let tree = gateway.node.served.view()
+                let tree = node.served.view()
                 let entries = tree.find(path).map { tree.namedChildren(of: $0) } ?? []
                 if let mine = entries.first(where: { $0.name.starts(with: name) }) {
                     withdraw(mine.name)
@@ -209,19 +207,18 @@ struct Entry: Sendable {
             case .refused, .unavailable: break
             }
         }
-        gateway.submit(
-            .create(
-                path.appending(name), data: request.data ?? [],
-                Creation(mode: .ephemeral(sequential: true), acl: acl, parents: true)), call,
-            as: caller
-        ) { committed throws(Problem) in
-            proceed { () throws(Problem) in try created(committed) }
-            return nil
+        let write = Write.create(
+            path.appending(name), data: request.data ?? [],
+            Creation(mode: .ephemeral(sequential: true), acl: acl, parents: true))
+        return .submit(write, caller, timeout: call.timeLeft, isCounted: true) {
+            outcome throws(Problem) in
+            let committed = try call.committed(write, outcome)
+            return try proceed { () throws(Problem) in try created(committed) }
         }
     }
 
     /// Continues after this request has created an entry.
-    private func created(_ committed: WriteOutcome.Committed) throws(Problem) -> HTTPResponse? {
+    private func created(_ committed: WriteOutcome.Committed) throws(Problem) -> Reply {
         // Perhaps another request of the session has created an entry too. If so, both requests use
         // the older entry, which is `own`.
         guard let mine = committed.results.last?.path?.name, let own else { throw gone(path) }
@@ -236,110 +233,14 @@ struct Entry: Sendable {
             // A new entry has version 0. If its version is higher now, another request uses it too,
             // and `leaveQueue` must not delete it.
             entry.made?.stat.version = 0
-            entry.leaveQueue(own, behind: blocker)
-            return nil
+            return entry.leaveQueue(own, behind: blocker)
         }
         return try wait(own)
     }
 
-    /// Ends this request's use of an entry, for example because the client has disconnected before
-    /// it got the answer. The client then does not know that it has an entry.
-    ///
-    /// Several requests can use the entry, even requests to other nodes. Two version numbers of the
-    /// entry's znode count these requests: each `join` increases `version`, and each `withdraw`
-    /// increases `aversion`. The last `withdraw` deletes the entry.
-    ///
-    /// A node sends the writes for one entry one after the other. If it sent a thousand at once,
-    /// only one would succeed in each round.
-    private func withdraw(_ name: [UInt8]) {
-        let isFirst = gateway.withdrawals.withLock { counts in
-            counts[path.appending(name), default: 0] += 1
-            return counts[path.appending(name)] == 1
-        }
-        if isFirst { sendWithdrawal(name) }
-    }
-
-    /// Ends the present withdrawal, and begins the next one of the same entry. If the entry is gone,
-    /// ends all of them.
-    private func endWithdrawal(_ name: [UInt8], isEntryGone: Bool = false) {
-        let entry = path.appending(name)
-        let hasMore = gateway.withdrawals.withLock { counts in
-            let remaining = isEntryGone ? 0 : counts[entry, default: 1] - 1
-            counts[entry] = remaining > 0 ? remaining : nil
-            return remaining > 0
-        }
-        if hasMore { sendWithdrawal(name) }
-    }
-
-    private func sendWithdrawal(_ name: [UInt8]) {
-        let entry = path.appending(name)
-        let (stat, acl) = gateway.node.served.read { ($0.stat(of: entry), $0.acl(of: entry)) }
-        guard let stat, let acl else { return endWithdrawal(name, isEntryGone: true) }
-        let isLast = stat.version == stat.aversion
-        let write =
-            isLast
-            ? Write.delete(entry, .version(stat.version), recursive: false)
-            : Write.setACL(entry, acl, .version(stat.aversion))
-        let ended: @Sendable (WriteOutcome) -> Void = { outcome in
-            switch outcome {
-            case .committed: endWithdrawal(name)
-            case .unavailable(.stopping): break
-            case .refused(let refusal):
-                switch refusal.reason {
-                // After `stat` was read, another request has changed the entry, perhaps through
-                // another node.
-                case .conditionFailed, .contended, .sessionMoved:
-                    sendWithdrawal(name)
-                case .noSpace: afterwards { withdrawLater(name) }
-                // There is nothing left to do: the entry no longer exists, or its ACL does not
-                // allow the write.
-                default: endWithdrawal(name)
-                }
-            case .unavailable: withdrawLater(name)
-            case .unknown:
-                // This node does not know whether the write was applied. Try again only if the
-                // entry shows that the write was not applied. If `aversion` were increased twice
-                // for this request, the entry could be deleted while another request still uses it.
-                withdrawLater(name) { isLast || $0.aversion == stat.aversion }
-            }
-        }
-        // Do not use the client's session for this write. The client may now use its session at
-        // another node, and the leader would then refuse a write from this node.
-        var caller = Caller(identities: call.administrator.identities)
-        caller.mayWriteEntries = true
-        caller.learnsLate = ended
-        gateway.node.submit(write, caller, timeout: gateway.options.requestTimeout) { outcome in
-            // If the outcome is unknown, the replica later calls `learnsLate` with the real
-            // outcome.
-            if case .unknown = outcome { return }
-            ended(outcome)
-        }
-    }
-
-    /// Waits until there is a quorum, then sends a withdrawal again. Does nothing if the entry no
-    /// longer exists, or if `isOpen` returns false for its stat.
-    private func withdrawLater(
-        _ name: [UInt8], if isOpen: @escaping @Sendable (Stat) -> Bool = { _ in true }
-    ) {
-        gateway.node.linearize(timeout: .seconds(60)) { outcome in
-            let entry = path.appending(name)
-            guard let stat = gateway.node.served.read({ $0.stat(of: entry) }) else {
-                return endWithdrawal(name, isEntryGone: true)
-            }
-            guard outcome == .ready else {
-                return afterwards { withdrawLater(name, if: isOpen) }
-            }
-            if isOpen(stat) { sendWithdrawal(name) } else { endWithdrawal(name) }
-        }
-    }
-
-    private func afterwards(_ action: @escaping @Sendable () -> Void) {
-        DispatchQueue.global().asyncAfter(deadline: .now() + 1, execute: action)
-    }
-
     // MARK: Waiting for its turn
 
-    private func wait(_ own: Contention.Contender) throws(Problem) -> HTTPResponse? {
+    private func wait(_ own: Contention.Contender) throws(Problem) -> Reply {
         let own = own.withoutData
         let entry = path.appending(own.name)
         // Gives up the place in the queue if the client does not receive the answer.
@@ -354,11 +255,11 @@ struct Entry: Sendable {
         }
         // When `blocker` is gone, an attempt looks at all children of the lock.
         let isShort: @Sendable () -> Bool = {
-            blocker.withLock { $0 }.map(gateway.exists) == true || !gateway.isCrowded(path)
+            blocker.withLock { $0 }.map(node.exists) == true || !node.isCrowded(path)
         }
         let attempt: Attempt = { occasion throws(Problem) -> Found? in
             let known = blocker.withLock { $0 }
-            let (isThere, isBlocked) = gateway.node.served.read { tree in
+            let (isThere, isBlocked) = node.served.read { tree in
                 (tree.find(entry) != nil, known.map { tree.find($0) != nil } ?? false)
             }
             guard isThere else { throw gone(entry) }
@@ -366,7 +267,7 @@ struct Entry: Sendable {
                 guard occasion.isLast else { return nil }
                 // The answer contains the position in the queue. In a long queue it takes long to
                 // find the position, so another thread does this.
-                return .maker(isLong: gateway.isCrowded(path)) { () throws(Problem) in
+                return .maker(isLong: node.isCrowded(path)) { () throws(Problem) in
                     answer(own, self.blockers(of: own), hasWaited: true)
                 }
             }
@@ -377,7 +278,7 @@ struct Entry: Sendable {
         }
         do throws(Problem) {
             let manner = LongPoll.Manner(isShort: isShort, next: next, onLeave: dequeue)
-            return try gateway.hold(call, kind.rawValue, [], manner, attempt)
+            return try locks.freshness.hold(call, kind.rawValue, [], manner, attempt)
         } catch {
             // The client gets an error, for example `busy`, and does not know that it has an entry.
             // So it must not keep the entry.
@@ -397,50 +298,47 @@ struct Entry: Sendable {
     /// A slow check proves nothing either, so it is repeated once.
     private func confirm(
         _ response: HTTPResponse, _ own: Contention.Contender, mayRepeat: Bool = true
-    ) -> HTTPResponse? {
+    ) -> Reply {
         let (entry, askedAt) = (path.appending(own.name), ContinuousClock.now)
-        gateway.node.linearize(timeout: call.timeLeft) { outcome in
-            gateway.complete(call) { () throws(Problem) in
-                if outcome == .ready {
-                    guard gateway.exists(entry) else { throw gone(entry) }
-                    if !isSlow(since: askedAt) { return response }
-                    if mayRepeat { return confirm(response, own, mayRepeat: false) }
-                }
-                if request.queues { return placed(own, position: 1, zxid: gateway.servedZxid) }
-                withdraw(own.name)
-                throw gateway.unconfirmed(outcome == .ready ? .late : outcome)
+        return node.linearizing(timeout: call.timeLeft) { outcome throws(Problem) in
+            if outcome == .ready {
+                guard node.exists(entry) else { throw gone(entry) }
+                if !isSlow(since: askedAt) { return .now(response) }
+                if mayRepeat { return confirm(response, own, mayRepeat: false) }
             }
+            if request.queues { return .now(placed(own, position: 1, zxid: node.servedZxid)) }
+            withdraw(own.name)
+            throw node.unconfirmed(outcome == .ready ? .late : outcome)
         }
-        return nil
     }
 
     private func gone(_ entry: ZnodePath) -> Problem {
-        let sessionLives = gateway.node.served.read { $0.timeout(of: session) != nil }
+        let sessionLives = node.served.read { $0.timeout(of: session) != nil }
         return sessionLives
             ? Problem(.noNode, "The entry was removed.", path: entry)
-            : gateway.sessionOver(session)
+            : node.sessionOver(session)
     }
 
     private func answer(
         _ own: Contention.Contender, _ blockers: Blockers, hasWaited: Bool
-    ) -> HTTPResponse? {
+    ) -> Reply {
         let response = placed(own, position: blockers.count, zxid: blockers.zxid)
-        guard blockers.count == 0 else { return response }
-        return hasWaited || isSlow(since: call.receivedAt) ? confirm(response, own) : response
+        guard blockers.count == 0 else { return .now(response) }
+        return hasWaited || isSlow(since: call.receivedAt) ? confirm(response, own) : .now(response)
     }
 
     /// Whether so much time has passed that the session may have expired meanwhile. This node would
     /// not know that yet, if it has lost its leader or is still catching up.
     private func isSlow(since start: ContinuousClock.Instant) -> Bool {
-        let timeoutMs = gateway.node.served.read { $0.timeout(of: session) } ?? 0
+        let timeoutMs = node.served.read { $0.timeout(of: session) } ?? 0
         return .now - start > .milliseconds(timeoutMs / 4)
     }
 
     /// The answer for a client that holds the lock (position 0), or is in the queue.
     private func placed(_ own: Contention.Contender, position: Int, zxid: Zxid) -> HTTPResponse {
-        var response = gateway.json(call, status: position == 0 ? 201 : 202, zxid: zxid) {
+        var response = call.json(status: position == 0 ? 201 : 202, zxid: zxid) {
             $0.place(own, position)
-            let mixed = MixedQueue(at: path, with: own.name[...], in: gateway.node.served.view())
+            let mixed = MixedQueue(at: path, with: own.name[...], in: node.served.view())
             $0.member("warning", ifPresent: mixed?.description)
         }
         let resource: StaticString = kind == .lock ? "/v1/locks" : "/v1/elections"

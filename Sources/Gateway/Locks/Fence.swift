@@ -2,6 +2,7 @@ import HTTPServer
 import Jute
 import Node
 import Replica
+import ZnodeTree
 
 /// The value of the header `Aviary-Fence`: a lock, and the client's entry in the queue of this
 /// lock. If the client does not hold the lock, its write is refused.
@@ -35,7 +36,7 @@ struct Fence: Equatable, Sendable {
     }
 }
 
-extension Gateway {
+extension NodeInterface {
     /// Sends a write if its client holds the lock that `Aviary-Fence` names.
     ///
     /// This method checks that the client holds the lock. From then on, the client keeps the lock
@@ -46,16 +47,16 @@ extension Gateway {
     ///   - fence: The lock and the client's entry.
     ///   - call: The request.
     ///   - proceed: Sends the write.
-    /// - Returns: The answer, or nil if it comes later.
+    /// - Returns: The answer, or the next step.
     /// - Throws: The errors of `proceed`.
     func fenced(
         by fence: Fence, _ call: Call, _ proceed: @escaping AnswerMaker
-    ) throws(Problem) -> HTTPResponse? {
+    ) throws(Problem) -> Reply {
         if holds(fence) { return try proceed() }
         // Perhaps the client got the lock through another node, and this node does not know it yet.
         // So check again when this node has applied all acknowledged writes.
-        whenCurrent(call) {
-            self.complete(call, aside: true) { () throws(Problem) in
+        return .current { () throws(Problem) in
+            return .lane(.reading) { () throws(Problem) in
                 // If the client has disconnected, do not write: perhaps it has already written a
                 // newer value through another node.
                 if call.client.hasLeft { throw Problem(.abandoned) }
@@ -63,11 +64,10 @@ extension Gateway {
                 return try proceed()
             }
         }
-        return nil
     }
 
     private func holds(_ fence: Fence) -> Bool {
-        let tree = node.served.view()
+        let tree = served.view()
         guard let own = Contention.Contender(named: fence.contender, at: fence.lock, in: tree)
         else { return false }
         return Blockers(at: fence.lock, in: tree, isShared: own.isShared, before: own).count == 0

@@ -2,6 +2,7 @@ import HTTPServer
 import Jute
 import Logging
 import Node
+import NodeCore
 import Synchronization
 
 /// Prints a message for each request that is slow, or that fails because of this node. With the

@@ -1,6 +1,7 @@
 import JSON
 import Jute
 import Node
+import NodeCore
 import Storage
 import Text
 import ZnodeTree

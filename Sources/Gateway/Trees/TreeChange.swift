@@ -1,3 +1,4 @@
+import Dispatch
 import HTTPServer
 import JSON
 import Jute
@@ -14,7 +15,9 @@ import ZnodeTree
 /// znodes has changed. After a refusal, the trees are compared again.
 struct TreeChange: Sendable {
     let call: Call
-    let gateway: Gateway
+    /// Where trees are compared.
+    let lane: DispatchQueue
+    private var node: any NodeInterface { call.site.node }
     var path: ZnodePath
     /// The tree that has the wanted state of the subtree.
     var target: DataTree
@@ -75,15 +78,15 @@ struct TreeChange: Sendable {
     func run() async throws(Problem) -> HTTPResponse {
         if isDryRun {
             let plan = try await compare()
-            return gateway.json(
-                call, zxid: plan.difference.currentTree.lastApplied, tag: plan.tag
+            return call.json(
+                zxid: plan.difference.currentTree.lastApplied, tag: plan.tag
             ) { plan.write(moment, limit: limit, to: &$0) }
         }
         var progress = Progress()
         do throws(Problem) {
             let plan = try await apply(&progress)
             let zxid = progress.zxid ?? plan.difference.currentTree.lastApplied
-            return gateway.json(call, zxid: zxid) { json in
+            return call.json(zxid: zxid) { json in
                 json.member("zxid", zxid)
                 for (name, count) in progress.counts { json.member(name, count) }
                 json.member("kept", plan.difference.kept.count)
@@ -113,7 +116,7 @@ struct TreeChange: Sendable {
         while attempts < Self.mostAttempts {
             // First wait until this node has applied all acknowledged writes. A change that is
             // based on an older state would be refused.
-            try await gateway.linearized(call)
+            try await node.linearized(call)
             let plan = try await compare()
             try check(plan, progress)
             let before = progress.zxid
@@ -144,7 +147,7 @@ struct TreeChange: Sendable {
         guard isAtomic, !plan.fits else { return }
         throw .transactionTooLarge(
             operations: plan.difference.stepCount, bytes: plan.bytes,
-            extra: gateway.options.extraBytes, path: path,
+            extra: call.site.options.extraBytes, path: path,
             zxid: plan.difference.currentTree.lastApplied)
     }
 
@@ -165,7 +168,7 @@ struct TreeChange: Sendable {
             guard let zxid = try await submit(.transaction(steps + batch.conditions)) else {
                 return false
             }
-            let tree = gateway.node.served.view()
+            let tree = node.served.view()
             for step in batch.steps {
                 progress.add(step)
                 if case .create(let create) = step.operation, tree.mayBeOvertaken(create.path) {
@@ -198,7 +201,7 @@ struct TreeChange: Sendable {
         var caller = call.administrator
         caller.identities.append(.restorer)
         if outlivesClient { (caller.session, caller.hasLeft) = (nil, { false }) }
-        switch await gateway.submitted(write, caller, call) {
+        switch await node.submitted(write, caller, call) {
         case .committed(let committed): return committed.zxid
         case .refused(let refusal) where refusal.reason == .code(.throttledOp):
             // The leader refuses a new quota if it has spent too much time on counting the znodes
@@ -213,16 +216,16 @@ struct TreeChange: Sendable {
             .conditionFailed, .missingParent,
         ].contains(refusal.reason):
             return nil
-        case let outcome: throw gateway.problem(outcome, write.path, call)
+        case let outcome: throw call.problem(outcome, write.path)
         }
     }
 
     // MARK: Comparing
 
     func compare() async throws(Problem) -> TreePlan {
-        let now = gateway.node.served.view()
-        let options = gateway.options
-        let plan = try await Gateway.trees.run { () throws(Problem) in
+        let now = node.served.view()
+        let options = call.site.options
+        let plan = try await lane.run { () throws(Problem) in
             try TreePlan(TreeDifference(from: now, to: target, at: path, rules), options)
         }
         try checkPlace(plan.difference)

@@ -102,23 +102,23 @@ struct Receipt: Sendable {
     }
 }
 
-extension Gateway {
+extension Receipt {
     /// The answer to a committed write of znodes.
-    func response(_ call: Call, _ receipt: Receipt) -> HTTPResponse {
-        if receipt.kind == .deletion { return done(call, zxid: receipt.zxid) }
-        let tag = receipt.written.map {
-            $0.kind == .aclChanged ? $0.state.aclTag : .raw(mzxid: receipt.zxid)
+    func response(to call: Call) -> HTTPResponse {
+        if kind == .deletion { return call.done(zxid: zxid) }
+        let tag = written.map {
+            $0.kind == .aclChanged ? $0.state.aclTag : .raw(mzxid: zxid)
         }
-        var response = json(
-            call, status: receipt.status, zxid: receipt.zxid, tag: tag,
-            reserving: receipt.bodyBytes, receipt.write)
-        if let created = receipt.written, created.kind == .created {
+        var response = call.json(
+            status: status, zxid: zxid, tag: tag,
+            reserving: bodyBytes, write)
+        if let created = written, created.kind == .created {
             let address = created.path.address(below: "/v1/znodes")
             // Leave out a very long URL, because some clients do not accept such a long header
             // field. The body has the path too.
             if address.count <= 8_000 { response.headers.add("Location", bytes: address) }
         }
-        if receipt.usedVersionCheck { response.headers.add("Aviary-Condition", "version") }
+        if usedVersionCheck { response.headers.add("Aviary-Condition", "version") }
         return response
     }
 }

@@ -4,40 +4,35 @@ import Node
 import Replica
 import ZnodeTree
 
-extension Gateway {
-    /// Submits a write to the node and answers the request with the outcome.
-    ///
-    /// - Parameters:
-    ///   - write: The write.
-    ///   - call: The request.
-    ///   - caller: Replaces `call.caller`, for a write that needs other permissions.
-    ///   - answer: Makes the answer after the commit, on the replica's thread, or returns nil if
-    ///     the answer comes later.
-    func submit(
-        _ write: Write, _ call: Call, as caller: Caller? = nil,
-        answer: @escaping @Sendable (WriteOutcome.Committed) throws(Problem) -> HTTPResponse?
-    ) {
-        let submitted = call.asksEnsemble()
-        let isACL = if case .setACL = write { true } else { false }
-        node.submit(write, caller ?? call.caller, timeout: call.timeLeft) { outcome in
-            self.metrics.countWrite(received: call.request.head.receivedAt, submitted: submitted)
-            self.complete(call) { () throws(Problem) in
-                if case .committed(let committed) = outcome { return try answer(committed) }
-                throw self.problem(outcome, write.path, call, isACL: isACL)
-            }
-        }
+extension Call {
+    func problem(_ outcome: WriteOutcome, _ path: ZnodePath?, isACL: Bool = false) -> Problem {
+        WriteRefusals(node: site.node, call: self).explain(outcome, path, isACL: isACL)
     }
+
+    /// Throws the problem of a write that has failed.
+    func committed(_ write: Write, _ outcome: WriteOutcome) throws(Problem)
+        -> WriteOutcome.Committed
+    {
+        if case .committed(let committed) = outcome { return committed }
+        let isACL = if case .setACL = write { true } else { false }
+        throw self.problem(outcome, write.path, isACL: isACL)
+    }
+}
+
+/// Tells a client why its write has failed.
+private struct WriteRefusals {
+    let node: any NodeInterface
+    let call: Call
 
     /// The problem of a write that was not applied, or whose outcome is unknown.
     ///
     /// - Parameters:
     ///   - outcome: The outcome of the write.
     ///   - path: The znode of the write, if there is only one.
-    ///   - call: The request.
     ///   - isACL: Whether the write was for an ACL. ACLs have their own entity tags.
     /// - Returns: The problem for the client.
-    func problem(
-        _ outcome: WriteOutcome, _ path: ZnodePath?, _ call: Call, isACL: Bool = false
+    func explain(
+        _ outcome: WriteOutcome, _ path: ZnodePath?, isACL: Bool = false
     ) -> Problem {
         switch outcome {
         case .committed: Problem(.internalError, "A committed write was treated as failed.")
@@ -48,12 +43,12 @@ extension Gateway {
         case .unavailable(.stopping): Problem(.stopping, path: path)
         case .unavailable(.abandoned): Problem(.abandoned, path: path)
         case .unknown: Problem(.outcomeUnknown, path: path)
-        case .refused(let refusal): problem(refusal, path, call, isACL: isACL)
+        case .refused(let refusal): explain(refusal, path, isACL: isACL)
         }
     }
 
-    private func problem(
-        _ refusal: WriteOutcome.Refusal, _ path: ZnodePath?, _ call: Call, isACL: Bool
+    private func explain(
+        _ refusal: WriteOutcome.Refusal, _ path: ZnodePath?, isACL: Bool
     ) -> Problem {
         switch refusal.reason {
         case .code(.quotaExceeded): return quotaExceeded(at: path, zxid: refusal.zxid)
@@ -65,9 +60,9 @@ extension Gateway {
         case .conditionFailed:
             guard let path else { return Problem(.preconditionFailed) }
             // The answer contains the current state if the client is allowed to read it.
-            let state = readableState(of: path, call)
+            let state = readableState(of: path)
             let tag = isACL ? state?.aclTag : state?.rawTag
-            var problem = failedCondition(path, state, tag, zxid: refusal.zxid)
+            var problem = Problem.failedCondition(path, state, tag, zxid: refusal.zxid)
             // The header was parsed before the write, so this cannot fail.
             let stated = try? EntityTagCondition.parse(call.headers.values("If-Match"))
             if !isACL, Condition(ifMatch: stated).mzxids == [] {
@@ -76,7 +71,7 @@ extension Gateway {
             return problem
         case .forbidden(let permission, let guarded):
             let acl = node.served.read { $0.acl(of: guarded) } ?? []
-            return self.refusal(permission, by: acl, path ?? guarded, call.credentials)
+            return call.credentials.refusal(permission, by: acl, path ?? guarded)
         case .creationOfExisting:
             return Problem(
                 .badRequest,
@@ -84,8 +79,9 @@ extension Gateway {
                 path: path)
         case .tooLarge(let bytes, let operations):
             return .transactionTooLarge(
-                operations: operations, bytes: bytes, extra: options.extraBytes, path: path)
-        case .sessionExpired: return sessionOver(call.session)
+                operations: operations, bytes: bytes, extra: call.site.options.extraBytes,
+                path: path)
+        case .sessionExpired: return node.sessionOver(call.session)
         case .fenceLost: return Problem(.fenceLost, path: call.fence?.lock)
         case .missingParent:
             let hasParameter = call.match.operation?.parameters.contains("parents") == true
@@ -96,7 +92,7 @@ extension Gateway {
         case .owned: return Problem(.owned, path: path)
         case .contended: return Problem(.contended, path: path)
         case .sessionMoved: return Problem(.sessionMoved, path: path)
-        // The client gets this only if the key's record is deleted before `delayRefusal` reads it.
+        // The client gets this only if the key's record is deleted before `Outcomes.recheck` reads it.
         case .keyUsed: return Problem(.contended, path: path)
         case .lockEntry:
             return Problem(
@@ -107,10 +103,26 @@ extension Gateway {
     }
 
     /// The state of a znode; nil if it does not exist, or if the client is not allowed to read it.
-    private func readableState(of path: ZnodePath, _ call: Call) -> ZnodeState? {
+    private func readableState(of path: ZnodePath) -> ZnodeState? {
         let (state, acl) = node.served.read { tree in
             (tree.find(path).map { ZnodeState($0, in: tree) }, tree.acl(of: path))
         }
-        return acl.map { mayRead($0, call) } == true ? state : nil
+        return acl.map { call.credentials.mayRead($0) } == true ? state : nil
+    }
+
+    /// The problem of a write that would exceed a quota.
+    func quotaExceeded(at path: ZnodePath?, zxid: Zxid?) -> Problem {
+        let detail = node.served.read { tree -> String? in
+            guard let top = path.flatMap(tree.subtreeWithQuota),
+                let (limits, usage) = tree.quota(of: top)
+            else { return nil }
+            let amounts = [
+                limits.znodes.map { "\(usage.count) of \($0) znodes" },
+                limits.bytes.map { "\(usage.bytes) of \($0) bytes" },
+            ]
+            let used = amounts.compactMap(\.self).joined(separator: " and ")
+            return "The write would exceed the quota of \(top), which uses \(used)."
+        }
+        return Problem(.quota, detail, path: path, zxid: zxid)
     }
 }

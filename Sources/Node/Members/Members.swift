@@ -30,7 +30,7 @@ package final class Members: Sendable {
 
     let node: any NodeInterface
     let options: Options
-    let backups: BackupSchedule?
+    package let backups: BackupSchedule?
     let poller: PeerPoller
     let client: PeerClient
     package let watch: PeerMonitor
@@ -55,7 +55,7 @@ package final class Members: Sendable {
     ///   - node: This node.
     ///   - options: The configuration of the ensemble.
     ///   - backups: The scheduled backups, whose failures cause an alarm.
-    package init(_ node: any NodeInterface, _ options: Options, backups: BackupSchedule?) {
+    package init(_ node: any NodeInterface, _ options: Options, backups: BackupSchedule? = nil) {
         self.node = node
         self.options = options
         self.backups = backups
@@ -65,7 +65,7 @@ package final class Members: Sendable {
         watch = PeerMonitor(patience: options.quorumPatience)
     }
 
-    package func start() {
+    func start() {
         tasks.start(pause: .seconds(1), of: self) { await $0.completeHistory() }
         tasks.start(pause: .seconds(1), of: self) { $0.compareDigests() }
         tasks.start(pause: options.scrubInterval, of: self) { await $0.scrub() }
@@ -83,7 +83,7 @@ package final class Members: Sendable {
             client: client)
     }
 
-    package func stop() async {
+    func stop() async {
         await tasks.stop()
         await poller.stop()
     }

@@ -11,7 +11,7 @@ struct SessionOwnership {
     private var lastChange = Zxid.zero
     /// For each open session that changed its owner in the last minutes: the last logged
     /// transaction at that time.
-    private var moves: [SessionID: (after: Zxid, at: Milliseconds)] = [:]
+    private(set) var moves: [SessionID: (after: Zxid, at: Milliseconds)] = [:]
     /// If `moves` has more sessions than this, old ones are removed.
     private var mostMoves = 1_024
     /// How many requests about a session the leader has not answered yet.

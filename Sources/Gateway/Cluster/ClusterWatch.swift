@@ -1,0 +1,135 @@
+import Jute
+import Node
+import NodeCore
+import Replica
+import Storage
+import Synchronization
+import Zab
+import ZnodeTree
+
+/// This node's view of all members.
+final class ClusterWatch: Sendable {
+    private let node: any NodeInterface
+    private let options: GatewayOptions
+    private let members: Members
+    private let gate: OriginCheck
+    private let metrics: RequestMetrics
+    /// The newest result of `clusterState`, for `recentClusterState`.
+    private let lastClusterState = Mutex<ClusterState?>(nil)
+    /// The entity tag of the cluster's state at the last call of `watchCluster`.
+    private let watchedClusterTag = Mutex<EntityTag?>(nil)
+
+    /// The name in `/v1/watchers` for requests that wait for a change of the cluster.
+    static let clusterWaits = "cluster"
+
+    init(_ site: Site, _ members: Members, _ gate: OriginCheck, _ metrics: RequestMetrics) {
+        (node, options) = (site.node, site.options)
+        (self.members, self.gate, self.metrics) = (members, gate, metrics)
+    }
+
+    /// The state of the cluster now.
+    func clusterState() -> ClusterState {
+        let time = ContinuousClock.now
+        let view = clusterView()
+        let state = ClusterState(view: view, tag: view.tag, json: view.json, time: time)
+        lastClusterState.withLock { last in
+            if last.map({ $0.time < time }) ?? true { last = state }
+        }
+        return state
+    }
+
+    /// A state of the cluster that is at most `age` old. This method is for requests and streams
+    /// that wait for a change. Thousands of them can need a state at the same time, and it takes
+    /// long to make a new state.
+    ///
+    /// The state always contains the change that woke the request, because `watchCluster` stores
+    /// the new state before it wakes the requests. The state is never older than a state that a
+    /// client has already received.
+    func recentClusterState(within age: Duration = .milliseconds(100)) -> ClusterState {
+        if let last = lastClusterState.withLock({ $0 }), ContinuousClock.now - last.time < age {
+            return last
+        }
+        return clusterState()
+    }
+
+    private func clusterView() -> ClusterView {
+        let status = node.status
+        let (zxid, announcements, znodes) = node.served.read { tree in
+            (tree.lastApplied, self.members.announcements(in: tree), tree.nodeCount)
+        }
+        let reports = members.datedReports
+        let detector = members.watch.detector
+        let now = ContinuousClock.now
+        let longestSilence = min(options.cluster.quorumPatience, .seconds(4))
+        // A removed member is shown while it runs. Its announcement stays a little longer.
+        let announced = announcements.keys.filter {
+            !status.allowsChanges || detector.health(of: $0).isUp
+        }
+        let ids = Set(announced).union(status.otherMembers).union([status.id])
+        let disk = DiskSpace(of: options.cluster.dataDirectory)
+        let ownAlarms = self.members.alarms(status, disk).map(\.rawValue)
+        let members = ids.sorted().map { id in
+            let entry = status.membership[id]
+            var member = ClusterMember(
+                id: id, isVoter: status.quorum.voters.contains(id))
+            member.isRemoved = status.allowsChanges && entry == nil
+            member.quorumAddress = entry?.quorumAddress.description
+            member.electionAddress = entry?.electionAddress.description
+            member.httpAddress = announcements[id].map { self.members.reachable($0.http, id) }
+            member.url =
+                announcements[id].map { self.members.url(of: id, $0) } ?? gate.lastURL(of: member)
+            member.version = announcements[id]?.version
+            if id == status.id {
+                member.role = status.role.rawValue
+                member.phase = status.protocolStatus.phase.rawValue
+                member.zxid = zxid
+                member.lastContactMs = 0
+                member.version = options.version
+                member.alarms = ownAlarms
+                member.disk = disk
+                member.traffic = metrics.traffic
+                member.isUp = true
+            } else {
+                if let dated = reports[id] {
+                    // The last report of a leader that was given up would show it as the leader.
+                    let isOutdated =
+                        status.silentLeaders[id].map {
+                            ContinuousClock.Instant(nodeTime: $0) >= dated.receivedAt
+                        } == true
+                    member.fill(
+                        from: dated.report, age: now - dated.receivedAt,
+                        longestSilence: isOutdated ? .zero : longestSilence)
+                }
+                member.fill(from: status)
+                member.fill(from: detector.health(of: id), now: now)
+            }
+            return member
+        }
+        let leader =
+            status.isSynchronized
+            ? status.protocolStatus.leader ?? (status.role == .leading ? status.id : nil)
+            : members.first { $0.role == "leader" && $0.phase == "broadcast" }?.id
+        let alarms = Set(members.flatMap(\.alarms)).sorted()
+        let name = node.served.lineage?.name
+        return ClusterView(
+            id: options.clusterID ?? name, name: name, epoch: status.protocolStatus.epoch,
+            leader: leader, zxid: zxid, members: members, quorum: status.quorum,
+            alarms: alarms, historyFloor: node.history.floor,
+            recovery: Recovery(node: node, options: options).recoveryView(),
+            znodes: znodes, sessions: status.sessions)
+    }
+
+    /// Checks whether the state of the cluster has changed. If so, wakes the requests that wait for
+    /// such a change. The node calls this method regularly, because the sources of the state do not
+    /// report changes.
+    func watchCluster() {
+        members.updateHealth()
+        let state = clusterState()
+        gate.note(members: state.view.members)
+        gate.note(hosts: node.status.membership.servers.map(\.host))
+        let full = state.view.members.filter { $0.alarms.contains(Alarm.noSpace.rawValue) }
+        node.note(full: Set(full.map(\.id)))
+        let last = watchedClusterTag.withLock { exchange(&$0, with: state.tag) }
+        if last != state.tag { node.waits.recheck(Self.clusterWaits) }
+    }
+}

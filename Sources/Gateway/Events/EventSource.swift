@@ -1,0 +1,23 @@
+import Dispatch
+import Node
+import Synchronization
+
+/// What all readers of events share.
+final class EventSource: Sendable {
+    let node: any NodeInterface
+    let members: Members
+    let authenticator: Authenticator
+    let site: Site
+    /// The total size, in bytes, of the long pieces that event streams are still sending, see
+    /// `EventStream.reserve`.
+    let unreadEvents = Atomic(0)
+    /// The queue for pieces that take long to make. They would delay other connections if they were
+    /// made on an HTTP thread.
+    let catchingUp = DispatchQueue(label: "aviary.streams", qos: .userInitiated)
+
+    init(_ site: Site, _ members: Members, _ authenticator: Authenticator) {
+        (self.site, node, self.members, self.authenticator) = (
+            site, site.node, members, authenticator
+        )
+    }
+}

@@ -1,0 +1,80 @@
+import Logging
+import Node
+import NodeCore
+import Storage
+
+/// The resources of one node. Each gets what it needs; `Resource.all` says which one answers what.
+struct Handlers: Sendable {
+    let znodeReads: ZnodeReads
+    let znodeWrites: ZnodeWrites
+    let children: Children
+    let acls: ACLs
+    let transactions = Transactions()
+    let multiReads: MultiReads
+    let outcomes: Outcomes
+    let quotas: QuotaLimits
+    let sessions: Sessions
+    let locks: Locks
+    let events: Events
+    let history: HistoryPages
+    let trees: Trees
+    let cluster: Cluster
+    let memberChanges: MemberChanges
+    let health: Health
+    let metrics: Metrics
+    let commands: Commands
+    let snapshots: Snapshots
+    let recovery: Recovery
+    let pages: Pages
+    let oldRecovery: OldRecovery
+    let oldRestore: OldRestore
+
+    init(
+        _ site: Site, _ keeper: Gatekeeper, _ responder: Responder, _ freshness: Freshness,
+        _ members: Members,
+        catalog: SnapshotCatalog, disk: any Disk, logger: Logger
+    ) {
+        let (node, options, counts) = (site.node, site.options, responder.metrics)
+        let (authenticator, memory) = (keeper.authenticator, ProcessMemory(on: disk))
+        let past = PastReads(
+            node: node, members: members, freshness: freshness, memory: memory,
+            mostBytes: memory.plan.lookBackBytes, requestTimeout: options.requestTimeout)
+        // Each download keeps a copy of the tree, or an open file, for as long as its client likes.
+        let downloads = Slots(32, else: "Too many exports and snapshots are being sent.")
+        let watch = ClusterWatch(site, members, keeper.gate, counts)
+        znodeReads = ZnodeReads(node: node, freshness: freshness, past: past)
+        znodeWrites = ZnodeWrites(node: node)
+        children = Children(node: node, freshness: freshness, past: past)
+        acls = ACLs(node: node, freshness: freshness)
+        multiReads = MultiReads(node: node, freshness: freshness)
+        outcomes = Outcomes(node: node, members: members)
+        quotas = QuotaLimits(node: node, freshness: freshness)
+        sessions = Sessions(node: node, site: site)
+        locks = Locks(
+            node: node, freshness: freshness, budget: keeper.budget,
+            withdrawals: Withdrawals(node, timeout: options.requestTimeout))
+        events = Events(
+            node: node, freshness: freshness, past: past,
+            source: EventSource(site, members, authenticator))
+        history = HistoryPages(node: node, freshness: freshness, past: past)
+        trees = Trees(
+            node: node, freshness: freshness, past: past, downloads: downloads, options: options,
+            disk: disk, logger: logger)
+        cluster = Cluster(
+            node: node, freshness: freshness, watch: watch, members: members, metrics: counts,
+            authenticator: authenticator)
+        memberChanges = MemberChanges(
+            node: node, freshness: freshness, watch: watch,
+            allowsRemoteMembers: options.allowsRemoteMembers)
+        health = Health(node: node)
+        metrics = Metrics(
+            node: node, site: site, members: members, metrics: counts, authenticator: authenticator,
+            auditor: responder.auditor)
+        commands = Commands(node: node, site: site, metrics: counts, authenticator: authenticator)
+        snapshots = Snapshots(node: node, snapshots: catalog, downloads: downloads)
+        recovery = Recovery(node: node, options: options)
+        pages = Pages(node: node, gate: keeper.gate)
+        oldRecovery = OldRecovery(node: node)
+        oldRestore = OldRestore(node: node, trees: trees)
+    }
+}

@@ -1,0 +1,194 @@
+import HTTPServer
+import Jute
+import Node
+import Storage
+import ZnodeTree
+
+extension PastReads {
+    /// Checks a request for an earlier state, and answers it with `lookBack`.
+    ///
+    /// - Throws: `bad-parameter` for parameters and paths that cannot be combined with `at`.
+    func readPast<Answer: Sendable>(
+        _ path: ZnodePath, at point: Point, _ call: Call,
+        past: @escaping @Sendable (HistoryReader, PastMoment) throws(HistoryGone) -> Answer,
+        answer: @escaping @Sendable (Answer) throws(Problem) -> Reply
+    ) throws(Problem) -> Reply {
+        guard call.wait == nil, !call.query.contains("until") else {
+            throw Problem(.badParameter, "at cannot be combined with wait or until.")
+        }
+        guard !path.isAtOrBelow(SystemPath.zookeeper) else {
+            throw Problem(
+                .badParameter,
+                "at does not work below /zookeeper, which servers change without transactions.",
+                path: path)
+        }
+        return try freshness.whenFresh(call, isShort: { true }) {
+            self.lookBack(to: point, call, past: past, answer: answer)
+        }
+    }
+
+    /// `GET` and `HEAD /v1/znodes/{path}?at=`.
+    func readZnode(
+        _ path: ZnodePath, at point: Point, _ form: Representation, _ condition: ReadCondition,
+        _ call: Call
+    ) throws(Problem) -> Reply {
+        try readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
+            // Values can be large. So copy the znode's value only here, and not while the request
+            // is still in the queue.
+            try PastAndPresent(path, reader, moment)
+        } answer: { found throws(Problem) in
+            let znode = try self.readable(found, path, call)
+            return .now(
+                try ZnodeReads.represent(znode, path, form, condition, call, zxid: found.zxid))
+        }
+    }
+
+    /// Checks that the client is allowed to read the znode. The znode's ACL at the earlier moment
+    /// must allow this. If the znode still exists, its present ACL must allow this too.
+    private func readable(
+        _ found: PastAndPresent, _ path: ZnodePath, _ call: Call
+    ) throws(Problem) -> PastZnode {
+        for znode in [found.present, found.past].compactMap(\.self) {
+            try call.credentials.check(.read, on: path, znode.attributes.acl)
+        }
+        guard let past = found.past else { throw Problem(.noNode, path: path, zxid: found.zxid) }
+        return past
+    }
+
+    /// `GET /v1/children/{path}?at=`.
+    func readChildren(
+        of path: ZnodePath, at point: Point, _ request: ChildrenRequest,
+        _ condition: ReadCondition, _ call: Call
+    ) throws(Problem) -> Reply {
+        try readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
+            var found = PastChildren(parent: try PastAndPresent(path, reader, moment))
+            guard found.parent.past != nil else { return found }
+            found.page = try ChildrenNames(below: path, request, reader, moment)
+            guard request.includesAnything else { return found }
+            let closed = [ACL([], .anyone)]
+            let children = try reader.children(
+                found.page.names, of: path, at: moment.zxid, now: moment.present,
+                through: moment.now, dataLimit: request.dataLimit
+            ) { call.credentials.mayRead($0) ? ACL.open : closed }
+            if children.count < found.page.names.count { found.page.hasMore = true }
+            found.page.names = children.map(\.name)
+            found.children = children.map { name, past in
+                let path = path.appending(name)
+                return self.listed(name, past, moment.present.acl(of: path), path, call)
+            }
+            return found
+        } answer: { found throws(Problem) in
+            let parent = try self.readable(found.parent, path, call)
+            let zxid = found.parent.zxid
+            let state = ZnodeState(parent.attributes)
+            return .now(
+                try Children.children(of: path, state, nil, request, condition, call, zxid: zxid) {
+                    request.write(found.page, found.children, of: path, state, zxid: zxid, to: &$0)
+                })
+        }
+    }
+
+    /// The state of a child znode at the earlier moment. Its data are included only if its ACL at
+    /// that moment lets the client read them. If the child still exists, its present ACL must allow
+    /// this too.
+    private func listed(
+        _ name: [UInt8], _ past: PastZnode, _ presentACL: [ACL]?, _ path: ZnodePath, _ call: Call
+    ) -> ListedChild {
+        let attributes = past.attributes
+        let isReadable =
+            call.credentials.mayRead(attributes.acl)
+            && presentACL.map { call.credentials.mayRead($0) } ?? true
+            && path != SystemPath.secret
+        return ListedChild(
+            name: name, state: ZnodeState(attributes), data: isReadable ? past.data ?? [] : nil)
+    }
+}
+
+/// A znode at an earlier moment and now. `past` is nil if the znode did not exist at that moment.
+/// `present` is nil if it does not exist now.
+private struct PastAndPresent: Sendable {
+    var zxid: Zxid
+    var past: PastZnode?
+    var present: PastZnode?
+
+    init(
+        _ path: ZnodePath, _ reader: HistoryReader, _ moment: PastReads.PastMoment
+    ) throws(HistoryGone) {
+        zxid = moment.zxid
+        present = PastZnode(path, in: moment.present)
+        past = try reader.znode(path, at: zxid, current: present, now: moment.now)
+    }
+}
+
+private struct PastChildren: Sendable {
+    var parent: PastAndPresent
+    var page = ChildrenNames()
+    /// The children on the page, if the client wants more than their names.
+    var children: [ListedChild] = []
+}
+
+/// A page of the names of a znode's children at an earlier moment, in the order of their bytes.
+struct ChildrenNames: Sendable {
+    var names: [[UInt8]] = []
+    var hasMore = false
+}
+
+extension ChildrenNames {
+    /// Reads a page. Keeps at most a few pages in memory, because all names together may be larger
+    /// than the tree.
+    ///
+    /// - Throws: An error if the history does not reach back to `moment`.
+    init(
+        below path: ZnodePath, _ request: ChildrenRequest, _ reader: HistoryReader,
+        _ moment: PastReads.PastMoment
+    ) throws(HistoryGone) {
+        self.init()
+        let (tree, start) = (moment.present, request.start)
+        var bytes = 0
+        if let parent = tree.find(path) {
+            tree.forEachChild(of: parent, after: start) { child in
+                guard tree.withName(of: child, { $0.starts(with: request.prefix) }) else {
+                    return false
+                }
+                guard tree.stat(of: child).czxid <= moment.zxid else { return true }
+                hasMore = isFull(names[...], bytes: bytes, request)
+                if hasMore { return false }
+                names.append(tree.name(of: child))
+                bytes += names[names.count - 1].count
+                return true
+            }
+        }
+        try reader.forEachDeletedChild(of: path, at: moment.zxid, now: moment.now) { name in
+            guard name.starts(with: request.prefix), start?.precede(name) != false else { return }
+            names.append(name)
+            bytes += name.count
+            if names.count > 2 * request.limit || bytes > 2 * ChildrenRequest.mostPageBytes {
+                bytes = trim(to: request)
+            }
+        }
+        trim(to: request)
+    }
+
+    /// Sorts the names, and removes those that do not fit on the page. Further names can only make
+    /// the page end at an earlier name, so a removed name is never needed again.
+    ///
+    /// - Returns: The size of the remaining names.
+    @discardableResult
+    private mutating func trim(to request: ChildrenRequest) -> Int {
+        names.sort { $0.precede($1) }
+        var (count, bytes) = (0, 0)
+        while count < names.count, !isFull(names[..<count], bytes: bytes, request) {
+            bytes += names[count].count
+            count += 1
+        }
+        if count < names.count { hasMore = true }
+        names.removeSubrange(count...)
+        return bytes
+    }
+
+    private func isFull(_ page: ArraySlice<[UInt8]>, bytes: Int, _ request: ChildrenRequest) -> Bool
+    {
+        page.count == request.limit
+            || ChildrenRequest.isFull(bytes: bytes, lastName: page.last?.count ?? 0)
+    }
+}

@@ -1,0 +1,75 @@
+import CDashboard
+import COpenAPI
+import HTTPServer
+import JSON
+import Jute
+import Node
+
+/// Answers that need no state of the ensemble.
+struct Pages: Sendable {
+    let node: any NodeInterface
+    let gate: OriginCheck
+
+    /// `GET /` and `GET /dashboard/{name}`. The files need no role, because they contain no data.
+    func readDashboard(_ call: Call) throws(Problem) -> Reply {
+        let name = if case .name(let name) = call.match.target { name } else { "index.html" }
+        var size = 0
+        guard let content = aviary_dashboard_file(name, &size) else { throw Problem(.noRoute) }
+        let type: StaticString =
+            switch name.split(separator: ".").last {
+            case "html": "text/html; charset=utf-8"
+            case "css": "text/css; charset=utf-8"
+            case "svg": "image/svg+xml"
+            default: "text/javascript; charset=utf-8"
+            }
+        var response = call.response(
+            zxid: node.servedZxid, type: type,
+            Array(UnsafeBufferPointer(start: content, count: size)))
+        response.headers.add("Content-Security-Policy", contentPolicy)
+        response.headers.add("X-Content-Type-Options", "nosniff")
+        response.headers.add("Referrer-Policy", "no-referrer")
+        return .now(response)
+    }
+
+    /// The page may load only its own files, and talk only to members. A policy cannot name an IPv6
+    /// address, so the page does not continue with a member that has one.
+    private var contentPolicy: String {
+        let members = gate.members.filter { !$0.contains("[") }.map { " " + $0 }.joined()
+        return """
+            default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+            connect-src 'self'\(members); base-uri 'none'; form-action 'none'; \
+            frame-ancestors 'none'; require-trusted-types-for 'script'
+            """
+    }
+
+    /// `GET /v1/openapi.json`.
+    func openAPI(_ call: Call) -> Reply {
+        var size = 0
+        let document = aviary_openapi(&size)
+        return .now(
+            call.response(
+                zxid: node.servedZxid, Array(UnsafeBufferPointer(start: document, count: size))))
+    }
+
+    /// `GET /v1/problems/{code}`: the explanation of a problem code.
+    func explainProblem(_ call: Call) throws(Problem) -> Reply {
+        guard case .name(let name) = call.match.target, let code = ProblemCode.named(name)
+        else { throw Problem(.noRoute) }
+        return .now(call.text(zxid: node.servedZxid, code.page))
+    }
+
+    /// `GET /v1/whoami`.
+    func whoAmI(_ call: Call) -> Reply {
+        let credentials = call.credentials
+        return .now(
+            call.json(zxid: node.servedZxid) { json in
+                json.member("name", credentials.principal?.name)
+                json.member("role", credentials.role.rawValue)
+                json.member("subtree", credentials.principal?.subtree)
+                json.objects("identities", credentials.publicIdentities) { json, identity in
+                    json.member("scheme", identity.scheme)
+                    json.member("id", identity.id)
+                }
+            })
+    }
+}

@@ -1,0 +1,86 @@
+import HTTPServer
+import Jute
+import Node
+import PeerTransport
+import Replica
+
+/// Decides who may ask what, how often, and with how much memory.
+final class Gatekeeper: Sendable {
+    private let site: Site
+    let gate: OriginCheck
+    let authenticator: Authenticator
+    private let nonces = NonceLog()
+    let budget: RequestBudget
+    /// Nil if there is no limit.
+    private let rateLimit: RateLimit?
+
+    init(_ site: Site) {
+        let options = site.options
+        self.site = site
+        budget = RequestBudget(options.budget)
+        gate = OriginCheck(hosts: options.hosts, origins: options.origins, hasTLS: options.hasTLS)
+        authenticator = Authenticator(options.access)
+        rateLimit = options.access.requestsPerSecond.map(RateLimit.init)
+    }
+
+    /// Like `admit`, and counts a refused request for `http.rate.max`. With `countsIfAdmitted`,
+    /// also counts an admitted one.
+    func admit(
+        _ head: HTTPRequestHead, _ credentials: inout Credentials, countsIfAdmitted: Bool
+    ) throws(Problem) -> MatchedRequest {
+        let match: MatchedRequest
+        do {
+            match = try admit(head, &credentials)
+        } catch {
+            try rateLimit?.admit(head, credentials)
+            throw error
+        }
+        let isExempt =
+            match.traits.contains(.essential) && head.headers.byteCount <= RequestBudget.smallBytes
+        if countsIfAdmitted, !isExempt { try rateLimit?.admit(head, credentials) }
+        return match
+    }
+
+    /// Decides whether a client may send a request. This is the only check of roles, except for the
+    /// requests that an administrator may send in the place of a session's owner.
+    ///
+    /// - Parameters:
+    ///   - head: The head of the request.
+    ///   - credentials: Set once the client is identified, so that later refusals are logged with
+    ///     its name.
+    /// - Returns: What the request asks for.
+    /// - Throws: The problems of `OriginCheck`, `Authenticator`, `MatchedRequest` and
+    ///   `Credentials`.
+    private func admit(
+        _ head: HTTPRequestHead, _ credentials: inout Credentials
+    ) throws(Problem) -> MatchedRequest {
+        try gate.check(head)
+        // Before the request of a web page, a browser sends a *preflight request* with OPTIONS. A
+        // preflight request has no credentials.
+        if head.method != .options { credentials = try authenticator.identify(head) }
+        checkProof(head, &credentials)
+        let match = try MatchedRequest(head)
+        let isMember = credentials.isMember || credentials.hasMemberCertificate
+        if isMember, match.traits.contains(.forMembers) { return match }
+        try credentials.require(match.operation?.role ?? .none)
+        // Even a read could otherwise push the earlier lines out of the audit log.
+        if match.operation?.traits.contains(.audited) == true { try gate.checkOrigin(head) }
+        if case .path(let path) = match.target { try credentials.requireWithinSubtree(path) }
+        return match
+    }
+
+    /// Checks whether the request is signed by another member.
+    private func checkProof(_ head: HTTPRequestHead, _ credentials: inout Credentials) {
+        guard let header = head.headers[PeerProof.header],
+            let proof = PeerProof(
+                request: header, for: head.rawTarget, at: site.node.id,
+                keys: site.node.served.secrets)
+        else { return }
+        credentials.proof = proof
+        let needsCertificate =
+            site.options.hasTLS && site.options.cluster.tls?.acceptsPlain == false
+        credentials.isMember =
+            (credentials.hasMemberCertificate || !needsCertificate)
+            && nonces.accept(proof, now: Node.wallClock)
+    }
+}

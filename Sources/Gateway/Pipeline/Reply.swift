@@ -1,0 +1,153 @@
+import HTTPServer
+import Jute
+import Node
+import NodeCore
+import Replica
+import Zab
+
+/// The next step of a request.
+typealias AnswerMaker = @Sendable () throws(Problem) -> Reply
+
+/// What a resource makes of a request: an answer, or what must happen before the next step. Only
+/// `Responder` performs it.
+enum Reply: Sendable {
+    case now(HTTPResponse)
+    /// Submit the client's write, and answer with its receipt.
+    case write(Write)
+    /// Submit a write, and continue on the replica's thread. `isCounted` adds it to the metrics.
+    indirect case submit(
+        Write, Caller, timeout: Duration, isCounted: Bool = false,
+        then: @Sendable (WriteOutcome) throws(Problem) -> Reply)
+    /// Continue on the replica's thread, when the tree has every write that was acknowledged so far.
+    case current(AnswerMaker)
+    /// Wait for a change.
+    indirect case wait(LongPoll.Plan)
+    /// Continue on a lane. The request is refused if it waits there for too long, unless it `isBegun`:
+    /// it may have changed something, or has waited on purpose.
+    case lane(WorkLanes.Name, isBegun: Bool = false, AnswerMaker)
+    case task(@Sendable () async throws(Problem) -> HTTPResponse)
+    /// Start something whose completion continues the request, exactly once.
+    case later(@Sendable (Pending) -> Void)
+
+    /// Continues at once, or on the lane for long reads.
+    static func run(aside isLong: Bool, isBegun: Bool = false, _ make: @escaping AnswerMaker)
+        throws(Problem) -> Reply
+    {
+        isLong ? .lane(.reading, isBegun: isBegun, make) : try make()
+    }
+
+    /// Continues on the thread that delivers a result. Unless that is the replica's thread, nothing
+    /// would send an answer, so `next` must return `.lane` or `.later`.
+    static func after<Value: Sendable>(
+        _ start: @escaping @Sendable (@escaping @Sendable (Value) -> Void) -> Void,
+        then next: @escaping @Sendable (Value) throws(Problem) -> Reply
+    ) -> Reply {
+        .later { pending in
+            start { value in pending.resume { () throws(Problem) in try next(value) } }
+        }
+    }
+
+    /// Continues when a condition holds, or when the request has no time left. For rare conditions
+    /// that no event announces.
+    static func when(_ condition: @escaping @Sendable () -> Bool, proceed: @escaping AnswerMaker)
+        -> Reply
+    {
+        .later { pending in
+            let deadline = ContinuousClock.now + pending.call.timeLeft
+            Task {
+                while !condition(), ContinuousClock.now < deadline,
+                    (try? await Task.sleep(for: .milliseconds(50))) != nil
+                {}
+                pending.resumeLater(proceed)
+            }
+        }
+    }
+
+    /// Sends a transaction that was made from the served tree, and ignores ACLs. If the znodes have
+    /// changed since then, the answer is `contended`.
+    static func submitAsAdministrator(
+        _ steps: [TransactionStep], _ call: Call,
+        answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
+    ) -> Reply {
+        let changed: [ErrorCode] = [.noNode, .nodeExists, .notEmpty]
+        let reasons = changed.map(WriteOutcome.Reason.code) + [.conditionFailed, .missingParent]
+        return .submit(.transaction(steps), call.administrator, timeout: call.timeLeft) {
+            outcome throws(Problem) in
+            switch outcome {
+            case .committed(let committed): return .now(try answer(committed.zxid))
+            case .refused(let refusal) where reasons.contains(refusal.reason):
+                throw Problem(.contended)
+            default: throw call.problem(outcome, nil)
+            }
+        }
+    }
+}
+
+extension NodeInterface {
+    /// Like `Reply.current`, but the next step also gets a failure.
+    func linearizing(
+        timeout: Duration, then next: @escaping @Sendable (ReadOutcome) throws(Problem) -> Reply
+    ) -> Reply {
+        .after({ self.linearize(timeout: timeout, complete: $0) }, then: next)
+    }
+
+    /// Continues when a transaction is applied, or the time is over.
+    func reaching(
+        _ zxid: Zxid, timeout: Duration,
+        then next: @escaping @Sendable (ReadOutcome) throws(Problem) -> Reply
+    ) -> Reply {
+        .after({ self.wait(for: zxid, timeout: timeout, complete: $0) }, then: next)
+    }
+
+    func submitted(_ write: Write, _ caller: Caller, _ call: Call) async -> WriteOutcome {
+        await awaiting(orIfDropped: .unavailable(.stopping)) {
+            submit(write, caller, timeout: call.timeLeft, complete: $0)
+        }
+    }
+
+    /// Waits until this node has applied all writes that any node acknowledged before this call.
+    ///
+    /// - Throws: `electing`, `no-quorum` or `node-behind`.
+    func linearized(_ call: Call) async throws(Problem) {
+        let outcome = await awaiting(orIfDropped: .unavailable) {
+            linearize(timeout: call.timeLeft, complete: $0)
+        }
+        guard outcome == .ready else { throw unconfirmed(outcome) }
+    }
+
+    /// The problem to report if a linearizable read is not possible.
+    func unconfirmed(_ outcome: ReadOutcome) -> Problem {
+        switch outcome {
+        case .ready, .unavailable:
+            Problem(standing.role == .looking ? .electing : .noQuorum)
+        case .late:
+            Problem(.nodeBehind)
+        }
+    }
+
+    /// Refuses reads while this node has no state to serve.
+    ///
+    /// - Throws: `electing` until this node is synchronized for the first time after its start.
+    func checkServing() throws(Problem) {
+        if !standing.hasServed {
+            throw Problem(
+                .electing, "The node has not been synchronized with a leader since its start.")
+        }
+    }
+
+    /// Adds a request or a stream to the waiting ones, see `WaitService.begin`.
+    ///
+    /// - Throws: `busy` if too many requests are waiting.
+    func beginWait(
+        _ call: Call, _ kind: String, _ interests: [Interest], for duration: Duration?,
+        _ signal: @escaping @Sendable (Occasion) -> Void
+    ) throws(Problem) -> WaitService.ID {
+        let description = WaitService.Description(
+            kind: kind, interests: interests, address: call.request.head.peerAddress,
+            network: call.request.head.peerNetwork, session: call.session)
+        guard let id = waits.begin(description, for: duration, signal: signal) else {
+            throw Problem(.busy, "This node, or your address, has too many waiting requests.")
+        }
+        return id
+    }
+}

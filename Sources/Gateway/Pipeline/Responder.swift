@@ -1,0 +1,194 @@
+import Dispatch
+import HTTPServer
+import Jute
+import Logging
+import Node
+import Replica
+import Synchronization
+
+/// A request whose answer comes later.
+struct Pending: Sendable {
+    let call: Call
+    fileprivate let responder: Responder
+
+    /// Runs the next step. An answer is sent at the end of this thread's batch, so only the replica's
+    /// thread, the waits thread and the lanes may answer here.
+    func resume(_ make: () throws(Problem) -> Reply) {
+        if let response = responder.answer(call, make) { call.client.reply(response) }
+    }
+
+    /// Like `resume`, for any other thread.
+    func resumeAndFlush(_ make: () throws(Problem) -> Reply) {
+        resume(make)
+        call.site.flush()
+    }
+
+    /// Runs the next step on the waits thread.
+    func resumeLater(_ make: @escaping AnswerMaker) {
+        call.site.node.waits.perform { resume(make) }
+    }
+
+    func fail(_ problem: Problem) { resume { () throws(Problem) in throw problem } }
+
+    /// Runs work on a lane, and sends its answer.
+    func continueOn(_ lane: WorkLanes.Name, _ work: @escaping @Sendable () -> Void) {
+        responder.lanes[lane].async {
+            work()
+            call.site.flush()
+        }
+    }
+}
+
+/// Performs replies. Every answer passes through it, to be counted, compressed and audited.
+final class Responder: Sendable {
+    let lanes = WorkLanes()
+    let metrics = RequestMetrics()
+    let requestLog: RequestLog
+    let auditor: Auditor
+    private let site: Site
+    private let gate: OriginCheck
+    private let freshness: Freshness
+    private let outcomes: Outcomes
+    private let compressedWaits = AnswerAllowance()
+
+    init(
+        _ site: Site, _ gate: OriginCheck, _ auditor: Auditor, _ freshness: Freshness,
+        _ outcomes: Outcomes, logger: Logger
+    ) {
+        (self.site, self.gate, self.auditor) = (site, gate, auditor)
+        (self.freshness, self.outcomes, requestLog) = (freshness, outcomes, RequestLog(logger))
+    }
+
+    /// Runs a step of a request, and performs its reply.
+    ///
+    /// - Returns: The finished answer; nil if it comes later.
+    func answer(_ call: Call, _ make: () throws(Problem) -> Reply) -> HTTPResponse? {
+        do throws(Problem) {
+            guard var response = try perform(make(), call) else { return nil }
+            finish(&response, call)
+            return response
+        } catch {
+            if let check = outcomes.recheck(error, call) { return answer(call) { check } }
+            call.request.receiver?.abandon()
+            var problem = error
+            // A client that asks about a key wants to know the outcome of the key's write.
+            if case .key = call.match.target, problem.outcome == .notApplied {
+                problem.outcome = .unknown
+            }
+            var response = response(to: problem, call.requestID, isHeld: call.wait != nil)
+            finish(&response, call, problem: error.code)
+            return response
+        }
+    }
+
+    private func perform(_ reply: consuming Reply, _ call: Call) throws(Problem) -> HTTPResponse? {
+        var pending: Pending { Pending(call: call, responder: self) }
+        switch consume reply {
+        case .now(let response):
+            return response
+        case .write(let write):
+            let submitted = call.asksEnsemble()
+            site.node.submit(write, call.caller, timeout: call.timeLeft) { [pending] outcome in
+                self.metrics.countWrite(
+                    received: call.request.head.receivedAt, submitted: submitted)
+                pending.resume { () throws(Problem) in
+                    .now(Receipt(write, try call.committed(write, outcome)).response(to: call))
+                }
+            }
+        case .submit(let write, let caller, let timeout, let isCounted, let next):
+            let submitted = isCounted ? call.asksEnsemble() : nil
+            site.node.submit(write, caller, timeout: timeout) { [pending] outcome in
+                if let submitted {
+                    self.metrics.countWrite(
+                        received: call.request.head.receivedAt, submitted: submitted)
+                }
+                pending.resume { () throws(Problem) in try next(outcome) }
+            }
+        case .current(let next):
+            call.asksEnsemble()
+            freshness.confirmState(within: call.timeLeft) { [pending] outcome in
+                outcome == .ready
+                    ? pending.resume(next) : pending.fail(call.site.node.unconfirmed(outcome))
+            }
+        case .wait(let plan):
+            if let found = try LongPoll.begin(plan, pending) { return try perform(found, call) }
+        case .lane(let lane, let isBegun, let next):
+            let latest = isBegun ? nil : ContinuousClock.now + call.timeLeft
+            pending.continueOn(lane) { [pending] in
+                latest.map { .now < $0 } ?? true
+                    ? pending.resume(next) : pending.fail(.queuedTooLong)
+            }
+        case .task(let work):
+            Task { [pending] in
+                do throws(Problem) {
+                    let response = try await work()
+                    pending.resumeLater { .now(response) }
+                } catch {
+                    pending.resumeLater { () throws(Problem) in throw error }
+                }
+            }
+        case .later(let start):
+            start(pending)
+        }
+        return nil
+    }
+
+    /// Counts an answer in the metrics and in the audit log, compresses it, and adds the header
+    /// fields that depend only on the request.
+    private func finish(_ response: inout HTTPResponse, _ call: Call, problem: ProblemCode? = nil) {
+        // If a request can wait for a change, do not measure its duration. This duration does not
+        // depend on the speed of the server.
+        let duration = call.wait == nil ? ContinuousClock.now - call.request.head.receivedAt : nil
+        metrics.count(call.match.place, call.method, status: response.status, duration: duration)
+        requestLog.add(call, status: response.status, problem, duration: duration)
+        if let wait = call.wait {
+            response.headers.add("Preference-Applied", WaitPreference.applied(wait))
+        }
+        if let age = call.age.withLock({ $0 }) {
+            response.headers.add("Aviary-Age-Ms", String(age.milliseconds))
+        }
+        if call.wait == nil {
+            response.compress(for: call.headers)
+        } else if response.body.count > ShortWork.bytes, !compressedWaits.isUsedUp {
+            // One thread makes the answers of most waits, perhaps thousands at once.
+            compressedWaits.use(response.body.count)
+            response.compress(for: call.headers)
+        }
+        auditor.account(
+            for: &response, problem, call.request.head, call.credentials,
+            as: auditor.auditKind(of: call))
+        gate.allow(call.headers, to: &response)
+    }
+
+    /// The answer to a request that is refused because of its head.
+    func refuse(
+        _ head: HTTPRequestHead, _ credentials: Credentials, _ requestID: ArraySlice<UInt8>,
+        _ problem: Problem
+    ) -> HTTPResponse {
+        var response = response(to: problem, requestID)
+        metrics.count(nil, head.method, status: response.status, duration: nil)
+        requestLog.add(head, requestID, refusedWith: problem.code)
+        auditor.account(for: &response, problem.code, head, credentials)
+        gate.allow(head.headers, to: &response)
+        return response
+    }
+
+    /// The answer to a request that the server has refused itself.
+    func refuse(_ problem: Problem, _ head: HTTPRequestHead?, _ requestID: ArraySlice<UInt8>)
+        -> HTTPResponse
+    {
+        var response = response(to: problem, requestID)
+        guard let head else { return response }
+        auditor.account(for: &response, problem.code, head, Credentials())
+        gate.allow(head.headers, to: &response)
+        return response
+    }
+
+    private func response(
+        to problem: Problem, _ requestID: ArraySlice<UInt8>, isHeld: Bool = false
+    ) -> HTTPResponse {
+        problem.response(
+            adding: site.headers(
+                requestID, zxid: problem.zxid ?? site.node.servedZxid, isHeld: isHeld))
+    }
+}

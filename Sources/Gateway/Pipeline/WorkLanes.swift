@@ -1,0 +1,16 @@
+import Dispatch
+
+/// The queues for work that is too long for the HTTP threads and the replica's thread.
+final class WorkLanes: Sendable {
+    enum Name { case parsing, reading }
+
+    /// Begins requests whose URLs have long queries, one at a time.
+    let queries = DispatchQueue(label: "aviary.queries", qos: .utility)
+    /// Parses large bodies, one at a time. Also continues requests that had to wait until this node
+    /// knew their session.
+    let parsing = DispatchQueue(label: "aviary.bodies", qos: .utility)
+    /// Runs long reads, one at a time.
+    let reading = DispatchQueue(label: "aviary.reads", qos: .userInitiated)
+
+    subscript(name: Name) -> DispatchQueue { name == .parsing ? parsing : reading }
+}

@@ -1,0 +1,121 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import Replica
+import ZnodeTree
+
+/// One operation of `POST /v1/reads`.
+private struct ReadOperation: Sendable {
+    let path: ZnodePath
+    /// True for the operation `children`, false for `get`.
+    let listsChildren: Bool
+
+    init(_ value: JSONValue) throws(Problem) {
+        guard case .object(let object) = value, let name = object["op"]?.text,
+            case .string(let bytes)? = object["path"]
+        else {
+            throw Problem(.badRequest, #"An operation must be {"op":"get"|"children","path"}."#)
+        }
+        try object.checkNames(["op", "path"])
+        path = try ZnodePath.typed(bytes)
+        switch name {
+        case "get": listsChildren = false
+        case "children": listsChildren = true
+        default: throw Problem(.badRequest, "op must be get or children.")
+        }
+    }
+}
+
+/// `/v1/reads`.
+struct MultiReads: Sendable {
+    let node: any NodeInterface
+    let freshness: Freshness
+
+    private static let mostReads = 10_000
+    /// The largest size of all results together, in bytes. When it is reached, the remaining
+    /// operations get the error `too-large`.
+    private static let largestReads = 16 << 20
+
+    /// `POST /v1/reads`: several reads of the same state of the tree.
+    func readSeveral(_ call: Call) throws(Problem) -> Reply {
+        guard case .object(let object) = try JSONValue(body: call.request.body),
+            case .array(let values)? = object["operations"],
+            (1...Self.mostReads).contains(values.count)
+        else {
+            throw Problem(
+                .badRequest,
+                #"The body must be {"operations":[…]} with 1 to \#(Self.mostReads) of them."#)
+        }
+        try object.checkNames(["operations"])
+        let operations = try values.map { value throws(Problem) in try ReadOperation(value) }
+        for operation in operations { try call.credentials.requireWithinSubtree(operation.path) }
+        return try freshness.whenFresh(call, isShort: { self.areShort(operations) }) {
+            () throws(Problem) in
+            .now(self.perform(operations, call))
+        }
+    }
+
+    /// Whether the reads are quick enough for an HTTP thread or the replica's thread. All other
+    /// reads run on one queue, where they wait for the long reads of other clients.
+    private func areShort(_ operations: [ReadOperation]) -> Bool {
+        node.served.read { tree in
+            var znodes = operations.count
+            var bytes = operations.reduce(0) { $0 + $1.path.bytes.count }
+            var isShort: Bool { znodes <= ShortWork.znodes && bytes <= ShortWork.bytes }
+            for operation in operations where isShort {
+                guard let znode = tree.find(operation.path) else { continue }
+                bytes += ShortWork.work(toCheck: tree.acl(of: znode))
+                if operation.listsChildren {
+                    tree.forEachChild(of: znode) { child in
+                        znodes += 1
+                        bytes += tree.withName(of: child) { $0.count }
+                        return isShort
+                    }
+                } else {
+                    bytes += Int(tree.stat(of: znode).dataLength)
+                }
+            }
+            return isShort
+        }
+    }
+
+    private func perform(_ operations: [ReadOperation], _ call: Call) -> HTTPResponse {
+        let tree = node.served.view()
+        var access = ReadAccess(call.credentials)
+        let size = 512 * operations.count
+        var response = call.json(zxid: tree.lastApplied, reserving: size) { json in
+            json.member("zxid", tree.lastApplied)
+            json.objects("results", operations) { perform($1, tree, &access, &$0) }
+        }
+        response.isRepeatable = true
+        return response
+    }
+
+    private func perform(
+        _ operation: ReadOperation, _ tree: DataTree, _ access: inout ReadAccess,
+        _ json: inout JSONWriter
+    ) {
+        let path = operation.path
+        do throws(Problem) {
+            guard json.bytes.count < Self.largestReads else { throw Problem(.tooLarge) }
+            guard let znode = tree.find(path) else { throw Problem(.noNode) }
+            if path == SystemPath.secret { throw Problem(.forbidden) }
+            let acl = tree.acl(of: znode)
+            guard access.allows(acl) else { throw Problem(access.refusal(by: acl, path)) }
+            json.member("status", 200)
+            if operation.listsChildren {
+                ChildrenRequest().write(
+                    childrenOf: znode, path, in: tree, mayRead: { access.allows($0) }, to: &json)
+            } else {
+                json.member("path", path)
+                json.data(tree.data(of: znode) ?? [])
+                json.member("stat", ZnodeState(znode, in: tree))
+            }
+        } catch {
+            json.member("status", error.status)
+            json.member("code", error.code.name)
+            json.member("path", path)
+        }
+    }
+}

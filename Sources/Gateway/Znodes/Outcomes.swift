@@ -1,0 +1,238 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import Replica
+import Storage
+import Synchronization
+import ZnodeTree
+
+extension IdempotencyKey {
+    /// Reads a client's key. It may be in quotes, as in the IETF's draft of the header.
+    ///
+    /// - Throws: `bad-request`.
+    init(text: ArraySlice<UInt8>, of credentials: Credentials) throws(Problem) {
+        let quote = UInt8(ascii: "\"")
+        let isQuoted = text.count >= 2 && text.first == quote && text.last == quote
+        let key = isQuoted ? text.dropFirst().dropLast() : text
+        guard (1...255).contains(key.count), key.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
+            throw Problem(
+                .badRequest, "An idempotency key has 1 to 255 ASCII characters, and no spaces.")
+        }
+        // The address is not a part of the owner, because a copy may come from another one.
+        let passwords = credentials.identities.filter { $0.scheme == "digest" }
+            .map { Array($0.id.utf8) }.sorted { $0.precede($1) }
+        let name = Array((credentials.principal?.name ?? "").utf8)
+        self.init(Array(key), owner: hash(of: [name] + passwords))
+    }
+
+    /// Reads the header `Idempotency-Key`; nil if it is missing.
+    static func parse(_ headers: HTTPHeaders, _ credentials: Credentials) throws(Problem) -> Self? {
+        let values = headers.values("Idempotency-Key")
+        guard let value = values.first else { return nil }
+        guard values.count == 1 else {
+            throw Problem(.badRequest, "A request can have only one Idempotency-Key.")
+        }
+        return try Self(text: value, of: credentials)
+    }
+}
+
+extension Call {
+    /// A hash of all parts of a write that determine its effect.
+    var fingerprint: [UInt8] {
+        let path = if case .path(let path) = match.target { path.bytes } else { [UInt8]() }
+        let isEnvelope = ZnodeBody.isEnvelope(headers["Content-Type"])
+        var parts = [
+            Array("\(method.rawValue) \(match.resource.address) \(isEnvelope)".utf8), path,
+            Array((session.map { "\($0)" } ?? "").utf8), fence?.path.bytes ?? [], request.body,
+        ]
+        for name: StaticString in ["If-Match", "If-None-Match"] {
+            parts.append(Array(headers.values(name).joined(separator: [UInt8(ascii: ",")])))
+        }
+        return hash(of: parts + query.canonical(without: "timeout"))
+    }
+}
+
+/// 16 bytes of SHA-256. It is different for each way to divide the same bytes into parts.
+private func hash(of parts: [[UInt8]]) -> [UInt8] {
+    var hash = SHA256()
+    for part in parts {
+        hash.update(Array("\(part.count):".utf8))
+        hash.update(part)
+    }
+    return Array(hash.finish().bytes.prefix(16))
+}
+
+/// `/v1/outcomes`, and the answers to copies of a write.
+struct Outcomes: Sendable {
+    let node: any NodeInterface
+    let members: Members
+
+    // MARK: Copies of a write
+
+    /// Answers a request if this node knows that its key is used.
+    ///
+    /// - Returns: False if the request has no key, or if this node has no record of the key.
+    func replayIfCopy(_ call: Call) -> Reply? {
+        guard let key = call.key, let record = node.served.read({ key.record(in: $0) }) else {
+            return nil
+        }
+        call.isKeyChecked.store(true, ordering: .relaxed)
+        // The fingerprint of a long body takes long.
+        return .lane(.parsing, isBegun: true) { () throws(Problem) in try replay(record, call) }
+    }
+
+    /// Delays the refusal of a request with a key until it is certain that the key is unused. An
+    /// earlier copy may have been applied before the lock or the session ended, or may itself be
+    /// the reason why a condition is false now.
+    ///
+    /// - Returns: That check; nil if the refusal is final.
+    func recheck(_ problem: Problem, _ call: Call) -> Reply? {
+        let dependsOnState = !problem.code.isRetryable || problem.code == .contended
+        guard call.key != nil, dependsOnState, problem.outcome == .notApplied,
+            !call.isKeyChecked.exchange(true, ordering: .relaxed)
+        else { return nil }
+        return .current { () throws(Problem) in
+            guard let replay = replayIfCopy(call) else { throw problem }
+            return replay
+        }
+    }
+
+    /// Repeats the answer that the first copy of a request has got.
+    private func replay(_ record: IdempotencyKey.Use, _ call: Call) throws(Problem) -> Reply {
+        guard record.content.kind != .cancelled else { throw Problem(.keyCancelled) }
+        guard record.content.fingerprint == call.fingerprint else { throw Problem(.keyReused) }
+        let steps = try steps(ofCopy: call, record)
+        return withReceipt(of: record, call) { receipt in
+            var receipt = receipt
+            receipt?.steps = steps
+            var response =
+                receipt.map { $0.response(to: call) } ?? call.done(zxid: record.zxid)
+            response.headers.add("Idempotency-Replayed", "true")
+            return response
+        }
+    }
+
+    /// The operations of a copy; nil if it is not a transaction.
+    private func steps(ofCopy call: Call, _ record: IdempotencyKey.Use) throws(Problem)
+        -> [TransactionStep]?
+    {
+        guard record.content.kind == .transaction else { return nil }
+        do throws(Problem) {
+            return try TransactionRequest(call).steps
+        } catch {
+            var problem = error
+            if problem.code == .overloaded {
+                (problem.outcome, problem.zxid) = (.applied, record.zxid)
+            }
+            throw problem
+        }
+    }
+
+    /// Looks up in the history what a write has changed, and answers a request.
+    ///
+    /// - Parameters:
+    ///   - record: The record of the write's key.
+    ///   - call: The request.
+    ///   - answer: Makes the answer. It gets nil if the history no longer has the write.
+    /// - Returns: The answer, or the next step.
+    private func withReceipt(
+        of record: IdempotencyKey.Use, _ call: Call,
+        _ answer: @escaping @Sendable (Receipt?) -> HTTPResponse
+    ) -> Reply {
+        let (content, zxid) = (record.content, record.zxid)
+        let receipt: @Sendable ([Change]) -> Receipt = {
+            Receipt(
+                content.kind, zxid: zxid, usedVersionCheck: content.usedVersionCheck, changes: $0)
+        }
+        if content.kind == .deletion { return .now(answer(receipt([]))) }
+        let history = node.history
+        // The history gets a transaction a moment after the tree. And after a leader's whole
+        // state, this node first has to fetch the history from another member.
+        let mayComeLater: @Sendable () -> Bool = {
+            history.last < zxid
+                || (history.floor >= zxid
+                    && members.mayBeElsewhere(historyAfter: zxid.previous))
+        }
+        return .when({ !mayComeLater() }) { () throws(Problem) in
+            if mayComeLater() {
+                var problem = Problem(
+                    .nodeBehind,
+                    "The write is applied, but this node does not have its answer yet.",
+                    zxid: zxid)
+                problem.outcome = .applied
+                throw problem
+            }
+            return .later { pending in
+                history.lookBack(hasLeft: { call.client.hasLeft }) { reader throws(HistoryGone) in
+                    try reader.changes(of: zxid, including: record.path)
+                } complete: { result in
+                    // Make the answer on the history's thread too. Transactions are large, and would
+                    // fill the memory if many of them waited for another thread.
+                    pending.resumeAndFlush { () throws(Problem) in
+                        switch result {
+                        case .success(let changes): .now(answer(receipt(changes)))
+                        case .failure(.interrupted): throw Problem(.abandoned)
+                        case .failure: .now(answer(nil))
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    // MARK: /v1/outcomes
+
+    private func key(in call: Call) throws(Problem) -> IdempotencyKey {
+        guard case .key(let text) = call.match.target else { preconditionFailure("no key") }
+        return try IdempotencyKey(text: text[...], of: call.credentials)
+    }
+
+    /// `GET /v1/outcomes/{key}`.
+    func readOutcome(_ call: Call) throws(Problem) -> Reply {
+        let key = try key(in: call)
+        return .current { () throws(Problem) in
+            guard let record = node.served.read({ key.record(in: $0) }) else {
+                throw Problem(.noOutcome)
+            }
+            if record.content.kind == .cancelled {
+                return .now(self.outcome("cancelled", record.zxid, nil, call))
+            }
+            return self.withReceipt(of: record, call) {
+                self.outcome("committed", record.zxid, $0, call)
+            }
+        }
+    }
+
+    private func outcome(_ state: String, _ zxid: Zxid, _ receipt: Receipt?, _ call: Call)
+        -> HTTPResponse
+    {
+        call.json(zxid: node.servedZxid) { json in
+            json.member("state", state)
+            json.member("zxid", zxid)
+            guard let receipt else { return }
+            json.object("response") { json in
+                json.member("status", receipt.status)
+                if receipt.kind != .deletion { json.object("body", receipt.write) }
+            }
+        }
+    }
+
+    /// `DELETE /v1/outcomes/{key}`: makes sure that no write with this key is applied later.
+    func cancelKey(_ call: Call) throws(Problem) -> Reply {
+        let key = try key(in: call)
+        call.asksEnsemble()
+        let caller = Caller(identities: [IdempotencyKey.keeper])
+        return .submit(key.cancellation, caller, timeout: call.timeLeft) {
+            outcome throws(Problem) in
+            // It does not matter which request has created the record.
+            guard let record = node.served.read({ key.record(in: $0) }) else {
+                throw call.problem(outcome, nil)
+            }
+            if record.content.kind == .cancelled { return .now(call.done(zxid: record.zxid)) }
+            var problem = Problem(.alreadyCommitted, zxid: record.zxid)
+            problem.outcome = .applied
+            throw problem
+        }
+    }
+}

@@ -1,0 +1,122 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import NodeCore
+import Replica
+import Storage
+import Synchronization
+import ZnodeTree
+
+/// The parameter `until`: whether a waiting read waits until the znode exists, or until it is
+/// deleted. Without this parameter, the read waits for a new entity tag.
+private enum Until: String, CaseIterable {
+    case exists
+    case deleted
+}
+
+/// Reads of `/v1/znodes`.
+struct ZnodeReads: Sendable {
+    let node: any NodeInterface
+    let freshness: Freshness
+    let past: PastReads
+
+    /// `GET` and `HEAD /v1/znodes/{path}`.
+    func readZnode(_ call: Call) throws(Problem) -> Reply {
+        let path = call.path
+        let form = try Representation(headers: call.headers, query: call.query)
+        let condition = try ReadCondition(headers: call.headers)
+        if let response = try readAtOnce(path, form, condition, call) { return .now(response) }
+        let until = try call.query.choice("until", Until.self)
+        if let point = try call.query.point("at") {
+            return try past.readZnode(path, at: point, form, condition, call)
+        }
+        let isShort: @Sendable () -> Bool = {
+            node.served.read { $0.stat(of: path)?.dataLength ?? 0 } <= ShortWork.bytes
+        }
+        guard let until else {
+            // The entity tag of a raw answer depends only on the znode's value. It stays the same
+            // when children are created or deleted, so do not wait for such changes.
+            let kinds: Interest.Kinds = form == .raw ? .all.subtracting(.childrenChanged) : .all
+            return try freshness.readOrWait(
+                call, "znode", [Interest(path, .node, kinds)], isShort: isShort
+            ) {
+                occasion throws(Problem) in
+                if condition.knowsAbsence, !occasion.isLast, !node.exists(path) { return nil }
+                return occasion.ifNew(try self.znode(path, form, condition, call))
+            }
+        }
+        let interest = Interest(path, .node, until == .exists ? .created : .deleted)
+        // The znode's czxid at the last attempt. If the czxid is different now, the znode was
+        // deleted after that attempt.
+        let seen = Mutex<Zxid?>(nil)
+        return try freshness.readOrWait(call, "znode", [interest], isShort: isShort) {
+            occasion throws(Problem) in
+            let czxid = node.served.read { $0.stat(of: path)?.czxid }
+            let before = seen.withLock { exchange(&$0, with: czxid) } ?? czxid
+            let isReached = until == .exists ? czxid != nil : czxid == nil || czxid != before
+            // If `occasion` is `changed`, the change that the client waits for has happened. The
+            // wait is then over, even if another client has already undone this change.
+            if occasion == .anything, !isReached { return nil }
+            return .answer(try self.znode(path, form, condition, call))
+        }
+    }
+
+    /// A shortcut for the most frequent request: a small znode, as this node has it now. Gives the
+    /// same answer as the long way, without preparing for a wait.
+    ///
+    /// - Returns: Nil for any other request.
+    private func readAtOnce(
+        _ path: ZnodePath, _ form: Representation, _ condition: ReadCondition, _ call: Call
+    ) throws(Problem) -> HTTPResponse? {
+        guard call.wait == nil, call.query.count == (call.query.contains("raw") ? 1 : 0),
+            !call.headers.contains("Aviary-Min-Zxid"), node.standing.hasServed
+        else { return nil }
+        freshness.noteAge(call)
+        let (found, zxid) = node.served.read { tree in
+            (PastZnode(path, in: tree, upTo: ShortWork.bytes), tree.lastApplied)
+        }
+        guard let found else { return nil }
+        try call.credentials.check(.read, on: path, found.attributes.acl)
+        return try Self.represent(found, path, form, condition, call, zxid: zxid)
+    }
+
+    private func znode(
+        _ path: ZnodePath, _ form: Representation, _ condition: ReadCondition, _ call: Call
+    ) throws(Problem) -> HTTPResponse {
+        let (found, zxid) = node.served.read { tree in
+            (PastZnode(path, in: tree), tree.lastApplied)
+        }
+        guard let found else { throw Problem(.noNode, path: path, zxid: zxid, etag: .missing) }
+        try call.credentials.check(.read, on: path, found.attributes.acl)
+        return try Self.represent(found, path, form, condition, call, zxid: zxid)
+    }
+
+    /// The answer with a znode. The caller has checked that the client is allowed to read the
+    /// znode.
+    static func represent(
+        _ found: PastZnode, _ path: ZnodePath, _ form: Representation,
+        _ condition: ReadCondition, _ call: Call, zxid: Zxid
+    ) throws(Problem) -> HTTPResponse {
+        let (state, data) = (ZnodeState(found.attributes), found.data ?? [])
+        let tag = form == .raw ? state.rawTag : state.tag
+        if let known = try call.known(path, state, tag, condition, zxid: zxid) { return known }
+        var headers = call.responseHeaders(zxid: zxid)
+        headers.add("ETag", bytes: tag.text)
+        if form == .raw || call.method == .head { state.write(to: &headers) }
+        if form == .raw {
+            headers.add("Content-Type", "application/octet-stream")
+            headers.add("X-Content-Type-Options", "nosniff")
+            headers.add("Content-Security-Policy", "sandbox; default-src 'none'")
+            return HTTPResponse(status: 200, headers: headers, body: data)
+        }
+        headers.add("Content-Type", "application/json")
+        let body = JSONWriter.line(reserving: 384 + path.bytes.count + data.count) { json in
+            json.member("path", path)
+            json.data(data, forcingBase64: form == .jsonBase64)
+            json.member("stat", state)
+        }
+        return HTTPResponse(status: 200, headers: headers, body: body)
+    }
+
+}
