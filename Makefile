@@ -16,8 +16,8 @@ PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks Package.swift
 # Tests that wait for real connections, and tests that depend on real time.
 WAITING_TESTS := ^(HTTPServer|PeerTransport)Tests
-TIMED_TESTS := ^(Gateway|LocalEnsemble|PeerHTTP)Tests|^NodeTests.EnsembleTests
-SLOW_TESTS := ^(Simulation|History|Backup)Tests|SnapshotTests|TreeDifferenceTests|BitRotTests|ScaleTests
+TIMED_TESTS := ^(Gateway|LocalEnsemble)Tests|Peer(Poller|Proof)Tests|^NodeTests.EnsembleTests
+SLOW_TESTS := ^SimulationTests|^StorageTests.(History|LookBack|Backup)|SnapshotTests|TreeDifferenceTests|BitRotTests|ScaleTests
 # Tests that assert a speed.
 SPEED_TESTS := WatchdogTests|VanishedPeerTests/|LongMarksTests|WaitTableTests.*cost.as.much
 # What `swift test` runs. Started directly, it does not lock .build against other jobs.
@@ -88,7 +88,7 @@ unit-computing:
 	@nice $(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|^SimulationTests'
 
 unit-waiting:
-	@$(UNIT) --filter '$(WAITING_TESTS)'
+	@$(UNIT) --filter '$(WAITING_TESTS)' --skip '$(TIMED_TESTS)'
 
 .PHONY: test-more more-builds more-libraries more-seeds more-processes
 test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.
@@ -135,7 +135,7 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	.build/release/Simulate --seeds $(or $(SEEDS),750)
 	.build/debug/Fuzz --seconds 60
 	$(FRESH_SEED)
-	$(UNIT) --filter '^BackupTests|CheckTests|ProbeTests'
+	$(UNIT) --filter 'BackupTests|CheckTests|ProbeTests'
 	$(INTEGRATION) $(WORKERS) 2 -m 'not timing and not applications' \
 		$$(grep -lE 'harness\.seed|random\.(random|uniform)\(' Tests/Integration/*/test_*.py)
 
@@ -238,6 +238,9 @@ docs: build ## Write the generated reference pages, and openapi/aviary.json.
 
 lint: ## Run the linters and the type checkers of all languages.
 	@swift format lint --strict --parallel -r $(SOURCES)
+	# The simulation cannot run threads and real clocks. The compiler keeps NIO out.
+	if grep -rnE 'import (Dispatch|Foundation|Glibc)|(Continuous|Suspending)Clock|\bTask\b' \
+		Sources/{NodeCore,Replica,Zab,ClientProtocol}; then exit 1; fi
 	scripts/lint
 
 format: ## Format the Swift and Python sources.

@@ -225,7 +225,6 @@ let package = Package(
         .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(name: "TextTests", dependencies: ["Jute", "Text"], swiftSettings: strict),
-        .testTarget(name: "ChecksumTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(
             name: "ZnodeTreeTests", dependencies: ["Jute", "ZnodeTree"], swiftSettings: strict),
         .testTarget(name: "ZabTests", dependencies: ["Jute", "Zab"], swiftSettings: strict),
@@ -233,20 +232,8 @@ let package = Package(
             name: "ReplicaTests", dependencies: ["Jute", "Replica", "Zab", "ZnodeTree"],
             swiftSettings: strict),
         .testTarget(
-            name: "StorageTests", dependencies: ["Jute", "Simulation", "Storage"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "BackupTests", dependencies: ["Jute", "Simulation", "Storage", logging],
-            swiftSettings: strict),
-        .testTarget(
-            name: "DataToolsTests", dependencies: ["Jute", "Simulation", "Storage", "ZnodeTree"],
-            swiftSettings: strict),
-        .testTarget(
-            name: "HistoryTests",
+            name: "StorageTests",
             dependencies: ["Jute", "Simulation", "Storage", "ZnodeTree", logging],
-            swiftSettings: strict),
-        .testTarget(
-            name: "WaitsTests", dependencies: ["Jute", "Node", "NodeCore", "ZnodeTree"],
             swiftSettings: strict),
         .testTarget(
             name: "GatewayTests",
@@ -257,12 +244,14 @@ let package = Package(
             ],
             swiftSettings: strict),
         .testTarget(
-            name: "PeerHTTPTests",
-            dependencies: ["HTTPServer", "Jute", "PeerTransport", nioCore, nioPosix],
-            swiftSettings: strict),
-        .testTarget(
             name: "SimulationTests", dependencies: ["Simulation"],
             swiftSettings: strict),
+        .testTarget(
+            name: "NodeCoreTests",
+            dependencies: [
+                "Jute", "Node", "NodeCore", "Replica", "Simulation", "Storage", "Zab", "ZnodeTree",
+                logging,
+            ], swiftSettings: strict),
         .testTarget(
             name: "NodeTests",
             dependencies: [
@@ -272,7 +261,7 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "PeerTransportTests",
-            dependencies: ["Jute", "PeerTransport", nioCore, nioPosix, logging],
+            dependencies: ["HTTPServer", "Jute", "PeerTransport", nioCore, nioPosix, logging],
             swiftSettings: strict),
         .testTarget(
             name: "HTTPServerTests",

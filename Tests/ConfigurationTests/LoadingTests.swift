@@ -1,6 +1,7 @@
 import Gateway
 import Jute
 import Node
+import NodeCore
 import Storage
 import Testing
 import Zab
@@ -46,12 +47,12 @@ import Zab
 
     @Test(arguments: [(64, 32), (1_024, 128), (65_536, 512)])
     func `with less memory for clients in a small container`(memory: Int, forClients: Int) {
-        #expect(Configuration.clientBytes(ofMemory: memory << 20) == forClients << 20)
+        #expect(MemoryPlan(totalBytes: memory << 20).portBytes == forClients << 20)
     }
 
     @Test(arguments: [(64, 500), (2_048, 4_096), (65_536, 10_000)])
     func `with fewer connections in a small container`(memory: Int, connections: Int) {
-        #expect(Configuration.connections(ofMemory: memory << 20) == connections)
+        #expect(MemoryPlan(totalBytes: memory << 20).connections == connections)
     }
 
     @Test(arguments: [(10_000, [8_000, 1_000, 800]), (500, [400, 250, 200]), (1, [1, 1, 1])])

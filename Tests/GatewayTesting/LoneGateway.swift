@@ -26,14 +26,16 @@ package final class LoneGateway: Sendable {
         settings.timing.tickTime = 200
         settings.announcement = Array(#"{"http":"127.0.0.1:1","version":"test"}"#.utf8)
         node = try Node(
-            settings, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+            settings, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        ) { preconditionFailure($0) }
         var options = options
         options.cluster.dataDirectory = folder
         options.version = "test"
         gateway = Gateway(
             node: node, options: options,
             snapshots: SnapshotCatalog(in: folder + "/version-2", on: PosixDisk()),
-            disk: PosixDisk(), logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+            members: Members(node, options.cluster), disk: PosixDisk(),
+            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
 
     /// Starts a node, runs a test on it when it is ready, and removes its data.

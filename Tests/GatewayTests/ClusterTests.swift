@@ -60,12 +60,17 @@ import Zab
     @Test func `clients that are woken together get the same state`() async throws {
         try await LoneGateway.run { lone in
             let gateway = lone.gateway
-            let first = gateway.recentClusterState(within: .seconds(3_600))
-            #expect(gateway.recentClusterState(within: .seconds(3_600)).time == first.time)
-            let newer = gateway.clusterState()
+            let first = gateway.handlers.cluster.watch.recentClusterState(within: .seconds(3_600))
+            #expect(
+                gateway.handlers.cluster.watch.recentClusterState(within: .seconds(3_600)).time
+                    == first.time)
+            let newer = gateway.handlers.cluster.watch.clusterState()
             #expect(newer.time > first.time)
-            #expect(gateway.recentClusterState(within: .seconds(3_600)).time == newer.time)
-            #expect(gateway.recentClusterState(within: .zero).time > newer.time)
+            #expect(
+                gateway.handlers.cluster.watch.recentClusterState(within: .seconds(3_600)).time
+                    == newer.time)
+            #expect(
+                gateway.handlers.cluster.watch.recentClusterState(within: .zero).time > newer.time)
         }
     }
 

@@ -24,6 +24,6 @@ import Testing
     }
 
     @Test func `the memory of this process is known`() {
-        #expect((1 << 20..<1 << 40).contains(PosixDisk().residentBytes))
+        #expect((1 << 20..<1 << 40).contains(ProcessMemory().residentBytes))
     }
 }

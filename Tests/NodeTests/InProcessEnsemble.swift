@@ -40,7 +40,6 @@ final class InProcessEnsemble {
 
     func settings(_ id: PeerID) -> NodeSettings {
         let path = folder.appendingPathComponent("\(id)").path
-        let isAlone = voters.count == 1
         var settings = NodeSettings(
             id: id,
             ensemble: Ensemble(
@@ -49,14 +48,19 @@ final class InProcessEnsemble {
         settings.timing.tickTime = 500
         settings.replica.tickMs = 500
         settings.replica.snapshots.transactions = snapCount
-        if !isAlone {
+        settings.announcement = Array("{}".utf8)
+        return settings
+    }
+
+    private func links(_ id: PeerID) -> LinkSettings {
+        var settings = LinkSettings()
+        if voters.count > 1 {
             settings.election = ElectionTransport.Configuration(
                 myID: id, listenAddress: address(ports[id]?.election),
                 peers: ports.mapValues { address($0.election) })
             settings.quorumListenAddress = address(ports[id]?.quorum)
         }
         settings.quorumAddresses = ports.mapValues { address($0.quorum) }
-        settings.announcement = Array("{}".utf8)
         return settings
     }
 
@@ -71,7 +75,9 @@ final class InProcessEnsemble {
         logger.logLevel =
             ProcessInfo.processInfo.environment["AVIARY_TEST_LOG"] == nil
             ? .critical : .debug
-        let node = try await opening { try Node(settings(id), logger: logger) }
+        let node = try await opening {
+            try Node(settings(id), links: links(id), logger: logger) { preconditionFailure($0) }
+        }
         nodes[id] = node
         try await node.start()
     }

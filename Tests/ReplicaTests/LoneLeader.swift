@@ -10,6 +10,7 @@ final class LoneLeader: ReplicaEnvironment {
     private var unsynced: [(zxid: Zxid, generation: Int)] = []
     private let answers = Answers()
     private var asked = 0
+    private var options = Replica.Options()
     private var now: Milliseconds = 0
 
     private final class Answers: Sendable {
@@ -29,13 +30,15 @@ final class LoneLeader: ReplicaEnvironment {
             history: History(floor: .zero, proposals: log, lastCommitted: .zero),
             acceptedEpoch: log.last?.zxid.epoch ?? 0, currentEpoch: log.last?.zxid.epoch ?? 0,
             now: 0),
-        served: ServedTree(DataTree()), options: .init(), environment: self,
+        served: ServedTree(DataTree()), options: options, environment: self,
         random: SystemRandomNumberGenerator(), clock: 1)
 
     /// - Parameters:
     ///   - log: What the disk holds. None of it is known to be committed.
     ///   - starts: Whether it begins to lead at once.
-    init(log: [Proposal] = [], starts: Bool = true) {
+    ///   - ephemeralsAtOnce: See `Replica.Options`.
+    init(log: [Proposal] = [], starts: Bool = true, ephemeralsAtOnce: Int = 10_000) {
+        options.ephemeralsAtOnce = ephemeralsAtOnce
         self.log = log
         guard starts else { return }
         replica.step(.start(heldFor: nil), now: 0)

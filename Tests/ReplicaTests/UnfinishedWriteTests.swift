@@ -61,11 +61,11 @@ import ZnodeTree
     }
 
     @Test func `repeated requests to close a session do not pile up in the leader`() {
+        let leader = LoneLeader(ephemeralsAtOnce: 0)
         let session = leader.replica.newSessionID()
         let caller = Caller(identities: [], session: session)
         _ = leader.send(.createSession(timeoutMs: 10_000), as: caller)
         leader.sync()
-        leader.replica.closings = ClosingQueue(ephemeralsAtOnce: 0)
         let requests = (0..<3).map { _ in leader.send(.closeSession(session)) }
         leader.sync()
         #expect(leader.outcome(of: requests[0]) == nil, "the first one waits for its turn")
@@ -76,7 +76,7 @@ import ZnodeTree
     }
 
     @Test func `only large sessions wait while the history is full`() {
-        leader.replica.closings = ClosingQueue(ephemeralsAtOnce: 1)
+        let leader = LoneLeader(ephemeralsAtOnce: 1)
         for (name, ephemerals) in [("a", 11), ("b", 11), ("c", 1), ("d", 1)] {
             let caller = Caller(identities: [], session: leader.replica.newSessionID())
             _ = leader.send(.createSession(timeoutMs: 4_000), as: caller)

@@ -45,7 +45,7 @@ import ZnodeTree
 
     @Test func `sessions that are invented or closed leave nothing behind`() {
         let leader = LoneLeader()
-        let before = Set(leader.replica.moves.keys)
+        let before = Set(leader.replica.ownership.moves.keys)
         _ = leader.replica.takeOver(SessionID(rawValue: 77), now: 0)
         let session = leader.replica.newSessionID()
         let caller = Caller(identities: [], session: session)
@@ -53,7 +53,7 @@ import ZnodeTree
             _ = leader.send(write, as: caller)
             leader.sync()
         }
-        #expect(Set(leader.replica.moves.keys) == before)
+        #expect(Set(leader.replica.ownership.moves.keys) == before)
     }
 
     @Test func `deletes whose subtree has grown are not all compiled again at once`() {

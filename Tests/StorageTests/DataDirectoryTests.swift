@@ -39,7 +39,7 @@ import Testing
         var epochs = try first.directory.epochs(lastZxid: .zero, afterLoss: false)
         try epochs.setAccepted(7)
         member.disk.restart()
-        #expect(try member.open().isFresh)
+        #expect(try member.open().findings.isFresh)
     }
 
     @Test(arguments: [("3\n", 3), ("17", 17), (" 5 \r\nrest\n", 5)])
@@ -47,7 +47,7 @@ import Testing
         let member = Member()
         try member.disk.makeDirectory("data")
         try member.disk.replaceContent(of: "data/myid", with: Array(text.utf8))
-        #expect(try member.open().myID == id)
+        #expect(try member.open().findings.myID == id)
     }
 
     @Test func `a myid that is no number stops the start`() throws {
@@ -379,7 +379,7 @@ import Testing
         #expect(directory.findings.hasInitializeMarker)
         try directory.markers.initialize.remove()
         member.disk.restart()
-        #expect(try !member.open().hasInitializeMarker)
+        #expect(try !member.open().findings.hasInitializeMarker)
     }
 
     @Test func `rot below the snapshot does no harm to later transactions`() throws {

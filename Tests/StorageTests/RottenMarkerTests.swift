@@ -34,7 +34,7 @@ import Testing
 
     @Test func `a damaged record of a loss means a loss without a bound`() throws {
         let member = try TornTailTests.member(synced: 6)
-        try member.open().noteLoss(.through(zxid(1, 6)))
+        try member.open().markers.noteLoss(.through(zxid(1, 6)))
         member.disk.restart()
         try Self.flips(of: "aviary.loss", in: member) { rotten, place in
             let loss = try rotten.recover().state.loss
@@ -101,7 +101,7 @@ import Testing
         #expect(try directory.markers.clusterName() == "blue")
         member.disk.restart()
         try Self.flips(of: "aviary.cluster", in: member) { rotten, place in
-            let name = try rotten.open().clusterName()
+            let name = try rotten.open().markers.clusterName()
             #expect(name == nil, place)
         }
     }

@@ -103,8 +103,8 @@ import Testing
             let answers = follower.step(.fromLeader(packet))
             for effect in [Effect.send(packet, connection)] + answers {
                 switch effect {
-                case .network(.send(let packet, _)), .sendToLeader(let packet),
-                    .answerPing(let packet):
+                case .network(.send(let packet, _)), .network(.sendToLeader(let packet)),
+                    .replica(.answerPing(let packet)):
                     let size = packet.identities?.first?.id.utf8.count ?? 0
                     if size >= 9_000 { large.append(packet.kind) }
                 default: break

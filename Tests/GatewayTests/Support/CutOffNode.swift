@@ -90,6 +90,7 @@ extension LoneGateway {
             node: CutOffNode(node, delay: delay, confirmations: confirmations),
             options: GatewayOptions(),
             snapshots: SnapshotCatalog(in: folder + "/version-2", on: PosixDisk()),
-            disk: PosixDisk(), logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+            members: Members(node, .init()), disk: PosixDisk(),
+            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
 }

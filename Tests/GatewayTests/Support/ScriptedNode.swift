@@ -1,3 +1,4 @@
+import Dispatch
 import Gateway
 import Jute
 import Logging
@@ -41,7 +42,7 @@ final class ScriptedNode: NodeInterface {
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             recovery = RecoveryDesk(
                 try DataDirectory(.init(dataDirectory: "/data"), on: disk),
-                dataDirectory: "/data", on: disk,
+                board: StatusBoard(Timing()), lanes: NoLanes(),
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         } catch {
             preconditionFailure("a disk in memory fails only when it is told to: \(error)")
@@ -98,12 +99,20 @@ final class ScriptedNode: NodeInterface {
     }
 }
 
+private final class NoLanes: Lanes {
+    let now: Milliseconds = 0
+    let wallClock = Duration.zero
+    func makeLane(_ name: LaneName) -> any Lane { DispatchQueue.global() }
+    func post(_ job: @escaping Lanes.Job) {}
+}
+
 extension Gateway {
     /// Of a node that has no snapshots.
     convenience init(_ node: ScriptedNode) {
         self.init(
             node: node, options: GatewayOptions(),
-            snapshots: SnapshotCatalog(in: "/snapshots", on: MemoryDisk()), disk: MemoryDisk(),
+            snapshots: SnapshotCatalog(in: "/snapshots", on: MemoryDisk()),
+            members: Members(node, .init()), disk: MemoryDisk(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
 }

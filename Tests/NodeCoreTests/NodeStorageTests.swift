@@ -1,17 +1,28 @@
 import Dispatch
 import Jute
 import Logging
-import NodeCore
+import Node
 import Simulation
 import Testing
 import Zab
 import ZnodeTree
 
-@testable import Node
+@testable import NodeCore
 @testable import Storage
+
+private final class Queues: Lanes {
+    let snapshots = DispatchQueue(label: "snapshots")
+    let now: Milliseconds = 0
+    let wallClock = Duration.zero
+    func makeLane(_ name: LaneName) -> any Lane {
+        name == .snapshot ? snapshots : DispatchQueue(label: "other")
+    }
+    func post(_ job: @escaping Lanes.Job) {}
+}
 
 @Suite struct NodeStorageTests {
     private let disk = MemoryDisk()
+    private let lanes = Queues()
     private let logger = Logger(label: "") { _ in SwiftLogNoOpLogHandler() }
 
     private var settings: NodeSettings {
@@ -19,7 +30,7 @@ import ZnodeTree
         directory.preallocationBytes = 0
         var settings = NodeSettings(
             id: 1, ensemble: Ensemble(quorum: .majority(voters: [1, 2, 3])), directory: directory)
-        settings.fit(diskOf: 16 << 20, memoryOf: .max)
+        settings.fit(diskOf: 16 << 20)
         return settings
     }
 
@@ -43,7 +54,7 @@ import ZnodeTree
         return NodeStorage(
             directory: opened.directory, log: LogWriter(log, slowSync: .seconds(1)) { _ in },
             epochs: opened.epochs, history: history, found: (transactions, logBytes),
-            settings: settings,
+            settings: settings, lanes: lanes,
             logger: logger)
     }
 
@@ -57,7 +68,7 @@ import ZnodeTree
     @Test func `a node is behind if its log grows much while a snapshot is written`() throws {
         let storage = try openStorage()
         defer { storage.stop() }
-        storage.snapshots.queue.suspend()
+        lanes.snapshots.suspend()
         storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
         for counter: UInt32 in 1...3 {
             #expect(!storage.isBehind && storage.hasCaughtUp)
@@ -66,8 +77,8 @@ import ZnodeTree
         }
         #expect(storage.isBehind && !storage.hasCaughtUp)
 
-        storage.snapshots.queue.resume()
-        storage.snapshots.queue.sync {}
+        lanes.snapshots.resume()
+        lanes.snapshots.sync {}
         #expect(!storage.isBehind && storage.hasCaughtUp)
     }
 
@@ -77,12 +88,12 @@ import ZnodeTree
         defer { storage.stop() }
         for isFirst in [true, false] {
             storage.snapshots.savedPosition = -(5 << 20)
-            storage.snapshots.queue.suspend()
+            lanes.snapshots.suspend()
             storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
             // If it waited for each snapshot that fails, a node with a full disk could not delete.
             #expect(storage.isBehind == isFirst)
-            storage.snapshots.queue.resume()
-            storage.snapshots.queue.sync {}
+            lanes.snapshots.resume()
+            lanes.snapshots.sync {}
             #expect(storage.hasCaughtUp)
         }
     }
@@ -116,13 +127,13 @@ import ZnodeTree
         defer { storage.stop() }
         #expect(storage.isLogLong)
         for fails in [true, false] {
-            storage.snapshots.queue.suspend()
+            lanes.snapshots.suspend()
             storage.saveSnapshot(of: DataTree(), EpochEnds(), awaited: nil)
             let done = DispatchSemaphore(value: 0)
             storage.log.perform({ [disk] _ in disk.failsNextWrite = fails }) { _ in done.signal() }
             done.wait()
-            storage.snapshots.queue.resume()
-            storage.snapshots.queue.sync {}
+            lanes.snapshots.resume()
+            lanes.snapshots.sync {}
             #expect(storage.isLogLong == fails)
         }
     }
@@ -135,7 +146,7 @@ import ZnodeTree
         try disk.setAside(["snapshot.7"], of: directory.snapshotPath, because: .damagedSnapshot)
         try directory.markers.noteLoss(.unknown)
         func keepsCopy() throws -> Bool {
-            storage.snapshots.queue.sync { storage.snapshots.prepareComeback(logAfterSnapshot: 0) }
+            lanes.snapshots.sync { storage.snapshots.prepareComeback(logAfterSnapshot: 0) }
             return try directory.detachments().contains { $0.cause == .damagedSnapshot }
         }
         #expect(try keepsCopy())

@@ -6,7 +6,7 @@ import Simulation
 import Testing
 import ZnodeTree
 
-@testable import Node
+@testable import NodeCore
 @testable import Storage
 
 @Suite struct WriteQueueTests {
@@ -39,7 +39,7 @@ import ZnodeTree
         fallBehind(by: 3_000)
         #expect(!queue.admits(large))
         var isSubmitted = false
-        queue.wait(large, until: 10_000) { isSubmitted = $0 }
+        queue.wait(large, until: 10_000, now: 0) { isSubmitted = $0 }
         queue.release(now: 1)
         #expect(!isSubmitted)
 
@@ -55,7 +55,7 @@ import ZnodeTree
         fallBehind(by: bytes)
         var areSubmitted: [Bool] = []
         for write in [Write.create("/a", data: [], Creation()), large] {
-            queue.wait(write, until: 1) { areSubmitted.append($0) }
+            queue.wait(write, until: 1, now: 0) { areSubmitted.append($0) }
         }
         queue.release(now: 1)
         #expect(areSubmitted == expected)

@@ -14,7 +14,7 @@ import ZnodeTree
     }
 
     private static func body() throws -> [UInt8] {
-        var recorder = try Recorder.open(on: MemoryDisk())
+        var recorder = try DataRecorder.open(on: MemoryDisk())
         try recorder.fill(12, below: "/a")
         return bytes(of: recorder.tree)
     }
@@ -92,7 +92,7 @@ import ZnodeTree
 
     @Test func `a start reads a file of several pieces`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         for number in 0..<5 {
             let value = String(repeating: "\(number)", count: 900_000)
             try recorder.perform(.create(ZnodePath("/large\(number)"), value))

@@ -1,6 +1,5 @@
 import Jute
 import Logging
-import Node
 import NodeCore
 import Replica
 import Simulation

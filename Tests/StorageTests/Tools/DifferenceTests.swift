@@ -6,7 +6,7 @@ import Testing
 @Suite struct DifferenceTests {
     @Test func `equal states have no difference, wherever they come from`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.fill(10, below: "/a")
         _ = recorder.finish()
         try Restoration(to: nil, from: DataSource("data", on: disk)).write(to: "copy")
@@ -18,7 +18,7 @@ import Testing
 
     @Test func `each znode that differs is told, with both zxids`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.perform(.create("/a"))
         try recorder.perform(.create("/a/gone", "x"))
         try recorder.perform(.create("/a/gone/below", "x"))

@@ -6,8 +6,8 @@ import ZnodeTree
 @testable import Storage
 
 @Suite struct RestorationTests {
-    private func history(on disk: MemoryDisk) throws -> [Recorder.Moment] {
-        var recorder = try Recorder.open(on: disk)
+    private func history(on disk: MemoryDisk) throws -> [DataRecorder.Moment] {
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.fill(6, below: "/a")
         try recorder.snapshot()
         try recorder.fill(6, below: "/b")
@@ -160,7 +160,7 @@ import ZnodeTree
 
     @Test func `the result has another name, which says whose place it takes`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.perform(.create("/aviary"))
         try recorder.perform(
             .create(SystemPath.lineage, String(decoding: Lineage(ensemble: 7).data, as: UTF8.self)))
@@ -211,7 +211,7 @@ import ZnodeTree
 
     @Test func `nothing is overwritten, and nothing that is open is read`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.perform(.create("/a"))
         #expect(throws: StorageError.self) {
             try Restoration(to: nil, from: DataSource("data", on: disk))
@@ -281,7 +281,7 @@ import ZnodeTree
             try disk.open("copy/version-2/\(name)", .create).write(bytes, at: 0)
         }
         _ = try opened("copy", on: disk)
-        var generator = SeededGenerator(seed: seed)
+        var generator = Simulation.SeededGenerator(seed: seed)
         disk.crash(using: &generator)
         #expect(bytes(of: try opened("copy", on: disk)) == moments.last?.body)
     }
@@ -315,7 +315,7 @@ import ZnodeTree
         disk.restart()
         try disk.remove("out/version-2/aviary.identity")
         try disk.replaceContent(of: "out/version-2/aviary.restored", with: marker)
-        #expect(try DataDirectory(configuration, on: disk).openingLoss == .unknown)
+        #expect(try DataDirectory(configuration, on: disk).findings.openingLoss == .unknown)
     }
 
     @Test func `old logs that only ZooKeeper has written are set aside too`() throws {
@@ -343,7 +343,7 @@ import ZnodeTree
         let configuration = try restored(on: disk)
         let log = FileNames.log(Zxid(epoch: try beginEpoch(on: disk), counter: 1))
         try disk.replaceContent(of: "logs/version-2/" + log, with: [])
-        #expect(try DataDirectory(configuration, on: disk).openingLoss == nil)
+        #expect(try DataDirectory(configuration, on: disk).findings.openingLoss == nil)
         #expect(try disk.names(in: "logs/version-2").filter { $0.contains("log.") } == [log])
     }
 

@@ -8,8 +8,8 @@ import ZnodeTree
     private static let folder = "data/version-2"
 
     /// Two snapshots above the first, three logs.
-    private func history(on disk: MemoryDisk) throws -> [Recorder.Moment] {
-        var recorder = try Recorder.open(on: disk)
+    private func history(on disk: MemoryDisk) throws -> [DataRecorder.Moment] {
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.fill(8, below: "/a")
         try recorder.snapshot()
         try recorder.fill(8, below: "/b")
@@ -37,7 +37,7 @@ import ZnodeTree
     @Test func `a bit that flips anywhere in a synced log is found`() throws {
         let pristine = MemoryDisk()
         _ = try history(on: pristine)
-        var generator = SeededGenerator(seed: testSeed)
+        var generator = Simulation.SeededGenerator(seed: testSeed)
         for file in try Inspection(of: DataSource("data", on: pristine)).logs {
             let synced = try #require(file.synced?.bytes)
             for _ in 0..<40 {
@@ -108,7 +108,7 @@ import ZnodeTree
 
     @Test func `a snapshot with a digest of other znodes is told`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.perform(.create("/a"))
         let tree = recorder.tree
         _ = recorder.finish()

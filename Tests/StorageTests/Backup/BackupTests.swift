@@ -136,7 +136,7 @@ import Testing
             _ = try BackupFolder("backups/here", on: disk).add(entry, file, keep: 1)
             disk.changesUntilPowerLoss = nil
         } catch {
-            var generator = SeededGenerator(seed: testSeed &+ UInt64(cut))
+            var generator = Simulation.SeededGenerator(seed: testSeed &+ UInt64(cut))
             disk.crash(using: &generator)
         }
         return (disk, entry)

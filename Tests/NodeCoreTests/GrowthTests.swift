@@ -9,7 +9,7 @@ import Zab
 
 /// What a full disk refuses, and on whose behalf.
 @Suite struct GrowthTests {
-    private let gate = SpaceGuard(1, of: .majority(voters: [1, 2, 3]), room: nil)
+    private let gate = RoomPolicy(1, of: .majority(voters: [1, 2, 3]))
 
     @Test func `with room everywhere everything passes`() {
         #expect(!gate.refuses(leader: 1))
@@ -52,7 +52,8 @@ import Zab
     }
 
     @Test func `a full leader makes way for followers that do not report their room`() {
-        var gate = SpaceGuard(1, of: .majority(voters: [1, 2, 3]), room: nil, memoryBytes: 4)
+        var gate = RoomPolicy(
+            1, of: .majority(voters: [1, 2, 3]), memory: MemoryPlan(totalBytes: 4))
         #expect(!gate.prefersOtherLeader(among: [2, 3]))
         _ = gate.note(treeBytes: 2)
         #expect(gate.prefersOtherLeader(among: [2, 3]))
@@ -62,7 +63,8 @@ import Zab
     }
 
     @Test func `a tree that needs a quarter of the memory stops growth until it is smaller`() {
-        var gate = SpaceGuard(1, of: .majority(voters: [1, 2, 3]), room: nil, memoryBytes: 6_400)
+        var gate = RoomPolicy(
+            1, of: .majority(voters: [1, 2, 3]), memory: MemoryPlan(totalBytes: 6_400))
         for (bytes, isFull) in [
             (1_600, false), (1_601, true), (1_550, true), (1_500, false), (1_600, false),
         ] {
@@ -76,7 +78,7 @@ import Zab
 
     @Test(arguments: [(1_600, false), (2_200, false), (2_201, true)])
     func `fragmented memory above a quarter counts like the tree`(bytes: Int, isFull: Bool) {
-        var gate = SpaceGuard(1, of: .majority(voters: [1]), room: nil, memoryBytes: 6_400)
+        var gate = RoomPolicy(1, of: .majority(voters: [1]), memory: MemoryPlan(totalBytes: 6_400))
         gate.fragmentedBytes = bytes
         _ = gate.note(treeBytes: 1_000)
         #expect(gate.isFullHere == isFull)
@@ -124,20 +126,22 @@ import Zab
             try disk.makeDirectory("/" + parent)
             try disk.replaceContent(of: path, with: Array(content.utf8))
         }
-        #expect(disk.memoryBytes == bytes)
+        #expect(ProcessMemory(on: disk).limitBytes == bytes)
     }
 
     @Test func `the real limit is found`() {
-        #expect((1 << 20..<1 << 50).contains(PosixDisk().memoryBytes))
+        #expect((1 << 20..<1 << 50).contains(ProcessMemory(on: PosixDisk()).limitBytes))
     }
 
     @Test func `the log between two snapshots uses little of a small disk or memory`() {
         var settings = NodeSettings(
             id: 1, ensemble: Ensemble(quorum: .majority(voters: [1]), configText: []),
             directory: DataDirectory.Configuration(dataDirectory: "data"))
-        settings.fit(diskOf: 800 << 20, memoryOf: 1 << 40)
+        settings.memory = MemoryPlan(totalBytes: 1 << 40)
+        settings.fit(diskOf: 800 << 20)
         #expect(settings.replica.snapshots.bytes == 50 << 20)
-        settings.fit(diskOf: 1 << 40, memoryOf: 320 << 20)
+        settings.memory = MemoryPlan(totalBytes: 320 << 20)
+        settings.fit(diskOf: 1 << 40)
         #expect(settings.replica.snapshots.bytes == 40 << 20)
     }
 

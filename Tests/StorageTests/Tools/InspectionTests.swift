@@ -7,7 +7,7 @@ import Testing
 @Suite struct InspectionTests {
     @Test func `a directory tells whose it is, what it holds and how far it reaches`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.fill(5, below: "/a")
         try recorder.snapshot()
         try recorder.fill(5, below: "/b")
@@ -30,7 +30,7 @@ import Testing
 
     @Test func `a directory that is open says so and is left alone`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.perform(.create("/a"))
         let before = disk.changes
         #expect(try Inspection(of: DataSource("data", on: disk)).inUse)
@@ -51,7 +51,7 @@ import Testing
 
     @Test func `a snapshot file by itself tells its zxid, whatever it is called`() throws {
         let disk = MemoryDisk()
-        var recorder = try Recorder.open(on: disk)
+        var recorder = try DataRecorder.open(on: disk)
         try recorder.perform(.create("/a"))
         try recorder.snapshot()
         let last = try #require(recorder.finish().last)

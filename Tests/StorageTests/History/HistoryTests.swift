@@ -70,7 +70,7 @@ import ZnodeTree
         let snapshot = recorder.last
         recorder.keepsUp = false
         recorder.write(30)
-        var generator = SeededGenerator(seed: 1)
+        var generator = Simulation.SeededGenerator(seed: 1)
         recorder.history.close()
         recorder.disk.crash(using: &generator)
         try recorder.restart(from: snapshot)
@@ -90,7 +90,7 @@ import ZnodeTree
             let point = recorder.last
             if let left = recorder.disk.changesUntilPowerLoss, left > 0 { snapshot = point }
         }
-        var generator = SeededGenerator(seed: UInt64(changes))
+        var generator = Simulation.SeededGenerator(seed: UInt64(changes))
         recorder.history.close()
         recorder.disk.crash(using: &generator)
         try recorder.restart(from: snapshot)

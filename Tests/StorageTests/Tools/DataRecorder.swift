@@ -5,7 +5,7 @@ import Testing
 import ZnodeTree
 
 /// A member that writes a history to a disk, and remembers what the state was at each zxid.
-struct Recorder: ~Copyable {
+struct DataRecorder: ~Copyable {
     let disk: MemoryDisk
     private let directory: DataDirectory
     private var log: TransactionLog
@@ -26,8 +26,8 @@ struct Recorder: ~Copyable {
 
     static let session = SessionID(rawValue: 0x100)
 
-    static func open(on disk: MemoryDisk) throws -> Recorder {
-        var recorder = try Recorder(on: disk)
+    static func open(on disk: MemoryDisk) throws -> DataRecorder {
+        var recorder = try DataRecorder(on: disk)
         try recorder.perform(.createSession(timeoutMs: 8_000))
         return recorder
     }
@@ -54,7 +54,7 @@ struct Recorder: ~Copyable {
 
     /// Prepares, logs and applies.
     mutating func perform(
-        _ operation: Operation, session: SessionID = Recorder.session,
+        _ operation: Operation, session: SessionID = DataRecorder.session,
         after milliseconds: Int64 = 10
     ) throws {
         zxid = zxid.next

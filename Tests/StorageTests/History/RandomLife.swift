@@ -17,14 +17,14 @@ final class RandomLife {
     private(set) var all: [HistoricTransaction] = []
     private var preparer = RequestPreparer()
     private var zxid = Zxid(epoch: 1, counter: 0)
-    private var random: SeededGenerator
+    private var random: Simulation.SeededGenerator
     private let windowBytes: Int
     private let segmentBytes: Int
 
     static let sessions = (1...3).map { SessionID(rawValue: $0) }
 
     init(seed: UInt64, windowBytes: Int = 6_000, segmentBytes: Int = 2_000) throws {
-        random = SeededGenerator(seed: seed)
+        random = Simulation.SeededGenerator(seed: seed)
         self.windowBytes = windowBytes
         self.segmentBytes = segmentBytes
         history = try Recorder.open(disk, from: .zero, windowBytes, segmentBytes)
