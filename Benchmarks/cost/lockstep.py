@@ -28,6 +28,8 @@ class Servers:
         self.links: dict[int, dict[int, socket.socket]] = defaultdict(dict)
         self.listener = socket.create_server(str(folder / f"{name}.socket"), family=socket.AF_UNIX)
         self.dumps = 0
+        # Threads that sleep where turns.c does not see it. They take part when they report again.
+        self.absent: set[socket.socket] = set()
 
     def start(self, command: list[str], port: int) -> None:
         # Fails if the port is taken, so that no request goes to another server.
@@ -83,9 +85,21 @@ class Servers:
         for process in self.processes:
             for thread, link in sorted(self.links[process.pid].items()):
                 if thread:
-                    link.send(b"t")
-                    had_work |= link.recv(1) == b"w"
+                    had_work |= self.turn(link)
         return had_work
+
+    def turn(self, link: socket.socket) -> bool:
+        """One of Dispatch's workers may wait for a condition once, and never again."""
+        if link not in self.absent:
+            link.send(b"t")
+            for _ in range(PATIENCE):
+                if select.select([link], [], [], 1)[0] or self.is_asleep():
+                    break
+        if not select.select([link], [], [], 0)[0]:
+            self.absent.add(link)
+            return False
+        self.absent.discard(link)
+        return link.recv(1) == b"w"
 
     def run(self) -> None:
         if all(self.round() for _ in range(10_000)):
