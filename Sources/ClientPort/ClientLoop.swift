@@ -135,7 +135,9 @@ final class ClientLoop: ReplicaCompanion {
     func statusChanged() { service.updateMode(now: thread.now) }
 
     func work() {
-        guard pause == nil, service.hasWork || service.hasStalledWrites else { return }
+        guard !sockets.isEmpty, pause == nil, service.hasWork || service.hasStalledWrites else {
+            return
+        }
         let start = NIODeadline.now()
         let now = Milliseconds(start.uptimeNanoseconds / 1_000_000)
         service.leastDelayedBytes = thread.core.leastDelayedBytes(
@@ -152,6 +154,7 @@ final class ClientLoop: ReplicaCompanion {
     }
 
     func flush() {
+        if sockets.isEmpty { return }
         service.flush(now: thread.now) { connection, bytes in
             let socket = sockets[connection.number]
             if connection.isClosed { sockets[connection.number] = nil }

@@ -23,6 +23,15 @@ package struct JuteWriter: Sendable {
         bytes.append(bigEndian: long)
     }
 
+    /// Writes several fields with one append, which costs no more than that of one field.
+    package mutating func write(sizeBytes: Int, _ fields: (inout ByteCursor) -> Void) {
+        bytes.append(atMost: sizeBytes) { room in
+            var cursor = ByteCursor(room)
+            fields(&cursor)
+            return cursor.count
+        }
+    }
+
     package mutating func write(zxid: Zxid) {
         write(long: zxid.rawValue)
     }

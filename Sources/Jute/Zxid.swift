@@ -4,8 +4,9 @@
 /// real zxid. Comparing is only meaningful for two zxids of the same history.
 ///
 /// - Source: docs/internals/quorum-protocol.md, "Zxids".
+@usableFromInline
 package struct Zxid: Hashable, Sendable, RawRepresentable {
-    package var rawValue: Int64
+    @usableFromInline package var rawValue: Int64
 
     @inlinable
     package init(rawValue: Int64) {
@@ -77,7 +78,7 @@ extension Zxid: Comparable {
 extension Zxid: CustomStringConvertible {
     /// 16 lower-case hex digits, as in the HTTP interface. Sorted as text, they are in the order of
     /// the zxids.
-    package var description: String { hexadecimal(UInt64(bitPattern: rawValue)) }
+    @usableFromInline package var description: String { hexadecimal(UInt64(bitPattern: rawValue)) }
 
     /// The suffix of log and snapshot file names: lower-case hex without leading zeros.
     package var fileSuffix: String { String(UInt64(bitPattern: rawValue), radix: 16) }
@@ -85,6 +86,7 @@ extension Zxid: CustomStringConvertible {
 
 /// The number of a leader's epoch. In a message, -1 means that the sender does not count for a
 /// quorum.
+@usableFromInline
 package typealias Epoch = Int64
 
 /// A server id (`myid`). A leader assigns negative ids to observers that are not configured.
@@ -92,8 +94,9 @@ package typealias PeerID = Int64
 
 /// A session id. Its highest byte is the id of the server that created the session. The other bytes
 /// are a clock and a counter.
+@usableFromInline
 package struct SessionID: Hashable, Sendable, RawRepresentable, Comparable {
-    package var rawValue: Int64
+    @usableFromInline package var rawValue: Int64
 
     @inlinable
     package init(rawValue: Int64) {
@@ -110,5 +113,5 @@ package struct SessionID: Hashable, Sendable, RawRepresentable, Comparable {
 }
 
 extension SessionID: CustomStringConvertible {
-    package var description: String { hexadecimal(UInt64(bitPattern: rawValue)) }
+    @usableFromInline package var description: String { hexadecimal(UInt64(bitPattern: rawValue)) }
 }

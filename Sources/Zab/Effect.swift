@@ -8,16 +8,18 @@ package typealias ReadToken = Int
 
 /// What the protocol asks its driver to do. Effects are performed in order. If the comment of an
 /// effect says "durable", its data must be on disk before the next effect begins.
+///
+/// Large and rare cases are indirect, because every effect is copied with the size of the largest.
 package enum Effect: Equatable, Sendable {
     case network(NetworkEffect)
     case disk(DiskEffect)
     case replica(ReplicaEffect)
-    case notice(Notice)
+    indirect case notice(Notice)
 }
 
 /// What the connections to other members must do.
 package enum NetworkEffect: Equatable, Sendable {
-    case notify(Notification, PeerID)
+    indirect case notify(Notification, PeerID)
     case connect(to: PeerID)
     case sendToLeader(QuorumPacket)
     case disconnectFromLeader
@@ -50,7 +52,7 @@ package enum DiskEffect: Equatable, Sendable {
     /// epoch or a leader's state was already saved.
     case trustHistory
     /// Durable before the next effect. Saves the parts of `Memberships` that the log does not show.
-    case saveMembers(committed: Membership, announced: Membership?)
+    indirect case saveMembers(committed: Membership, announced: Membership?)
     /// Append to the log. When the proposal is on disk, send `Input.logged` with the same
     /// generation.
     case append(Proposal, generation: Int)
@@ -78,7 +80,7 @@ package enum ReplicaEffect: Equatable, Sendable {
     /// Replace the old state on disk by the new state and the ends of its epochs. Then send
     /// `Input.snapshotInstalled`. Later transactions are delivered to the new state.
     /// `losesTransactions`: the old state has committed transactions that the new state lacks.
-    case installSnapshot(Zxid, EpochEnds, losesTransactions: Bool)
+    indirect case installSnapshot(Zxid, EpochEnds, losesTransactions: Bool)
     /// From now on, clients read the new state.
     case serveSnapshot
     /// Discard the unfinished new state.
@@ -105,7 +107,7 @@ package enum ReplicaEffect: Equatable, Sendable {
     /// Apply this transaction, which is committed. Transactions are delivered in zxid order, and
     /// each only once.
     case deliver(Proposal)
-    case changed(Status)
+    indirect case changed(Status)
 }
 
 /// What the operator should know.

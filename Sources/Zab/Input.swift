@@ -5,7 +5,7 @@ package enum Input: Sendable {
     // MARK: This server
 
     /// The server has started, with its whole log on disk. It looks for a leader, or it is held.
-    case start(heldFor: Hold?)
+    indirect case start(heldFor: Hold?)
     /// Time has passed. The driver must send this at `Peer.nextDeadline`, or earlier.
     case tick
     /// Saving an epoch took this long, and this server could do nothing else during that time.
@@ -21,11 +21,11 @@ package enum Input: Sendable {
     case distrust(reason: String)
     /// Ends the role and excludes this server from the ensemble. After a restart, this server
     /// checks again whether it is held.
-    case hold(Hold)
+    indirect case hold(Hold)
 
     // MARK: Election
 
-    case notification(Notification, from: PeerID)
+    indirect case notification(Notification, from: PeerID)
     /// The election connection to another server has ended. The election no longer waits for that
     /// server's vote. This is safe even if that server still runs, because the election still needs
     /// the votes of a quorum.

@@ -12,8 +12,8 @@ package struct Peer: Sendable {
         /// vote may only contain a zxid that is on disk (ZOOKEEPER-4712, -4541).
         case draining
         /// Excluded from the ensemble until an administrator decides.
-        case held(Hold)
-        case looking(Election)
+        indirect case held(Hold)
+        indirect case looking(Election)
         case following(Boxed<Learner>)
         case leading(Boxed<Leader>)
     }

@@ -50,16 +50,18 @@ package struct Stat: Hashable, Sendable {
 
     /// Writes the record Stat of the client protocol.
     package func write(to writer: inout JuteWriter) {
-        writer.write(zxid: czxid)
-        writer.write(zxid: mzxid)
-        writer.write(long: ctime)
-        writer.write(long: mtime)
-        writer.write(int: version)
-        writer.write(int: cversion)
-        writer.write(int: aversion)
-        writer.write(session: ephemeralOwner)
-        writer.write(int: dataLength)
-        writer.write(int: numChildren)
-        writer.write(zxid: pzxid)
+        writer.write(sizeBytes: 68) { cursor in
+            cursor.put(bigEndian: czxid.rawValue)
+            cursor.put(bigEndian: mzxid.rawValue)
+            cursor.put(bigEndian: ctime)
+            cursor.put(bigEndian: mtime)
+            cursor.put(bigEndian: version)
+            cursor.put(bigEndian: cversion)
+            cursor.put(bigEndian: aversion)
+            cursor.put(bigEndian: ephemeralOwner.rawValue)
+            cursor.put(bigEndian: dataLength)
+            cursor.put(bigEndian: numChildren)
+            cursor.put(bigEndian: pzxid.rawValue)
+        }
     }
 }

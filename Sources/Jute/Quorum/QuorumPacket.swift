@@ -1,9 +1,11 @@
 /// A packet between a learner and its leader. Packets follow each other without a length prefix.
 ///
 /// - Source: docs/internals/quorum-protocol.md, "Packets".
+@usableFromInline
 package struct QuorumPacket: Equatable, Sendable {
+    @usableFromInline
     package struct Kind: RawRepresentable, Hashable, Sendable {
-        package var rawValue: Int32
+        @usableFromInline package var rawValue: Int32
 
         @inlinable
         package init(rawValue: Int32) {
@@ -68,7 +70,7 @@ extension QuorumPacket.Kind: CustomStringConvertible {
         "OBSERVERINFO", "LEADERINFO", "ACKEPOCH", "INFORMANDACTIVATE",
     ]
 
-    package var description: String {
+    @usableFromInline package var description: String {
         if self == .heartbeat { return "HEARTBEAT" }
         let index = Int(rawValue) - 1
         return QuorumPacket.Kind.names.indices.contains(index)

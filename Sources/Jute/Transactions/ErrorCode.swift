@@ -2,8 +2,9 @@
 /// a multi.
 ///
 /// - Source: docs/internals/semantics.md, "Error codes".
+@usableFromInline
 package struct ErrorCode: RawRepresentable, Hashable, Sendable, Error {
-    package var rawValue: Int32
+    @usableFromInline package var rawValue: Int32
 
     @inlinable
     package init(rawValue: Int32) {
@@ -40,5 +41,5 @@ package struct ErrorCode: RawRepresentable, Hashable, Sendable, Error {
 }
 
 extension ErrorCode: CustomStringConvertible {
-    package var description: String { "error \(rawValue)" }
+    @usableFromInline package var description: String { "error \(rawValue)" }
 }

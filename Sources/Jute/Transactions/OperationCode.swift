@@ -2,8 +2,9 @@
 ///
 /// - Source: docs/internals/semantics.md, "Operation codes";
 ///   docs/internals/files.md, "Transaction bodies".
+@usableFromInline
 package struct OperationCode: RawRepresentable, Hashable, Sendable {
-    package var rawValue: Int32
+    @usableFromInline package var rawValue: Int32
 
     @inlinable
     package init(rawValue: Int32) {
@@ -31,7 +32,7 @@ package struct OperationCode: RawRepresentable, Hashable, Sendable {
 
 extension OperationCode: CustomStringConvertible {
     /// ZooKeeper's name for a type that can be in the history; the number for all other types.
-    package var description: String {
+    @usableFromInline package var description: String {
         switch self {
         case .create: "create"
         case .create2: "create2"

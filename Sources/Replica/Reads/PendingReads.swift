@@ -29,11 +29,11 @@ struct PendingReads: Sendable {
         case client(ReadCompletion)
         /// The answer to a keepalive. It is valid only while the leader of this epoch still leads,
         /// because a later leader has not received the keepalive.
-        case keepalive(Keepalives.Renewal, Epoch, lives: Bool)
+        indirect case keepalive(Keepalives.Renewal, Epoch, lives: Bool)
         /// A write that this node could not turn into a request. This node's tree may have been out
         /// of date. So the node tries again after a linearizable read. It refuses the write only if
         /// this attempt fails too.
-        case write(PendingWrite)
+        indirect case write(PendingWrite)
         /// The answer to an observer that takes over a session. The answer is sent when all earlier
         /// writes of this session are committed.
         case takeover(SessionID, LearnerConnection)
