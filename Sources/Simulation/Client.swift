@@ -351,7 +351,7 @@ extension NodeSimulation {
     /// whole timeout, counted from this request.
     func confirm(_ client: Client, at node: SimulatedNode) {
         guard let session = client.session else { return }
-        let begin = now
+        let (begin, newest) = (now, leaders.keys.max() ?? 0)
         ask(node, for: client, number()) { _, complete in
             node.core?.keepAlive(
                 session, timeout: Self.timeout, complete: complete)
@@ -359,6 +359,9 @@ extension NodeSimulation {
             guard let lives, node.id != stranger else { return }
             if lives, let timeout = node.replica?.served.read({ $0.timeout(of: session) }) {
                 count(.sessionConfirmed)
+                if let status = node.replica?.status, status.isSynchronized, status.epoch < newest {
+                    fail("\(node.id) confirms a session for a leader that was replaced")
+                }
                 checking("\(node.id) confirms a session") { () throws(BrokenPromise) in
                     try chronicle.guarantee(session, until: begin + Int64(timeout))
                 }

@@ -101,6 +101,14 @@ extension NodeSimulation {
             return
         }
         count(.membersChanged)
+        // A later leader commits a change as a part of its history, perhaps with a whole state.
+        if let status = node.replica?.status, status.role == .leading, status.isSynchronized,
+            status.epoch == members.version.epoch,
+            let logged = loggedChanges[members.version],
+            !ensemble.quorum.isQuorum(logged) || !members.quorum.isQuorum(logged)
+        {
+            fail("the members of \(members.version) are committed by only \(logged.sorted())")
+        }
         if members.version == committedMembers.keys.max() { ensemble.quorum = members.quorum }
     }
 

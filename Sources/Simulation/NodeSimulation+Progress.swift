@@ -147,7 +147,7 @@ extension NodeSimulation {
             guard now < limit else { throw BrokenPromise("\(held.id) ignores the flag") }
             try run(for: 1)
         }
-        stranger = nil
+        formerStranger = stranger.take()
         held.set(.mayHaveLost(bound: Bound(epoch: 0, zxid: .zero)))
         count(.flagObeyed)
         try demandProgress(of: Set(ids))

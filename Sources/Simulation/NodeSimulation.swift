@@ -19,6 +19,8 @@ package final class NodeSimulation {
     /// The members in the configuration of every node.
     let configuredMembers: Membership
     var committedMembers: [Zxid: Membership] = [:]
+    /// The nodes that have logged each change of the members.
+    var loggedChanges: [Zxid: Set<PeerID>] = [:]
     private var events = EventQueue()
     /// The nodes, in the order of their ids. The first id is 1.
     private(set) var nodes: [SimulatedNode] = []
@@ -46,8 +48,10 @@ package final class NodeSimulation {
     var strangeDisk: (id: PeerID, disk: MemoryDisk)?
     /// The node that has got the disk of another ensemble.
     var stranger: PeerID?
+    /// The stranger, after it has given up its data. Its earlier votes may still arrive.
+    var formerStranger: PeerID?
     /// The leader of each epoch. There must never be two.
-    private var leaders: [Epoch: PeerID] = [:]
+    private(set) var leaders: [Epoch: PeerID] = [:]
 
     private var failure: BrokenPromise?
     package private(set) var tally = Tally()
@@ -187,7 +191,10 @@ package final class NodeSimulation {
 
     func logged(_ proposal: Proposal, at node: SimulatedNode) {
         if node.id == stranger { return }
-        if proposal.isReconfig { disturbChange(at: node) }
+        if proposal.isReconfig {
+            loggedChanges[proposal.zxid, default: []].insert(node.id)
+            disturbChange(at: node)
+        }
         checking("\(node.id) logs") { () throws(BrokenPromise) in
             try chronicle.logged(proposal.zxid, proposal.payload, at: now)
         }
@@ -253,7 +260,9 @@ package final class NodeSimulation {
 
     /// Called when a node has found out that another one belongs to a different ensemble.
     func metStranger(_ one: PeerID, _ other: PeerID) {
-        if stranger != one && stranger != other { fail("\(one) takes \(other) for a stranger") }
+        if stranger != one && stranger != other && formerStranger != other {
+            fail("\(one) takes \(other) for a stranger")
+        }
     }
 
     func started(_ node: SimulatedNode, _ integrity: Integrity) {
