@@ -66,16 +66,17 @@ final class Call: Sendable {
         // A client that has lost the role for sessions must not be able to keep its session alive.
         // And a request that is served above all limits must not wait for a session.
         let ignoresSession = credentials.role < .write || match.traits.contains(.essential)
-        session = try ignoresSession ? nil : site.node.session(request.headers)
-        fence = try Fence.parse(request.headers)
+        session = try ignoresSession ? nil : site.node.session(request.head.headers)
+        fence = try Fence.parse(request.head.headers)
         if let fence { try credentials.requireWithinSubtree(fence.lock) }
-        key = try IdempotencyKey.parse(request.headers, credentials)
+        key = try IdempotencyKey.parse(request.head.headers, credentials)
         wait =
             match.traits.contains(.waits)
             ? try WaitPreference.parse(
-                headers: request.headers, query: match.query, maximum: site.options.maximumWait)
+                headers: request.head.headers, query: match.query, maximum: site.options.maximumWait
+            )
             : nil
-        let stated = try Call.timeout(request.headers, match.query)
+        let stated = try Call.timeout(request.head.headers, match.query)
         timeout = min(stated ?? site.options.requestTimeout, site.options.requestTimeout)
         deadline = stated != nil && wait == nil ? receivedAt + timeout : nil
         use = site.node.sessionUses.begin(session, silence: { client.peerSilence })
@@ -104,9 +105,9 @@ final class Call: Sendable {
         return now
     }
 
-    var method: HTTPMethod { request.method }
+    var method: HTTPMethod { request.head.method }
     var query: Query { match.query }
-    var headers: HTTPHeaders { request.headers }
+    var headers: HTTPHeaders { request.head.headers }
     var identities: [Identity] { credentials.identities }
     /// What the replica must know about the client for a write.
     var caller: Caller {

@@ -146,7 +146,7 @@ package final class Gateway: HTTPHandler {
         // other connections. A long query can have a thousand paths. It takes long to parse them
         // and to begin a wait for each of them.
         let latest = ContinuousClock.now + site.options.requestTimeout
-        return postpone(request, Credentials(), requestIDs.id(for: request.headers)) {
+        return postpone(request, Credentials(), requestIDs.id(for: request.head.headers)) {
             reservation in
             self.responder.lanes.queries.async {
                 reservation.end()
@@ -190,7 +190,7 @@ package final class Gateway: HTTPHandler {
         _ request: HTTPRequest, _ client: any Client, latest: ContinuousClock.Instant? = nil,
         hasNewestSecret: Bool = false
     ) -> HTTPResponse? {
-        let requestID = requestIDs.id(for: request.headers)
+        let requestID = requestIDs.id(for: request.head.headers)
         var credentials = Credentials()
         let call: Call
         do throws(Problem) {

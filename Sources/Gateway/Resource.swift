@@ -4,7 +4,7 @@ import Replica
 
 /// A resource of the HTTP interface: a path of a URL, and its methods. `Resource.all` lists all
 /// resources.
-package struct Resource: Sendable {
+package final class Resource: Sendable {
     /// The path of the URL, as in the OpenAPI document, such as `/v1/znodes/{path}`.
     package let address: String
     /// The resource's label in the metrics.
@@ -54,7 +54,7 @@ package struct Resource: Sendable {
 }
 
 extension Resource {
-    package struct Operation: Sendable {
+    package final class Operation: Sendable {
         /// Returns the answer to a request, or its next step.
         typealias Run = @Sendable (Call) throws(Problem) -> Reply
         /// Picks the method of a resource. A gateway calls this once.
@@ -65,6 +65,14 @@ extension Resource {
         /// The names of the query parameters that the operation accepts, besides `timeout`.
         package let parameters: [String]
         let traits: Traits
+
+        private init(
+            method: HTTPMethod, run: @escaping Handler, parameters: [String], traits: Traits
+        ) {
+            (self.method, self.run, self.parameters, self.traits) = (
+                method, run, parameters, traits
+            )
+        }
 
         /// The lowest role that may use the operation.
         package var role: Role {

@@ -145,6 +145,12 @@ package struct JSONWriter: Sendable {
         separate()
         bytes.append(contentsOf: text)
     }
+
+    /// Writes a value of at most `count` bytes. The caller makes sure that it is JSON.
+    package mutating func verbatim(reserving count: Int, _ parts: (inout ByteCursor) -> Void) {
+        separate()
+        bytes.append(reserving: count, parts)
+    }
 }
 
 extension JSONWriter {
@@ -276,21 +282,7 @@ extension [UInt8] {
     package mutating func append(decimal value: Int64) {
         if 0...9 ~= value { return append(UInt8(ascii: "0") + UInt8(value)) }
         // A sign and 19 digits at most.
-        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 20) { digits in
-            var start = 20
-            var rest = value.magnitude
-            repeat {
-                start -= 1
-                let (quotient, digit) = rest.quotientAndRemainder(dividingBy: 10)
-                digits[start] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: digit)
-                rest = quotient
-            } while rest > 0
-            if value < 0 {
-                start -= 1
-                digits[start] = UInt8(ascii: "-")
-            }
-            append(bytes: UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: digits[start...])))
-        }
+        append(reserving: 20) { $0.put(decimal: value) }
     }
 }
 

@@ -4,6 +4,7 @@ package struct ByteCursor {
     @usableFromInline let room: UnsafeMutableRawBufferPointer
     @usableFromInline var count: Int = 0
 
+    @inlinable
     init(_ room: UnsafeMutableRawBufferPointer) { self.room = room }
 
     @inlinable @inline(__always)
@@ -13,5 +14,57 @@ package struct ByteCursor {
         precondition(count + MemoryLayout<Integer>.size <= room.count)
         room.storeBytes(of: integer.bigEndian, toByteOffset: count, as: Integer.self)
         count += MemoryLayout<Integer>.size
+    }
+
+    @inlinable @inline(__always)
+    package mutating func put(_ bytes: UnsafeRawBufferPointer) {
+        precondition(count + bytes.count <= room.count)
+        UnsafeMutableRawBufferPointer(rebasing: room[count...]).copyMemory(from: bytes)
+        count += bytes.count
+    }
+
+    @inlinable @inline(__always)
+    package mutating func put(_ text: StaticString) {
+        put(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
+    }
+
+    /// At most 20 bytes.
+    package mutating func put(decimal value: Int64) {
+        if value < 0 { put(bigEndian: UInt8(ascii: "-")) }
+        var (rest, length, limit) = (value.magnitude, 1, UInt64(10))
+        while rest >= limit { (length, limit) = (length + 1, limit &* 10) }
+        precondition(count + length <= room.count)
+        for place in (count..<count + length).reversed() {
+            room[place] = UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest % 10)
+            rest /= 10
+        }
+        count += length
+    }
+
+    /// 16 lowercase digits.
+    package mutating func put(hexadecimal value: UInt64) {
+        func eightDigits(_ half: UInt64) -> UInt64 {
+            // Each half of a byte moves into a byte of its own.
+            var spread = (half | half << 16) & 0x0000_FFFF_0000_FFFF
+            spread = (spread | spread << 8) & 0x00FF_00FF_00FF_00FF
+            spread = (spread | spread << 4) & 0x0F0F_0F0F_0F0F_0F0F
+            // Adding 6 carries from 10 on. The letter a is 39 above the character after 9.
+            let letters = (spread &+ 0x0606_0606_0606_0606) >> 4 & 0x0101_0101_0101_0101
+            return spread &+ 0x3030_3030_3030_3030 &+ letters &* 39
+        }
+        put(bigEndian: eightDigits(value >> 32))
+        put(bigEndian: eightDigits(value & 0xFFFF_FFFF))
+    }
+}
+
+extension [UInt8] {
+    /// Appends several parts, for the price of one append.
+    @inlinable @inline(__always)
+    package mutating func append(reserving count: Int, _ parts: (inout ByteCursor) -> Void) {
+        append(atMost: count) { room in
+            var cursor = ByteCursor(room)
+            parts(&cursor)
+            return cursor.count
+        }
     }
 }

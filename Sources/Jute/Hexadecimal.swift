@@ -25,7 +25,7 @@ package func hexadecimal(_ value: UInt64, digits count: Int = 16) -> String {
 extension [UInt8] {
     /// Appends 16 hex digits in lower case.
     package mutating func append(hexadecimal value: UInt64) {
-        append(atMost: 16) { write(hexadecimal: value, digits: 16, to: $0) }
+        append(reserving: 16) { $0.put(hexadecimal: value) }
     }
 }
 

@@ -25,11 +25,7 @@ package struct JuteWriter: Sendable {
 
     /// Writes several fields with one append, which costs no more than that of one field.
     package mutating func write(sizeBytes: Int, _ fields: (inout ByteCursor) -> Void) {
-        bytes.append(atMost: sizeBytes) { room in
-            var cursor = ByteCursor(room)
-            fields(&cursor)
-            return cursor.count
-        }
+        bytes.append(reserving: sizeBytes, fields)
     }
 
     package mutating func write(zxid: Zxid) {

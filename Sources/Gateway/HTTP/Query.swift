@@ -28,6 +28,9 @@ package struct Query: Sendable {
     }
 
     private static func decode(_ text: ArraySlice<UInt8>) throws(Problem) -> String {
+        if text.allSatisfy({ $0 < 0x80 && $0 != UInt8(ascii: "%") && $0 != UInt8(ascii: "+") }) {
+            return String(decoding: text, as: UTF8.self)
+        }
         guard let bytes = PercentEncoding.decode(text, plusIsSpace: true),
             let string = String(validating: bytes, as: UTF8.self)
         else { throw Problem(.badParameter, "The query is not percent-encoded UTF-8.") }

@@ -41,20 +41,35 @@ struct ZnodeState: JSONWritable, Sendable {
     }
 
     func write(to json: inout JSONWriter) {
-        json.object { json in
-            json.member("czxid", stat.czxid)
-            json.member("mzxid", stat.mzxid)
-            json.member("pzxid", stat.pzxid)
-            json.member("ctime", stat.ctime)
-            json.member("mtime", stat.mtime)
-            json.member("version", stat.version)
-            json.member("cversion", stat.cversion)
-            json.member("aversion", stat.aversion)
-            json.member("ephemeralOwner", stat.ephemeralOwner)
-            json.member("dataLength", stat.dataLength)
-            json.member("numChildren", stat.numChildren)
-            json.member("mode", modeName)
-            json.member("ttlMs", ttl)
+        // Almost every answer has a stat, so it is written in one piece.
+        json.verbatim(reserving: 368) { text in
+            @inline(__always) func number(_ before: StaticString, _ value: some BinaryInteger) {
+                text.put(before)
+                text.put(decimal: Int64(value))
+            }
+            @inline(__always) func id(_ before: StaticString, _ value: Int64) {
+                text.put(before)
+                text.put(bigEndian: UInt8(ascii: "\""))
+                text.put(hexadecimal: UInt64(bitPattern: value))
+                text.put(bigEndian: UInt8(ascii: "\""))
+            }
+            id(#"{"czxid":"#, stat.czxid.rawValue)
+            id(#","mzxid":"#, stat.mzxid.rawValue)
+            id(#","pzxid":"#, stat.pzxid.rawValue)
+            number(#","ctime":"#, stat.ctime)
+            number(#","mtime":"#, stat.mtime)
+            number(#","version":"#, stat.version)
+            number(#","cversion":"#, stat.cversion)
+            number(#","aversion":"#, stat.aversion)
+            text.put(#","ephemeralOwner":"#)
+            stat.ephemeralOwner == .none ? text.put("null") : id("", stat.ephemeralOwner.rawValue)
+            number(#","dataLength":"#, stat.dataLength)
+            number(#","numChildren":"#, stat.numChildren)
+            text.put(#","mode":""#)
+            text.put(modeName)
+            text.put(#"","ttlMs":"#)
+            if let ttl { text.put(decimal: ttl) } else { text.put("null") }
+            text.put(bigEndian: UInt8(ascii: "}"))
         }
     }
 

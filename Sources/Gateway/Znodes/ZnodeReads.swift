@@ -111,7 +111,7 @@ struct ZnodeReads: Sendable {
             return HTTPResponse(status: 200, headers: headers, body: data)
         }
         headers.add("Content-Type", "application/json")
-        let body = JSONWriter.line(reserving: 384 + path.bytes.count + data.count) { json in
+        let body = JSONWriter.line(reserving: 416 + path.bytes.count + data.count) { json in
             json.member("path", path)
             json.data(data, forcingBase64: form == .jsonBase64)
             json.member("stat", state)
