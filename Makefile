@@ -9,7 +9,9 @@ SHELL := /bin/bash
 
 RELEASE := .build/release/aviary
 # The executable must run without Swift installed.
-BUILD_RELEASE := swift build -c release --static-swift-stdlib
+BUILD_PLAIN := swift build -c release --static-swift-stdlib
+# Debug builds and `make mutations` check exclusive access to memory, which is slow.
+BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked
 ANNOUNCE_FIRST_BUILD = [[ -e $(RELEASE) ]] || \
 	echo "The first build takes about 5 minutes on two cores. Later builds are faster."
 PREFIX ?= /usr/local
@@ -146,7 +148,7 @@ test-upgrade: release ## Build each release, and replace its nodes one by one un
 		folder="$(CURDIR)/.build/earlier/$$commit"
 		mkdir -p "$$folder"
 		git archive "$$commit" | tar -x -C "$$folder"
-		$(BUILD_RELEASE) --product aviary --package-path "$$folder"
+		$(BUILD_PLAIN) --product aviary --package-path "$$folder"
 		AVIARY_OLD_BINARY="$$folder/$(RELEASE)" $(INTEGRATION) -m old_binary Tests/Integration
 	done
 
@@ -211,7 +213,7 @@ exactly-once: release ## Repeat writes with keys while leaders fail: 500,000, or
 	$(FRESH_SEED)
 	exec $(PYTEST) -s -o faulthandler_timeout=0 Tests/Integration/ensembles/test_exactly_once.py
 
-bench: bench-build ## Compare Aviary with ZooKeeper and etcd, in docs/reference/performance.md; 40 minutes.
+bench: bench-build ## Compare Aviary with ZooKeeper, etcd and Consul, in docs/reference/performance.md; 40 minutes.
 	"$$(scripts/python bench)" Benchmarks/run.py --json docs/reference/performance.json \
 		--page docs/reference/performance.md --plot docs/reference/performance.svg
 

@@ -10,8 +10,12 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
 ]
 
+/// For targets with many small functions that each request calls. No milder option inlines `package`
+/// declarations in other targets. For all targets, it would make the build much longer.
+let inlined = strict + [.unsafeFlags(["-enable-cmo-everything"], .when(configuration: .release))]
+
 /// For what everything that is read and written goes through: without it, tests take twice as long.
-let optimized = strict + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+let optimized = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
@@ -34,19 +38,24 @@ let package = Package(
         // MARK: Pure: no clock, socket or thread.
 
         // ZooKeeper's records and encodings; checksums.
-        .target(name: "Jute", dependencies: ["CDeflate", "CNettle"], swiftSettings: optimized),
+        .target(
+            name: "Jute", dependencies: ["CDeflate", "CNettle"], swiftSettings: optimized,
+            // With inlining across targets, several of them export the same specialized function.
+            linkerSettings: [
+                .unsafeFlags(["-Xlinker", "-zmuldefs"], .when(configuration: .release))
+            ]),
         // JSON and Base64, strict and fast.
-        .target(name: "JSON", dependencies: ["CNettle", "Jute"], swiftSettings: strict),
+        .target(name: "JSON", dependencies: ["CNettle", "Jute"], swiftSettings: inlined),
         // Text as people save and type it: encodings, lines, moments, durations, sizes.
         .target(name: "Text", dependencies: ["Jute"], swiftSettings: strict),
         // Consensus: elections, synchronization, broadcast.
-        .target(name: "Zab", dependencies: ["Jute", deque], swiftSettings: strict),
+        .target(name: "Zab", dependencies: ["Jute", deque], swiftSettings: inlined),
         // The state machine: znodes, sessions, digests; validation of requests.
-        .target(name: "ZnodeTree", dependencies: ["Jute"], swiftSettings: strict),
+        .target(name: "ZnodeTree", dependencies: ["Jute"], swiftSettings: inlined),
         // Drives protocol and state: requests in, transactions out. Knows no socket and no file.
         .target(
             name: "Replica", dependencies: ["Jute", "Zab", "ZnodeTree", deque, heap],
-            swiftSettings: strict),
+            swiftSettings: inlined),
 
         // ZooKeeper's client protocol: packets, their order, watches, authentication.
         .target(
@@ -95,7 +104,7 @@ let package = Package(
             name: "CMicroHTTPD", path: "CMicroHTTPD", pkgConfig: "libmicrohttpd",
             providers: [.apt(["libmicrohttpd-dev"])]),
         // HTTP, and nothing of znodes; the only target that touches libmicrohttpd's pointers.
-        .target(name: "HTTPServer", dependencies: ["CMicroHTTPD", "TLS"], swiftSettings: strict),
+        .target(name: "HTTPServer", dependencies: ["CMicroHTTPD", "TLS"], swiftSettings: inlined),
 
         // MARK: The program.
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares the speed of Aviary, ZooKeeper and etcd, and measures the limits of the machine.
+"""Compares the speed of Aviary, ZooKeeper, etcd and Consul, and measures the machine's limits.
 
 Each system has three nodes on loopback, which are warmed up first. The load runs on the same
 machine. The systems do the same work in turn (A-B-A-B), in several rounds. Figures are medians. The
@@ -29,6 +29,7 @@ from pathlib import Path
 
 import noise
 import outages
+from consul import Consul
 from systems import (
     RELEASE, ROOT, Aviary, Bare, BareQuorum, BareWithAnswers, Etcd, ZooKeeper, etcd_binary, load,
 )
@@ -38,6 +39,7 @@ from harness.faults.networks import Network, why_no_networks
 
 KEYS = 1000
 BARE, AVIARY, ZOOKEEPER, ETCD = (each.name for each in (Bare, Aviary, ZooKeeper, Etcd))
+CONSUL = Consul.name
 
 
 class Results:
@@ -80,12 +82,13 @@ def number(value):
     return f"{value:.1f}" if abs(value) >= 10 else f"{value:.2f}"
 
 
-HEAD = f"| work | | {AVIARY} | {ZOOKEEPER} | {ETCD} | {BARE} | ratio (target) |\n|" + "---|" * 7
+HEAD = f"| work | | {AVIARY} | {ZOOKEEPER} | {ETCD} | {CONSUL} | {BARE} | ratio (target) |\n|"
+HEAD += "---|" * 8
 
 
 def line(row):
     cells = []
-    for system in (AVIARY, ZOOKEEPER, ETCD, BARE):
+    for system in (AVIARY, ZOOKEEPER, ETCD, CONSUL, BARE):
         figure = row["figures"].get(system)
         if not figure:
             cells.append("")
@@ -170,11 +173,11 @@ class Bench:
         return {"disk": json.loads(disk.stdout), "loopback": json.loads(loopback.stdout)}
 
     def begin(self):
-        # The bare server has one thread, so Aviary gets one HTTP loop.
-        self.bare, self.aviary = self.start(Bare), self.start(Aviary, settings=["http.loops=1"])
+        self.bare, self.aviary = self.start(Bare), self.start(Aviary)
         self.answers = self.start(BareWithAnswers)
         self.zookeeper, self.etcd = self.start(ZooKeeper), self.start(Etcd)
-        self.systems = [self.aviary, self.zookeeper, self.etcd]
+        self.consul = self.start(Consul)
+        self.systems = [self.aviary, self.zookeeper, self.etcd, self.consul]
         # Puts the leader last. So all reads and a single client's writes go to a follower.
         for system in self.systems:
             system.servers = system.leader_last()
@@ -191,7 +194,7 @@ class Bench:
         for connections in (64, 1, 127, 128, 129, 256, 1000):
             systems = [self.bare, self.aviary]
             if connections == 64:
-                systems += [self.zookeeper, self.etcd, self.answers]
+                systems += [self.zookeeper, self.etcd, self.consul, self.answers]
             found = self.alternate(
                 {
                     system.name: lambda system=system: self.measure(
@@ -211,9 +214,9 @@ class Bench:
                 self.results.add(what, "/s", rates, (None, ">=", half))
             else:
                 self.peaks["GET"] = {name: statistics.median(each) for name, each in rates.items()}
-                targets = (BARE, ">=", 0.65), (ETCD, ">=", 4.5), (ZOOKEEPER, ">=", 1.5)
+                targets = (ETCD, ">=", 4.5), (ZOOKEEPER, ">=", 1.5)
                 self.results.add(what, "/s", rates, *targets)
-                self.add_cpu(what, found)
+                self.add_cpu(what, found, (BARE, "<=", 2))
                 what += ", and the bare server sends Aviary's answer"
                 same = {AVIARY: rates[AVIARY], BARE: [each["rate"] for each in answers]}
                 self.results.add(what, "/s", same)
@@ -225,7 +228,7 @@ class Bench:
                 system.name: lambda system=system: self.measure(
                     system, system.servers[:1], system.read(linearizable=True), 64
                 )
-                for system in (self.aviary, self.etcd)
+                for system in (self.aviary, self.etcd, self.consul)
             }
         )
         rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
@@ -253,7 +256,7 @@ class Bench:
                 self.add_cpu("PUT, 1 connection", found)
                 continue
             what = f"PUT, {connections} connections"
-            self.results.add(what, "/s", rates, (ETCD, ">=", 2.8), (ZOOKEEPER, ">=", 1.4))
+            self.results.add(what, "/s", rates, (ETCD, ">=", 4), (ZOOKEEPER, ">=", 2))
             self.add_cpu(what, found, (ZOOKEEPER, "<=", 0.5))
             if connections == 64:
                 self.peaks["PUT"] = {name: statistics.median(each) for name, each in rates.items()}
@@ -277,7 +280,7 @@ class Bench:
 
     def latencies(self):
         """In an open loop, at half of the highest rate of the slower peer."""
-        large = self.start_filled(self.options.znodes, settings=["http.loops=1"])
+        large = self.start_filled(self.options.znodes)
         for work in ("GET", "PUT"):
             peaks = self.peaks[work]
             rate = min(peaks[ZOOKEEPER], peaks[ETCD]) / 2
@@ -297,6 +300,7 @@ class Bench:
                     return run(large)
 
             runs = {system.name: lambda system=system: run(system) for system in self.systems}
+            del runs[CONSUL]
             found = self.alternate(runs | {"snapshots": run_beside_snapshots}, "p99")
             for key in ("p99", "p99.9"):
                 values = {name: [each[key] for each in rounds] for name, rounds in found.items()}
@@ -531,17 +535,18 @@ class Bench:
     def waits(self):
         file = self.folder / "waits.json"
         subprocess.run(
-            [sys.executable, ROOT / "Benchmarks/waits.py", "--json", file],
+            [sys.executable, ROOT / "Benchmarks/waits.py", "--compare", "--json", file],
             stdout=subprocess.DEVNULL, check=True,
         )
         found = json.loads(file.read_text())
         what = "time from a write until all 10,000 reads that wait for it are answered"
         rounds = {AVIARY: found["wakeUp"]["rounds"], BARE: found["bareWakeUp"]["rounds"]}
+        rounds[CONSUL] = found["consulRounds"]
 
         def figures(key):
             return {name: [1e3 * each[key] for each in runs] for name, runs in rounds.items()}
 
-        self.results.add(what, "ms", figures("all"), (None, "<=", 200))
+        self.results.add(what, "ms", figures("all"), (BARE, "<=", 1.2))
         self.results.add("CPU of the server for these answers", "ms", figures("cpu"))
 
 
@@ -578,7 +583,7 @@ def introduction(about, floors):
     return "\n".join(
         [
             f"{about['cores']} cores of {about['processor']}, {about['memoryGiB']} GiB, Linux "
-            f"{about['kernel']}; {about['etcd']}; ZooKeeper 3.8.0; {about['date']}; "
+            f"{about['kernel']}; {about['etcd']}; ZooKeeper 3.8.0; Consul 1.7.3; {about['date']}; "
             f"at least {about['rounds']} rounds of {about['seconds']} s.",
             "",
             f"On this machine, it takes {floor('disk')} to write and sync a block of 4 KiB, and "

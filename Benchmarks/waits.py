@@ -35,6 +35,7 @@ import time
 import urllib.request
 from pathlib import Path
 
+from consul import Consul
 from systems import Aviary, BareWithWaits, http, wait_until
 
 VALUE = "x" * 100
@@ -462,6 +463,7 @@ def print_table(options, found):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--quick", action="store_true", help="a tenth of everything")
+    parser.add_argument("--compare", action="store_true", help="only the wake-up, also in Consul")
     parser.add_argument("--waits", type=int)
     parser.add_argument("--streams", type=int)
     parser.add_argument("--satisfied", type=int)
@@ -488,7 +490,7 @@ def main():
     ]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
     folder = Path(tempfile.mkdtemp(prefix="aviary-bench-"))
-    system = bare = None
+    system = bare = consul = None
     try:
         system = Aviary(folder, settings=settings)
         nodes = [Node(*each) for each in zip(system.urls, system.processes)]
@@ -497,17 +499,28 @@ def main():
         # count as a cost of waits.
         write_rate(node, options.seconds, folder)
         found = {"options": {name: getattr(options, name) for name in full}}
-        found["memory"] = measure_memory(node, options)
+        if not options.compare:
+            found["memory"] = measure_memory(node, options)
         found["wakeUp"] = measure_wake_up(node, options)
         bare = BareWithWaits(folder)
         bare_node = Node(f"http://{bare.servers[0]}", bare.processes[0])
         found["bareWakeUp"] = measure_wake_up(bare_node, options)
-        found["throughput"] = measure_throughput(node, other, options, folder)
+        if options.compare:
+            consul = Consul(folder)
+            server = consul.leader_last()[0]
+            crowd = Crowds(int(server.partition(":")[2]), options.satisfied)
+            found["consulRounds"] = consul.wake_up(crowd, server, options.rounds)
+            crowd.end()
+        else:
+            found["throughput"] = measure_throughput(node, other, options, folder)
     finally:
-        for each in filter(None, (system, bare)):
+        for each in filter(None, (system, bare, consul)):
             each.end()
         shutil.rmtree(folder)
-    print_table(options, found)
+    if options.compare:
+        print(json.dumps(found))
+    else:
+        print_table(options, found)
     if options.json:
         options.json.write_text(json.dumps(found, indent=2) + "\n")
 

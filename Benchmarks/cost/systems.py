@@ -1,5 +1,6 @@
 """Starts what is measured: three nodes, or libmicrohttpd alone."""
 
+import hashlib
 import json
 import subprocess
 import tempfile
@@ -11,7 +12,7 @@ from pathlib import Path
 from .callgrind import Counts
 from .lockstep import PATIENCE, Servers
 from .traffic import connect, measure, send
-from .workloads import HOST, KEYS, WORKS
+from .workloads import HOST, KEYS, TOKEN, WORKS
 
 
 def ask(port: int, target: str, method: str = "GET") -> bytes:
@@ -44,6 +45,9 @@ def start_ensemble(servers: Servers, binary: Path, first_port: int) -> None:
     ports = {number: first_port + 4 * number for number in (1, 2, 3)}
     shared = [f"server.{number}={HOST}:{port + 2}:{port + 3}" for number, port in ports.items()]
     shared += ["tickTime=600000", "cluster.silenceLimit=off", "http.loops=1", "maxClientCnxns=0"]
+    tokens = servers.folder / "tokens"
+    tokens.write_text(f"bench write {hashlib.sha256(TOKEN.encode()).hexdigest()} /bench\n")
+    shared += [f"http.tokens={tokens}", "http.anonymous=write"]
     for number, port in ports.items():
         own = [f"myid={number}", f"dataDir={servers.folder}/data-{number}"]
         own += [f"http.port={port}", f"clientPort={port + 1}"]

@@ -1,5 +1,6 @@
 """Sends the requests of a row in batches, and counts their cost."""
 
+import re
 import select
 import socket
 import sys
@@ -31,6 +32,17 @@ def connect(servers: Servers, work: Work, stack: ExitStack) -> list[socket.socke
     return clients
 
 
+def poll(servers: Servers, work: Work, clients: list[socket.socket], batches: int) -> None:
+    requests = [work.request(key) for key in range(len(clients))]
+    for key, answer in enumerate(exchange(servers, clients, requests)):
+        tag = re.findall(rb"ETag: (.*)\r", answer)[0]
+        requests[key] = requests[key][:-2] + b"If-None-Match: " + tag + b"\r\n\r\n"
+    for _ in range(batches):
+        for answer in exchange(servers, clients, requests):
+            if answer[9:12] != b"304":
+                sys.exit(f"{work.title}: the answer is {answer!r}")
+
+
 def send(servers: Servers, work: Work, clients: list[socket.socket], batches: int) -> None:
     for first in range(0, batches * len(clients), len(clients)):
         requests = [work.request((first + i) % KEYS) for i in range(len(clients))]
@@ -47,7 +59,7 @@ def measure(servers: Servers, work: Work) -> Counts:
         clients = connect(servers, work, stack)
         # The first run only warms up.
         for batches, sign in ((4, 0), (2, -1), (2 + work.batches, 1)):
-            send(servers, work, clients, batches)
+            (poll if work.polls else send)(servers, work, clients, batches)
             for path in servers.dump():
                 if sign:
                     read_dump(path, counts, sign / (work.batches * work.connections))

@@ -7,10 +7,12 @@ from dataclasses import dataclass
 HOST = "127.0.0.1"
 VALUE = b"x" * 100
 KEYS = 256
+TOKEN = "0123456789abcdef" * 4
+BEARER = f"Authorization: Bearer {TOKEN}\r\n"
 
 
-def get(target: str) -> Callable[[int], bytes]:
-    return lambda key: f"GET {target % key} HTTP/1.1\r\nHost: {HOST}:7181\r\n\r\n".encode()
+def get(target: str, fields: str = "") -> Callable[[int], bytes]:
+    return lambda key: f"GET {target % key} HTTP/1.1\r\nHost: {HOST}:7181\r\n{fields}\r\n".encode()
 
 
 def put(key: int) -> bytes:
@@ -45,6 +47,8 @@ class Work:
     writes: bool = False
     zookeeper: bool = False
     bare: bool = False
+    # Whether each connection asks for one znode again and again, with the tag that it has got.
+    polls: bool = False
 
 
 ZNODE = "/v1/znodes/bench/%08d"
@@ -52,6 +56,8 @@ WORKS = {
     "bare": Work("bare libmicrohttpd, prepared answer", get("/ready/the/bench/%08d"), bare=True),
     "bare9": Work("bare libmicrohttpd, Aviary's answer", get(ZNODE), bare=True),
     "get": Work("GET, 64 connections", get(ZNODE)),
+    "token": Work("GET with a token, 64", get(ZNODE, BEARER)),
+    "poll": Work("unchanged conditional GET, 64", get(ZNODE), polls=True),
     "linear": Work("linearizable GET, 64", get(ZNODE + "?consistency=linearizable")),
     "put64": Work("PUT, 64 connections", put, writes=True),
     "put1": Work("PUT, 1 connection", put, connections=1, batches=192, writes=True),

@@ -19,18 +19,21 @@ extension JuteWriter {
     mutating func reply(
         _ xid: Int32, zxid: Zxid, _ body: (inout JuteWriter) throws(ErrorCode) -> Void
     ) {
-        packet { packet in
-            packet.write(int: xid)
-            packet.write(zxid: zxid)
-            packet.write(int: ErrorCode.ok.rawValue)
-            let start = packet.bytes.count
-            do throws(ErrorCode) {
-                try body(&packet)
-            } catch {
-                packet.cut(to: start)
-                packet.replace(intAt: start - 4, with: error.rawValue)
-            }
+        // Room for a small value and a stat, so that the buffer need not grow several times.
+        write(sizeBytes: 224) { fields in
+            fields.put(bigEndian: Int32(0))
+            fields.put(bigEndian: xid)
+            fields.put(bigEndian: zxid.rawValue)
+            fields.put(bigEndian: ErrorCode.ok.rawValue)
         }
+        let start = bytes.count
+        do throws(ErrorCode) {
+            try body(&self)
+        } catch {
+            cut(to: start)
+            replace(intAt: start - 4, with: error.rawValue)
+        }
+        replace(intAt: start - 20, with: Int32(clamping: bytes.count - start + 16))
     }
 
     mutating func reply(_ xid: Int32, zxid: Zxid, error: ErrorCode) {

@@ -14,7 +14,7 @@ final class Call: Sendable {
     let request: HTTPRequest
     let match: MatchedRequest
     /// The value of the answer's header `Request-Id`.
-    let requestID: ArraySlice<UInt8>
+    let requestID: RequestID
     let credentials: Credentials
     /// The session whose token is in `Aviary-Session`.
     let session: SessionID?
@@ -49,37 +49,41 @@ final class Call: Sendable {
     private let share: RequestBudget.Share
 
     init(
-        _ request: HTTPRequest, _ match: MatchedRequest, _ credentials: Credentials,
-        _ requestID: ArraySlice<UInt8>, _ client: any Client,
-        _ site: Site, _ budget: RequestBudget
+        _ request: borrowing HTTPRequest, _ match: borrowing MatchedRequest,
+        _ credentials: borrowing Credentials,
+        _ requestID: RequestID, _ client: any Client,
+        _ site: Site, _ budget: borrowing RequestBudget
     ) throws(Problem) {
         share = try budget.share(
             for: request, of: credentials, parameters: match.query.count,
             traits: match.traits)
+        let (headers, traits, query) = (request.head.headers, match.traits, match.query)
         self.site = site
-        self.request = request
+        self.request = copy request
         self.requestID = requestID
         self.client = client
-        self.match = match
-        self.credentials = credentials
+        self.match = copy match
+        self.credentials = copy credentials
         receivedAt = request.head.contentLength == 0 ? request.head.receivedAt : .now
         // A client that has lost the role for sessions must not be able to keep its session alive.
         // And a request that is served above all limits must not wait for a session.
-        let ignoresSession = credentials.role < .write || match.traits.contains(.essential)
-        session = try ignoresSession ? nil : site.node.session(request.head.headers)
-        fence = try Fence.parse(request.head.headers)
+        let ignoresSession = credentials.role < .write || traits.contains(.essential)
+        session = try ignoresSession ? nil : site.node.session(headers)
+        fence = try Fence.parse(headers)
         if let fence { try credentials.requireWithinSubtree(fence.lock) }
-        key = try IdempotencyKey.parse(request.head.headers, credentials)
+        key = try IdempotencyKey.parse(headers, credentials)
         wait =
-            match.traits.contains(.waits)
+            traits.contains(.waits)
             ? try WaitPreference.parse(
-                headers: request.head.headers, query: match.query, maximum: site.options.maximumWait
+                headers: headers, query: query, maximum: site.options.maximumWait
             )
             : nil
-        let stated = try Call.timeout(request.head.headers, match.query)
+        let stated = try Call.timeout(headers, query)
         timeout = min(stated ?? site.options.requestTimeout, site.options.requestTimeout)
         deadline = stated != nil && wait == nil ? receivedAt + timeout : nil
-        use = site.node.sessionUses.begin(session, silence: { client.peerSilence })
+        use =
+            session == nil
+            ? nil : site.node.sessionUses.begin(session, silence: { client.peerSilence })
     }
 
     /// Reads `?timeout=` or `Request-Timeout`.
@@ -114,6 +118,10 @@ final class Call: Sendable {
         var caller = Caller(
             identities: identities, session: session, fence: fence?.path,
             hasLeft: { [client] in client.hasLeft })
+        if request.wasJustConnected {
+            caller.wasJustConnected =
+                ContinuousClock.now < request.head.receivedAt + .milliseconds(1)
+        }
         caller.subtree = credentials.principal?.subtree
         caller.key = key.map { ($0, fingerprint) }
         return caller

@@ -162,7 +162,7 @@ package final class Gateway: HTTPHandler {
     ///
     /// - Returns: Nil, or else the refusal.
     private func postpone(
-        _ request: HTTPRequest, _ credentials: Credentials, _ requestID: ArraySlice<UInt8>,
+        _ request: HTTPRequest, _ credentials: Credentials, _ requestID: RequestID,
         _ enqueue: (RequestBudget.Reservation) -> Void
     ) -> HTTPResponse? {
         do {
@@ -234,7 +234,7 @@ package final class Gateway: HTTPHandler {
     /// session token seems to be forged, but another node may have signed it with a secret that is
     /// new.
     private func beginWithNewestSecret(
-        _ request: HTTPRequest, _ client: any Client, _ requestID: ArraySlice<UInt8>,
+        _ request: HTTPRequest, _ client: any Client, _ requestID: RequestID,
         _ reservation: RequestBudget.Reservation
     ) {
         node.linearize(timeout: site.options.requestTimeout) { outcome in

@@ -88,10 +88,10 @@ package final class RequestBudget: Sendable {
         var share = Share(budget: self)
         let count = requests.add(1, ordering: .relaxed).newValue
         var isAllowed = count <= limits.requests
-        let isSmall = request.head.headers.byteCount + request.body.count <= Self.smallBytes
+        let isSmall = request.head.byteCount + request.body.count <= Self.smallBytes
         if !isSmall {
             // The head is kept as it was sent, and also parsed.
-            let size = 4 * request.head.headers.byteCount + 150 * parameters + request.body.count
+            let size = 4 * request.head.byteCount + 150 * parameters + request.body.count
             let client = credentials.client(of: request.head)
             share.memory = (client, size)
             if !add(size, for: client) { isAllowed = false }

@@ -10,22 +10,34 @@ struct RequestIDs: ~Copyable, Sendable {
     private let process = UInt64.random(in: .min ... .max) << 24
     private let counter = Atomic<UInt64>(0)
 
-    private static let longest = 128
+    fileprivate static let longest = 128
 
     /// Chooses the id of a request.
     ///
     /// - Parameter headers: The request's header fields. The client's `Request-Id` is used only if
     ///   it has 1 to 128 printable ASCII characters and no spaces.
     /// - Returns: The client's own id, or a new one.
-    func id(for headers: HTTPHeaders) -> ArraySlice<UInt8> {
+    func id(for headers: HTTPHeaders) -> RequestID {
         if let own = headers["Request-Id"], (1...RequestIDs.longest).contains(own.count),
             own.allSatisfy({ (0x21...0x7E).contains($0) })
         {
-            return own
+            return .stated(Array(own))
         }
         let number = counter.add(1, ordering: .relaxed).newValue
-        var bytes: [UInt8] = []
-        bytes.append(hexadecimal: process &+ number)
-        return bytes[...]
+        return .counted(process &+ number)
+    }
+}
+
+enum RequestID: Sendable {
+    case stated([UInt8])
+    case counted(UInt64)
+
+    var text: [UInt8] { [UInt8](reserving: RequestIDs.longest, write) }
+
+    func write(to text: inout ByteCursor) {
+        switch self {
+        case .stated(let bytes): text.put(bytes: bytes)
+        case .counted(let number): text.put(hexadecimal: number)
+        }
     }
 }

@@ -1,3 +1,4 @@
+import Glibc
 package import HTTPServer
 package import Jute
 import Replica
@@ -34,20 +35,20 @@ package final class Resource: Sendable {
 
     /// Finds the resource for the path of a URL.
     ///
-    /// - Returns: The resource's index in `all`, and the parameter in the URL's path. The parameter
-    ///   is not decoded.
-    static func find(_ address: ArraySlice<UInt8>) -> (place: Int, parameter: ArraySlice<UInt8>)? {
+    /// - Returns: The resource's index in `all`, and where the parameter is in the URL's path.
+    static func find(_ address: UnsafeBufferPointer<UInt8>) -> (place: Int, parameter: Range<Int>)?
+    {
         for place in all.indices {
             if let parameter = all[place].pattern.match(address) { return (place, parameter) }
         }
         let slash = UInt8(ascii: "/")
         let hasLastSlash = address.last == slash && address.dropLast().last != slash
-        return hasLastSlash ? find(address.dropLast()) : nil
+        return hasLastSlash ? find(.init(rebasing: address.dropLast())) : nil
     }
 
     /// The traits of the operation that a request asks for; none if there is no such operation.
     static func traits(of head: HTTPRequestHead) -> Traits {
-        guard let (place, _) = find(head.rawPath) else { return [] }
+        guard let (place, _) = head.withRawPath(Resource.find) else { return [] }
         let method = head.method == .head ? .get : head.method
         return all[place].operations.first { $0.method == method }?.traits ?? []
     }
@@ -65,6 +66,7 @@ extension Resource {
         /// The names of the query parameters that the operation accepts, besides `timeout`.
         package let parameters: [String]
         let traits: Traits
+        fileprivate let allParameters: [String]
 
         private init(
             method: HTTPMethod, run: @escaping Handler, parameters: [String], traits: Traits
@@ -72,6 +74,7 @@ extension Resource {
             (self.method, self.run, self.parameters, self.traits) = (
                 method, run, parameters, traits
             )
+            allParameters = parameters + ["timeout"]
         }
 
         /// The lowest role that may use the operation.
@@ -170,21 +173,21 @@ package struct MatchedRequest: Sendable {
     let query: Query
 
     package var resource: Resource { Resource.all[place] }
-    var traits: Resource.Traits { operation?.traits ?? [] }
+    private(set) var traits: Resource.Traits = []
 
     /// Finds the resource and the method of a request, and checks the parameters.
     ///
     /// - Throws: `no-route`, `method-not-allowed`, `bad-path`, `bad-parameter`.
     package init(_ head: HTTPRequestHead) throws(Problem) {
-        guard let (place, parameter) = Resource.find(head.rawPath) else {
+        guard let (place, parameter) = head.withRawPath(Resource.find) else {
             throw Problem(.noRoute)
         }
         let resource = Resource.all[place]
         self.place = place
-        target = try resource.pattern.target(parameter)
+        target = try resource.pattern.target(head.rawPath[parameter])
         guard head.method != .options else {
             operation = nil
-            query = try Query(nil)
+            query = Query()
             return
         }
         let method: HTTPMethod = head.method == .head ? .get : head.method
@@ -195,11 +198,11 @@ package struct MatchedRequest: Sendable {
             problem.allow = resource.allow(target)
             throw problem
         }
-        self.operation = operation
-        query = try Query(head.rawQuery)
+        (self.operation, traits) = (operation, operation.traits)
+        query = try head.rawQuery.map(Query.init) ?? Query()
         if !query.isEmpty {
             try query.check(
-                known: operation.parameters + ["timeout"],
+                known: operation.allParameters,
                 lists: operation.traits.contains(.severalPaths) ? ["path"] : [])
             // This is how `/app/$name` looks if the variable is not set.
             if head.rawPath.last == UInt8(ascii: "/") || isSame(head.rawPath.suffix(3), as: "%2f"),
@@ -211,16 +214,24 @@ package struct MatchedRequest: Sendable {
                     "This request deletes a subtree, so its path must not end with a slash.")
             }
         }
-        for name: StaticString in ["Idempotency-Key", "Aviary-Fence"]
-        where head.headers.contains(name) && !operation.traits.contains(.fenced) {
-            // Do not ignore these headers: a client that relies on them could overwrite a newer
-            // value.
-            throw Problem(.badRequest, "This request does not support the header \(name).")
+        if !operation.traits.contains(.fenced) {
+            try head.headers.refuse("Idempotency-Key")
+            try head.headers.refuse("Aviary-Fence")
         }
         // The body would be stored as the whole value (RFC 9110, section 14.5).
         if method == .put, head.headers.contains("Content-Range") {
             throw Problem(
                 .badRequest, "A PUT replaces the whole value, so it has no Content-Range.")
+        }
+    }
+}
+
+extension HTTPHeaders {
+    /// For conditions that a resource does not support. If they were ignored, a client that relies on
+    /// them could overwrite a newer value.
+    @inline(__always) fileprivate func refuse(_ name: StaticString) throws(Problem) {
+        if contains(name) {
+            throw Problem(.badRequest, "This request does not support the header \(name).")
         }
     }
 }
@@ -252,17 +263,20 @@ struct AddressPattern: Sendable {
     ///
     /// - Returns: The parameter, which is empty if the pattern has none. Nil if the pattern does
     ///   not match.
-    func match(_ address: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
-        guard address.starts(with: head) else { return nil }
+    func match(_ address: UnsafeBufferPointer<UInt8>) -> Range<Int>? {
+        guard address.count >= head.count, let start = address.baseAddress,
+            memcmp(start, head, head.count) == 0
+        else { return nil }
         let rest = address.dropFirst(head.count)
         let slash = UInt8(ascii: "/")
         switch parameter {
-        case nil: return rest.isEmpty ? rest : nil
-        case .path: return rest.first ?? slash == slash ? rest : nil
-        case .key: return rest.isEmpty ? nil : rest
+        case nil: return rest.isEmpty ? rest.indices : nil
+        case .path: return rest.first ?? slash == slash ? rest.indices : nil
+        case .key: return rest.isEmpty ? nil : rest.indices
         default:
             let end = rest.firstIndex(of: slash) ?? rest.endIndex
-            return end > rest.startIndex && rest[end...].elementsEqual(tail) ? rest[..<end] : nil
+            return end > rest.startIndex && rest[end...].elementsEqual(tail)
+                ? rest.startIndex..<end : nil
         }
     }
 

@@ -4,7 +4,8 @@ private import Glibc
 /// An HTTP server of libmicrohttpd. The library calls it a daemon. The daemon has no thread of its
 /// own: the event loop calls `run`.
 ///
-/// Only this file calls the library. The library's callbacks are also in this file. They call
+/// Only this file and `ReplyPool` call the library.
+/// The library's callbacks are also in this file. They call
 /// `EventLoop` and `Connection`, on the thread that called `run`, `add` or `stop`.
 struct Daemon {
     private let daemon: OpaquePointer
@@ -145,6 +146,10 @@ struct ConnectionHandle: Equatable {
         queue(makeReply(response.body), response)
     }
 
+    func queue(_ reply: PooledReply, status: Int) -> Bool {
+        queueInLibrary(connection, UInt32(status), reply.handle) == MHD_Result.YES.rawValue
+    }
+
     /// Gives libmicrohttpd an answer. The library reads the body from `connection` in pieces.
     func queue(_ response: HTTPResponse, bodyFrom connection: Connection) -> Bool {
         let length = response.stream?.lengthBytes
@@ -184,12 +189,12 @@ struct ConnectionHandle: Equatable {
     /// The head of the request that is being handled.
     func head(
         method: UnsafePointer<CChar>, version: UnsafePointer<CChar>, target: [UInt8],
-        targetAddress: UInt
+        targetAddress: UInt, reusing fields: consuming [RawHead.Field]
     ) -> RawHead {
+        fields.removeAll(keepingCapacity: true)
         var head = RawHead(
             method: buffer(method), target: target, targetAddress: targetAddress,
-            version: buffer(version), fields: [], sizeBytes: CMicroHTTPDHeadSize(connection))
-        head.fields.reserveCapacity(16)
+            version: buffer(version), fields: fields, sizeBytes: CMicroHTTPDHeadSize(connection))
         withUnsafeMutablePointer(to: &head.fields) { fields in
             _ = MHD_get_connection_values_n(
                 connection, .HEADER_KIND, collectField, UnsafeMutableRawPointer(fields))
@@ -343,7 +348,7 @@ private func targetSeen(
 /// Prevents libmicrohttpd from parsing the query. For a thousand parameters, the library would need
 /// more memory than a connection has. Our code does not use the parameters that the library parses.
 private func hideQuery(in target: UnsafeBufferPointer<UInt8>) {
-    guard let mark = target.firstIndex(of: UInt8(ascii: "?")), mark + 1 < target.count else {
+    guard let mark = target.questionMark, mark + 1 < target.count else {
         return
     }
     // libmicrohttpd has already found the question mark, and now sees an empty query after it. It
@@ -427,6 +432,9 @@ private func completed(
     guard current.handle?.connection == connection else { return }
     if let grant = current.grant.take(), code != .REQUEST_TERMINATED_COMPLETED_OK {
         grant.takeBackIfUnsent(on: current.socket)
+    }
+    if let reply = current.pooledReply.take(), code == .REQUEST_TERMINATED_COMPLETED_OK {
+        current.loop.replies.giveBack(reply)
     }
     current.requestEnded()
 }

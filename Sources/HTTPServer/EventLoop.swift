@@ -50,6 +50,11 @@ final class EventLoop: @unchecked Sendable {
     /// sessions must exist until then, so they stay here until the library's run has ended.
     private var closedSessions: [TLSSession] = []
     let hangups = HangupPoller()
+    /// When the loop last asked which clients have disconnected.
+    private(set) var hangupsSeenAt = ContinuousClock.now
+    /// The memory for the fields of the next `RawHead`.
+    var spareFields: [RawHead.Field] = []
+    let replies = ReplyPool()
     /// A socket that is not connected. When a connection leaves libmicrohttpd (see
     /// `Connection+Outside.swift`), the library's descriptor is changed to refer to this socket. So
     /// when the library closes its descriptor, the client stays connected.
@@ -96,7 +101,9 @@ final class EventLoop: @unchecked Sendable {
         self.counters = counters
         hasTLS = configuration.tls != nil
         admission = Admission(configuration, counters)
-        gate = FramingGate(limits: configuration, keepsLayout: Daemon.keepsLayout)
+        gate = FramingGate(
+            limits: (configuration.headLimitBytes, configuration.headerFieldLimit),
+            keepsLayout: Daemon.keepsLayout)
         guard wakeDescriptor >= 0, deadSocket >= 0, hangups.descriptor >= 0 else {
             throw .cannotStart(reason: systemError())
         }
@@ -371,6 +378,7 @@ extension EventLoop {
             read(wakeDescriptor, &count, MemoryLayout<UInt64>.size)
         }
         if descriptors.2.revents != 0 { hangups.notice() }
+        hangupsSeenAt = .now
         return descriptors.0.revents == 0
     }
 

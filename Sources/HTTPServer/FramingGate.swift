@@ -8,16 +8,20 @@
 ///
 /// - Source: RFC 9112, sections 6.3 and 11.2.
 struct FramingGate: Sendable {
-    var limits: HTTPServerConfiguration
+    var limits: (headLimitBytes: Int, headerFieldLimit: Int)
     /// Whether the parts of a head stay at the addresses in memory where libmicrohttpd received
     /// them. This is true in version 0.9, which also accepts malformed heads.
     /// `RawHead.isContiguous` uses these addresses to detect malformed heads. Later versions refuse
     /// malformed heads themselves.
     var keepsLayout: Bool
 
+    /// - Parameters:
+    ///   - head: The head.
+    ///   - checked: The context of an earlier head with the same fields; nil if there is none.
     /// - Returns: The length of the body; nil for a chunked body.
     /// - Throws: The refusal. The connection must be closed after the refusal is sent.
-    func check(_ head: RawHead) throws(HTTPRefusal) -> Int? {
+    func check(_ head: borrowing RawHead, like checked: RequestContext?) throws(HTTPRefusal) -> Int?
+    {
         guard head.target.count <= limits.headLimitBytes else { throw .targetTooLong }
         guard head.fields.count <= limits.headerFieldLimit,
             head.target.count + head.fieldSizeBytes + cookieBytes(head) <= limits.headLimitBytes
@@ -30,8 +34,9 @@ struct FramingGate: Sendable {
         if keepsLayout && !head.isContiguous {
             throw .framing("A line of the head is folded, or does not end with CRLF.")
         }
-        try checkFields(head)
+        if checked == nil { try checkFields(head) }
         try checkTarget(head)
+        if let checked { return checked.contentLength }
         return try bodyLength(head)
     }
 
@@ -94,10 +99,16 @@ struct FramingGate: Sendable {
     /// and `\`.
     private func checkTarget(_ head: RawHead) throws(HTTPRefusal) {
         let target = head.target
-        if target == [UInt8(ascii: "*")], head.method.elementsEqual("OPTIONS".utf8) { return }
+        if target.count == 1, target[0] == UInt8(ascii: "*"),
+            head.method.elementsEqual("OPTIONS".utf8)
+        {
+            return
+        }
         guard target.first == UInt8(ascii: "/") || head.absoluteTarget != nil else {
             throw .target("The request target does not begin with a slash.")
         }
+        // Letters, digits and slashes come after all characters with a rule, except for the backslash.
+        if target.allSatisfy({ $0 &- 0x26 <= 0x58 && $0 != 0x5C }) { return }
         for (index, byte) in target.enumerated() {
             if byte == UInt8(ascii: "%") {
                 guard index + 2 < target.count, isHexDigit(target[index + 1]),

@@ -1,26 +1,38 @@
+import Glibc
+
 /// The header fields of a request, in the order in which the client sent them.
 ///
-/// Names and values are slices of one block of bytes. This block begins with the request's target.
+/// Names and values are slices of one block of bytes.
 /// Values have no blanks at their ends and no control characters except tabs.
 package struct HTTPHeaders: Sendable {
     private typealias Field = (name: Range<Int32>, value: Range<Int32>)
 
     private(set) var bytes: [UInt8] = []
     private var fields: [Field] = []
-    /// A bit for the length of each name, modulo 64. A request has few of the many fields that the
-    /// handler looks for, so most searches end here.
-    private var nameLengths: UInt64 = 0
+    /// A bit for the length and the first letter of each name. A request has few of the many fields
+    /// that the handler looks for, so most searches end here.
+    private var nameBits: UInt64 = 0
 
-    /// The size of the target and of all names and values.
-    package var byteCount: Int { bytes.count }
-
-    /// Creates headers without fields. The block of bytes begins with `target`.
-    package init(
-        behind target: [UInt8] = [], reservingBytes byteCount: Int = 0, fields fieldCount: Int = 0
-    ) {
+    package init(reservingBytes byteCount: Int = 0, fields fieldCount: Int = 0) {
         bytes.reserveCapacity(byteCount)
-        bytes.append(contentsOf: target)
         fields.reserveCapacity(fieldCount)
+    }
+
+    /// Whether these are exactly the given fields.
+    func are(_ others: [RawHead.Field]) -> Bool {
+        guard fields.count == others.count else { return false }
+        return bytes.withUnsafeBytes { bytes in
+            func has(_ text: UnsafeBufferPointer<UInt8>, at range: Range<Int32>) -> Bool {
+                guard let own = bytes.baseAddress, let other = text.baseAddress else {
+                    return false
+                }
+                return text.count == range.count
+                    && memcmp(own + Int(range.lowerBound), other, text.count) == 0
+            }
+            return zip(fields, others).allSatisfy {
+                has($1.name, at: $0.name) && has($1.value, at: $0.value)
+            }
+        }
     }
 
     package mutating func add(_ name: some Collection<UInt8>, _ value: some Collection<UInt8>) {
@@ -28,29 +40,44 @@ package struct HTTPHeaders: Sendable {
         bytes.append(contentsOf: name)
         let middle = Int32(bytes.count)
         bytes.append(contentsOf: value)
-        nameLengths |= 1 &<< UInt64(middle - start)
+        nameBits |= Self.bit(length: name.count, first: name.first ?? 0)
         fields.append((start..<middle, middle..<Int32(bytes.count)))
     }
 
     /// The value of the first field with this name. The name is case-insensitive.
-    package subscript(_ name: StaticString) -> ArraySlice<UInt8>? {
-        mayHave(name) ? fields.first { matches($0, name) }.map(value) : nil
+    @inline(__always) package subscript(_ name: StaticString) -> ArraySlice<UInt8>? {
+        mayHave(name) ? first(name) : nil
     }
 
-    package func values(_ name: StaticString) -> [ArraySlice<UInt8>] {
-        mayHave(name) ? fields.compactMap { matches($0, name) ? value($0) : nil } : []
+    @inline(__always) package func values(_ name: StaticString) -> [ArraySlice<UInt8>] {
+        mayHave(name) ? all(name) : []
     }
 
-    package func contains(_ name: StaticString) -> Bool {
-        mayHave(name) && fields.contains { matches($0, name) }
+    @inline(__always) package func contains(_ name: StaticString) -> Bool { self[name] != nil }
+
+    @inline(never) private func first(_ name: StaticString) -> ArraySlice<UInt8>? {
+        fields.first { matches($0, name) }.map(value)
+    }
+
+    @inline(never) private func all(_ name: StaticString) -> [ArraySlice<UInt8>] {
+        guard let first = fields.firstIndex(where: { matches($0, name) }) else { return [] }
+        var found = [value(fields[first])]
+        for index in first + 1..<fields.count where matches(fields[index], name) {
+            found.append(value(fields[index]))
+        }
+        return found
     }
 
     package func containsName(where matches: (ArraySlice<UInt8>) -> Bool) -> Bool {
         fields.contains { matches(bytes[Int($0.name.lowerBound)..<Int($0.name.upperBound)]) }
     }
 
-    private func mayHave(_ name: StaticString) -> Bool {
-        nameLengths & (1 &<< UInt64(name.utf8CodeUnitCount)) != 0
+    @inline(__always) private func mayHave(_ name: StaticString) -> Bool {
+        nameBits & Self.bit(length: name.utf8CodeUnitCount, first: name.utf8Start.pointee) != 0
+    }
+
+    @inline(__always) private static func bit(length: Int, first: UInt8) -> UInt64 {
+        1 &<< (length &+ 11 &* Int(first & 31))
     }
 
     private func value(_ field: Field) -> ArraySlice<UInt8> {
@@ -59,7 +86,11 @@ package struct HTTPHeaders: Sendable {
 
     private func matches(_ field: Field, _ name: StaticString) -> Bool {
         field.name.count == name.utf8CodeUnitCount
-            && isSame(bytes[Int(field.name.lowerBound)..<Int(field.name.upperBound)], as: name)
+            && bytes.withUnsafeBufferPointer {
+                let own = UnsafeBufferPointer(
+                    rebasing: $0[Int(field.name.lowerBound)..<Int(field.name.upperBound)])
+                return own.is(name) || isSame(own, as: name)
+            }
     }
 }
 

@@ -1,47 +1,33 @@
+import Glibc
+
 /// The head of a request. The handler uses it to decide how long the body may be.
 ///
 /// This is a class, because many steps of a request keep the head, and a struct is slow to copy.
 package final class HTTPRequestHead: Sendable {
     package let method: HTTPMethod
-    package let headers: HTTPHeaders
-    /// The client's numeric address. An IPv4 address that is mapped to IPv6 is given as IPv4.
-    package let peerAddress: String
-    /// The client's certificate, which a trusted authority has signed; nil if there is none.
-    package let certificate: ClientCertificate?
-    /// Whether the version is HTTP/1.0, and not HTTP/1.1.
-    package let isVersion10: Bool
-    /// The length of the body: 0 if there is none, nil if it is chunked.
-    package let contentLength: Int?
+    package let context: RequestContext
     /// When the head was complete.
     package let receivedAt: ContinuousClock.Instant
 
-    private let targetLength: Int
-    /// The position of the question mark in the target; `targetLength` if there is none.
+    private let target: [UInt8]
+    /// The position of the question mark in the target; its length if there is none.
     private let pathLength: Int
 
-    /// - Parameters:
-    ///   - method: The method.
-    ///   - targetLength: The length of the target. The block of `headers` begins with the target.
-    ///   - headers: The header fields.
-    ///   - peerAddress: The client's numeric address.
-    ///   - contentLength: The length of the body; nil for a chunked one.
-    ///   - certificate: The client's certificate.
-    ///   - isVersion10: Whether the version is HTTP/1.0.
-    package init(
-        method: HTTPMethod, targetLength: Int, headers: HTTPHeaders, peerAddress: String,
-        contentLength: Int?, certificate: ClientCertificate? = nil, isVersion10: Bool = false
-    ) {
+    package init(method: HTTPMethod, target: [UInt8], context: RequestContext) {
         self.method = method
-        self.targetLength = targetLength
-        let target = headers.bytes[..<targetLength]
-        pathLength = target.firstIndex(of: UInt8(ascii: "?")) ?? targetLength
-        self.headers = headers
-        self.peerAddress = peerAddress
-        self.contentLength = contentLength
-        self.certificate = certificate
-        self.isVersion10 = isVersion10
+        self.target = target
+        self.context = context
+        pathLength = target.withUnsafeBufferPointer(\.questionMark) ?? target.count
         receivedAt = .now
     }
+
+    package var headers: HTTPHeaders { context.headers }
+    package var peerAddress: String { context.peerAddress }
+    package var certificate: ClientCertificate? { context.certificate }
+    package var isVersion10: Bool { context.isVersion10 }
+    package var contentLength: Int? { context.contentLength }
+    /// The size of the target and of all names and values.
+    package var byteCount: Int { target.count + context.headers.bytes.count }
 
     /// What counts as one address for limits: an IPv4 address, or the first 64 bits of an IPv6
     /// address, because one machine can often use all addresses that begin with them.
@@ -50,15 +36,24 @@ package final class HTTPRequestHead: Sendable {
     /// The path exactly as the client sent it, still percent-encoded. It begins with a slash,
     /// except for the `*` of `OPTIONS *`. It contains only printable ASCII, and two hex digits
     /// after every `%`.
-    package var rawPath: ArraySlice<UInt8> { headers.bytes[..<pathLength] }
+    package var rawPath: ArraySlice<UInt8> { target[..<pathLength] }
+
+    /// Like `rawPath`, for a search that would otherwise count references all the time.
+    @inline(__always) package func withRawPath<Result, Failure>(
+        _ body: (UnsafeBufferPointer<UInt8>) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        try target.withUnsafeBufferPointer { bytes throws(Failure) in
+            try body(.init(rebasing: bytes[..<pathLength]))
+        }
+    }
 
     /// The path and the query, as the client sent them.
-    package var rawTarget: ArraySlice<UInt8> { headers.bytes[..<targetLength] }
+    package var rawTarget: ArraySlice<UInt8> { target[...] }
 
     /// The text after the first question mark, as the client sent it. Nil if there is no question
     /// mark.
     package var rawQuery: ArraySlice<UInt8>? {
-        pathLength < targetLength ? headers.bytes[(pathLength + 1)..<targetLength] : nil
+        pathLength < target.count ? target[(pathLength + 1)...] : nil
     }
 }
 
@@ -87,6 +82,9 @@ package struct HTTPRequest: Sendable {
     /// As long as this object exists, the body counts for the limit `bodyMemoryBytes`. Nil for a
     /// small body.
     var memory: BodyMemory?
+    /// Whether the system has reported, less than a millisecond before the head was complete, that
+    /// the client was connected. This saves a call of `HTTPExchange.hasPeerFinished`.
+    package internal(set) var wasJustConnected = false
 
     package init(
         head: HTTPRequestHead, body: [UInt8], receiver: (any HTTPBodyReceiver)? = nil
@@ -96,6 +94,14 @@ package struct HTTPRequest: Sendable {
         self.receiver = receiver
     }
 
-    @inlinable package var method: HTTPMethod { head.method }
-    @inlinable package var headers: HTTPHeaders { head.headers }
+    package var method: HTTPMethod { head.method }
+    package var headers: HTTPHeaders { head.headers }
+}
+
+extension UnsafeBufferPointer<UInt8> {
+    /// Where the query of a target begins.
+    var questionMark: Int? {
+        guard let start = UnsafeRawPointer(baseAddress) else { return nil }
+        return memchr(start, Int32(UInt8(ascii: "?")), count).map { UnsafeRawPointer($0) - start }
+    }
 }

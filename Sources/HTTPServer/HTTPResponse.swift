@@ -9,7 +9,7 @@ package struct HTTPResponse: Sendable {
     package var headers: HTTPResponseHeaders
     package var body: [UInt8]
     /// A body that is sent in pieces, instead of `body`. A stream can be used for only one answer.
-    package let stream: HTTPBodyStream?
+    package var stream: HTTPBodyStream? { rare?.stream }
     package var closesConnection = false
     /// Whether the request has changed nothing, although it is neither GET nor HEAD. If so, and if
     /// there is no memory for the answer, the client gets status 503 and can repeat the request.
@@ -18,9 +18,31 @@ package struct HTTPResponse: Sendable {
     package var isEssential = false
     /// A closure that takes back what the answer grants, such as a lock. If the client has closed
     /// the connection or only its sending side, the closure is called, and the answer is not sent.
-    package var onUndelivered: (@Sendable () -> Void)?
+    package var onUndelivered: (@Sendable () -> Void)? {
+        get { rare?.onUndelivered }
+        set { rare = Rare(stream, newValue, queued) }
+    }
     /// Counts a large answer while it waits for the loop's thread.
-    var queued: QueuedAnswer?
+    var queued: QueuedAnswer? {
+        get { rare?.queued }
+        set { rare = Rare(stream, onUndelivered, newValue) }
+    }
+    private var rare: Rare?
+
+    /// Whether no budget counts this answer, and nothing depends on its delivery.
+    var isPlain: Bool { rare == nil && body.count <= Connection.uncountedAnswerBytes }
+
+    /// What few answers have. It is kept apart, so that the others are quick to copy.
+    private final class Rare: Sendable {
+        let stream: HTTPBodyStream?
+        let onUndelivered: (@Sendable () -> Void)?
+        let queued: QueuedAnswer?
+
+        init(_ stream: HTTPBodyStream?, _ action: (@Sendable () -> Void)?, _ queued: QueuedAnswer?)
+        {
+            (self.stream, onUndelivered, self.queued) = (stream, action, queued)
+        }
+    }
 
     package init(
         status: Int, headers: HTTPResponseHeaders = HTTPResponseHeaders(), body: [UInt8] = [],
@@ -29,7 +51,7 @@ package struct HTTPResponse: Sendable {
         self.status = status
         self.headers = headers
         self.body = body
-        self.stream = stream
+        rare = stream.map { Rare($0, nil, nil) }
     }
 
     /// Called for an answer that will not be sent.
@@ -42,10 +64,10 @@ package struct HTTPResponse: Sendable {
 /// The header fields of an answer, in one block of bytes. A NUL follows each name and each value.
 /// So all fields together need only one allocation.
 package struct HTTPResponseHeaders: Sendable {
-    package private(set) var block: [UInt8] = []
+    package var block: [UInt8] = []
 
     package init(reservingBytes capacity: Int = 0) {
-        block.reserveCapacity(capacity)
+        if capacity > 0 { block.reserveCapacity(capacity) }
     }
 
     /// Adds a field. An empty value adds nothing.
@@ -61,7 +83,7 @@ package struct HTTPResponseHeaders: Sendable {
     /// Adds a field with a value from the source code.
     ///
     /// - Precondition: The value has no control characters except tabs. This is not checked.
-    package mutating func add(_ name: StaticString, _ value: StaticString) {
+    @inline(__always) package mutating func add(_ name: StaticString, _ value: StaticString) {
         value.withUTF8Buffer { append(name, $0) }
     }
 
@@ -80,7 +102,9 @@ package struct HTTPResponseHeaders: Sendable {
         append(name, value)
     }
 
-    private mutating func append(_ name: StaticString, _ value: UnsafeBufferPointer<UInt8>) {
+    @inline(__always) private mutating func append(
+        _ name: StaticString, _ value: UnsafeBufferPointer<UInt8>
+    ) {
         if value.isEmpty { return }
         // One append takes much less time than four.
         block.append(addingCapacity: name.utf8CodeUnitCount + value.count + 2) { span in

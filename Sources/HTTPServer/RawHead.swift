@@ -1,3 +1,5 @@
+import Glibc
+
 /// The parts of a request's head, in libmicrohttpd's memory. Valid only during the callback in
 /// which this value was made.
 struct RawHead {
@@ -19,9 +21,15 @@ struct RawHead {
     /// The size of the head, from the first byte of the method to the end of the empty line.
     var sizeBytes: Int
 
-    var isVersion11: Bool {
-        ("HTTP/1.1" as StaticString).withUTF8Buffer { version.elementsEqual($0) }
+    var isVersion11: Bool { version.is("HTTP/1.1") }
+
+    var knownMethod: HTTPMethod {
+        if method.is("GET") { return .get }
+        if method.is("PUT") { return .put }
+        return HTTPMethod(rawValue: String(decoding: method, as: UTF8.self)) ?? .other
     }
+
+    var hasPlainPath: Bool { target.first == UInt8(ascii: "/") }
 
     /// The parts of a target such as `http://host/path`; nil for any other target. Its host replaces
     /// the field `Host` (RFC 9112, section 3.2.2).
@@ -83,22 +91,27 @@ struct RawHead {
         UInt(bitPattern: bytes.baseAddress)
     }
 
-    /// Copies the head from libmicrohttpd's memory into one block.
-    func copied(
-        peerAddress: String, contentLength: Int?, certificate: ClientCertificate?
-    ) -> HTTPRequestHead {
+    /// Whether everything but the method and the path is as in an earlier request.
+    func repeats(_ context: RequestContext) -> Bool {
+        hasPlainPath && isVersion11 != context.isVersion10 && context.headers.are(fields)
+    }
+
+    /// Copies the fields from libmicrohttpd's memory into one block.
+    var headers: HTTPHeaders {
         let absolute = absoluteTarget
-        let target = absolute?.rest ?? target
-        var headers = HTTPHeaders(
-            behind: target, reservingBytes: target.count + fieldSizeBytes, fields: fields.count)
+        var headers = HTTPHeaders(reservingBytes: fieldSizeBytes, fields: fields.count)
         for field in fields where absolute == nil || !field.isNamed("host") {
-            headers.add(field.name, trimmed(field.value[...]))
+            headers.add(field.name, UnsafeBufferPointer(rebasing: trimmed(field.value[...])))
         }
         if let absolute { headers.add(Array("Host".utf8), absolute.host) }
-        return HTTPRequestHead(
-            method: HTTPMethod(rawValue: String(decoding: method, as: UTF8.self)) ?? .other,
-            targetLength: target.count, headers: headers, peerAddress: peerAddress,
-            contentLength: contentLength, certificate: certificate, isVersion10: !isVersion11)
+        return headers
+    }
+}
+
+extension UnsafeBufferPointer<UInt8> {
+    @inline(__always) func `is`(_ text: StaticString) -> Bool {
+        guard count == text.utf8CodeUnitCount, let baseAddress else { return false }
+        return memcmp(baseAddress, text.utf8Start, text.utf8CodeUnitCount) == 0
     }
 }
 

@@ -42,18 +42,13 @@ package struct JSONWriter: Sendable {
     }
 
     /// Writes the name of a member. The name must not contain characters that need escaping.
-    package mutating func key(_ name: StaticString) {
-        let (count, start) = (name.utf8CodeUnitCount, needsComma ? 1 : 0)
-        bytes.append(atMost: count + 4) { text in
-            text[0] = UInt8(ascii: ",")
-            text[start] = UInt8(ascii: "\"")
-            UnsafeMutableRawBufferPointer(rebasing: text[(start + 1)...])
-                .copyMemory(from: UnsafeRawBufferPointer(start: name.utf8Start, count: count))
-            text[start + count + 1] = UInt8(ascii: "\"")
-            text[start + count + 2] = UInt8(ascii: ":")
-            return start + count + 3
+    @inline(__always) package mutating func key(_ name: StaticString) {
+        let needsComma = exchange(&needsComma, with: false)
+        bytes.append(reserving: name.utf8CodeUnitCount + 4) { text in
+            needsComma ? text.put(",\"") : text.put("\"")
+            text.put(name)
+            text.put("\":")
         }
-        needsComma = false
     }
 
     package mutating func key(text: String) {
@@ -75,9 +70,16 @@ package struct JSONWriter: Sendable {
 
     package mutating func string(utf8: UnsafeBufferPointer<UInt8>) {
         separate()
+        var index = plainBlockBytes(atStartOf: utf8)
+        if !utf8[index...].contains(where: mustBeEscaped) {
+            return bytes.append(reserving: utf8.count + 2) { text in
+                text.put("\"")
+                text.put(UnsafeRawBufferPointer(utf8))
+                text.put("\"")
+            }
+        }
         bytes.append(UInt8(ascii: "\""))
         var written = 0
-        var index = plainBlockBytes(atStartOf: utf8)
         while index < utf8.count {
             guard mustBeEscaped(utf8[index]) else {
                 index += 1
@@ -303,7 +305,8 @@ private func plainBlockBytes(atStartOf utf8: UnsafeBufferPointer<UInt8>) -> Int 
     var index = 0
     while index + 8 <= raw.count {
         let block = raw.loadUnaligned(fromByteOffset: index, as: UInt64.self)
-        if hasByte(block, below: 0x20) || has(block, "\"") || has(block, "\\") { break }
+        // Without the second bit, a quote is the character after the control characters.
+        if hasByte(block ^ eightTimes(2), below: 0x21) || has(block, "\\") { break }
         index += 8
     }
     return index

@@ -29,6 +29,11 @@ package struct Identity: Hashable, Sendable {
 
     package static let anyone = Identity(scheme: "world", id: "anyone")
 
+    /// Faster than `==`. The lengths keep long texts from being normalized.
+    package var isAnyone: Bool {
+        scheme.utf8.count == 5 && id.utf8.count == 6 && scheme == "world" && id == "anyone"
+    }
+
     package static func == (one: Identity, other: Identity) -> Bool {
         one.id.hasSameBytes(as: other.id) && one.scheme.hasSameBytes(as: other.scheme)
     }

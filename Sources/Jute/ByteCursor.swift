@@ -2,25 +2,25 @@
 @usableFromInline
 package struct ByteCursor {
     @usableFromInline let room: UnsafeMutableRawBufferPointer
-    @usableFromInline var count: Int = 0
+    @usableFromInline package internal(set) var count: Int = 0
 
     @inlinable
-    init(_ room: UnsafeMutableRawBufferPointer) { self.room = room }
+    package init(_ room: UnsafeMutableRawBufferPointer) { self.room = room }
 
     @inlinable @inline(__always)
     package mutating func put<Integer: FixedWidthInteger & BitwiseCopyable>(
         bigEndian integer: Integer
     ) {
-        precondition(count + MemoryLayout<Integer>.size <= room.count)
+        precondition(count &+ MemoryLayout<Integer>.size <= room.count)
         room.storeBytes(of: integer.bigEndian, toByteOffset: count, as: Integer.self)
-        count += MemoryLayout<Integer>.size
+        count &+= MemoryLayout<Integer>.size
     }
 
     @inlinable @inline(__always)
     package mutating func put(_ bytes: UnsafeRawBufferPointer) {
-        precondition(count + bytes.count <= room.count)
+        precondition(count &+ bytes.count <= room.count)
         UnsafeMutableRawBufferPointer(rebasing: room[count...]).copyMemory(from: bytes)
-        count += bytes.count
+        count &+= bytes.count
     }
 
     @inlinable @inline(__always)
@@ -28,17 +28,30 @@ package struct ByteCursor {
         put(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
 
+    @inlinable @inline(__always) package mutating func put(bytes: [UInt8]) {
+        bytes.withUnsafeBytes { put($0) }
+    }
+
     /// At most 20 bytes.
-    package mutating func put(decimal value: Int64) {
+    @inline(__always) package mutating func put(decimal value: Int64) {
+        0...9 ~= value ? put(bigEndian: UInt8(ascii: "0") &+ UInt8(value)) : put(digitsOf: value)
+    }
+
+    private mutating func put(digitsOf value: Int64) {
         if value < 0 { put(bigEndian: UInt8(ascii: "-")) }
-        var (rest, length, limit) = (value.magnitude, 1, UInt64(10))
-        while rest >= limit { (length, limit) = (length + 1, limit &* 10) }
+        var rest = value.magnitude
+        // Times have 13 digits.
+        var (length, limit): (Int, UInt64) =
+            rest >= 1_000_000_000_000 ? (13, 10_000_000_000_000) : (1, 10)
+        while rest >= limit { (length, limit) = (length &+ 1, limit &* 10) }
         precondition(count + length <= room.count)
-        for place in (count..<count + length).reversed() {
-            room[place] = UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest % 10)
+        let digits = UnsafeMutableRawBufferPointer(rebasing: room[count...])
+        count &+= length
+        while length > 0 {
+            length &-= 1
+            digits[length] = UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest % 10)
             rest /= 10
         }
-        count += length
     }
 
     /// 16 lowercase digits.
@@ -58,6 +71,16 @@ package struct ByteCursor {
 }
 
 extension [UInt8] {
+    /// Makes an array of at most `capacity` bytes.
+    @inlinable @inline(__always) package init(
+        reserving capacity: Int, _ parts: (inout ByteCursor) -> Void
+    ) {
+        // `init(unsafeUninitializedCapacity:)` is not specialized, and looks up the array's type.
+        self.init()
+        reserveCapacity(capacity)
+        append(reserving: capacity, parts)
+    }
+
     /// Appends several parts, for the price of one append.
     @inlinable @inline(__always)
     package mutating func append(reserving count: Int, _ parts: (inout ByteCursor) -> Void) {

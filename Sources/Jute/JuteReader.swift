@@ -1,3 +1,5 @@
+import Glibc
+
 /// Why bytes could not be read as jute, the format of ZooKeeper's records. The bytes come from
 /// peers, clients and disks, so such an error is not a bug in this program.
 package enum JuteError: Error, Equatable, Sendable {
@@ -57,7 +59,11 @@ package struct JuteReader: Sendable {
     ///
     /// - Returns: Whether they are equal.
     mutating func skip(prefix: [UInt8]) -> Bool {
-        guard bytes[index..<end].starts(with: prefix) else { return false }
+        guard prefix.count <= remaining,
+            bytes.withUnsafeBytes({
+                $0.baseAddress.map { memcmp($0 + index, prefix, prefix.count) }
+            }) ?? 0 == 0
+        else { return false }
         index += prefix.count
         return true
     }

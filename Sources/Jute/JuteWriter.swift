@@ -4,7 +4,7 @@ package struct JuteWriter: Sendable {
     package private(set) var bytes: [UInt8] = []
 
     package init(reserving capacity: Int = 64) {
-        bytes.reserveCapacity(capacity)
+        if capacity > 0 { bytes.reserveCapacity(capacity) }
     }
 
     package mutating func write(byte: UInt8) {
@@ -24,7 +24,9 @@ package struct JuteWriter: Sendable {
     }
 
     /// Writes several fields with one append, which costs no more than that of one field.
-    package mutating func write(sizeBytes: Int, _ fields: (inout ByteCursor) -> Void) {
+    @inline(__always) package mutating func write(
+        sizeBytes: Int, _ fields: (inout ByteCursor) -> Void
+    ) {
         bytes.append(reserving: sizeBytes, fields)
     }
 
@@ -38,8 +40,11 @@ package struct JuteWriter: Sendable {
 
     /// Writes the length of a buffer, and then its bytes. Nil is written as null.
     package mutating func write(buffer: [UInt8]?) {
-        write(int: Int32(buffer?.count ?? -1))
-        if let buffer { write(raw: buffer) }
+        guard let buffer else { return write(int: -1) }
+        write(sizeBytes: 4 + buffer.count) { fields in
+            fields.put(bigEndian: Int32(buffer.count))
+            fields.put(bytes: buffer)
+        }
     }
 
     package mutating func write(string: String) {
@@ -81,6 +86,9 @@ package struct JuteWriter: Sendable {
             bytes.removeLast(bytes.count - count)
         }
     }
+
+    /// Removes the bytes, and keeps their memory.
+    package mutating func clear() { bytes.removeAll(keepingCapacity: true) }
 
     /// Writes bytes without a length.
     package mutating func write(raw: [UInt8]) {

@@ -181,7 +181,9 @@ package final class Node: NodeInterface {
         if board.isStuck(now: shared.now) { return complete(.unavailable(.noQuorum)) }
         // The client's connection is checked here, on the caller's thread, because the replica's
         // thread has more work.
-        let (isAbandoned, askedAt) = (caller.hasLeft(), ContinuousClock.now)
+        let (isAbandoned, askedAt) = (
+            !caller.wasJustConnected && caller.hasLeft(), ContinuousClock.now
+        )
         shared.post { core in
             // If this job had to wait for the replica's thread, for example because of a slow disk,
             // the connection is checked again.

@@ -9,8 +9,10 @@ import ZnodeTree
 struct Announcement: @unchecked Sendable {
     let ownPath: ZnodePath
     let data: [UInt8]
-    weak var replica: Replica?
-    weak var host: (any NodeHost)?
+    let link: WeakLink<Replica>?
+    private var replica: Replica? { link?.target }
+    let core: WeakLink<Core>
+    private var host: (any NodeHost)? { core.target?.host }
     let lanes: any Lanes
 
     /// Publishes the address of this node in an ephemeral znode. The znode belongs to the node's

@@ -27,6 +27,7 @@ package final class Core {
 
     package let settings: NodeSettings
     package let served: ServedTree
+    package let link = WeakLink<Core>()
     package let board: StatusBoard
     package let desk: RecoveryDesk
     package let digests: DigestLog
@@ -91,7 +92,10 @@ package final class Core {
         // the log is too long.
         room.start(with: served)
         membersChanged(opened.peer.state.memberships?.servers)
+        link.attach(self)
     }
+
+    deinit { link.cut() }
 
     package var now: Milliseconds { lanes.now }
     package var currentEpochOnDisk: Epoch { storage.epochs.current }

@@ -37,6 +37,8 @@ package final class LeaderConnection {
     /// Nil before the connection is made and after it has ended.
     private var connection: QuorumConnection?
 
+    deinit { connection?.close() }
+
     package init(eventLoop: any EventLoop, logger: Logger) {
         self.eventLoop = eventLoop
         self.logger = logger

@@ -35,7 +35,8 @@ final class QuorumConnection: ChannelInboundHandler {
     let id: ConnectionID
     private let channel: any Channel
     private let outboundLimit: Int
-    private weak var owner: (any QuorumConnectionOwner)?
+    /// Not `weak`, see `WeakLink`. An owner closes its connections in its `deinit`.
+    private unowned var owner: (any QuorumConnectionOwner)?
     private var isOpen = true
     /// Why this side has closed the connection; nil if the other side has closed it.
     private var reason: CloseReason?
@@ -63,7 +64,7 @@ final class QuorumConnection: ChannelInboundHandler {
     ///   - source: Whether the other side is a leader or a learner.
     ///   - outboundLimit: How many bytes may wait to be sent, not counting a snapshot. At least
     ///     1 MiB.
-    ///   - owner: Gets the callbacks; held weakly.
+    ///   - owner: Gets the callbacks.
     /// - Throws: An error of NIO if the channel is already closed.
     init(
         channel: any Channel, id: ConnectionID, from source: LearnerStreamDecoder.Source,
@@ -229,8 +230,6 @@ extension QuorumConnection {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard isOpen else { return }
-        // The owner no longer exists, but has not closed the connection.
-        guard owner != nil else { return shut() }
         unwrapInboundIn(data).withUnsafeReadableBytes { decoder.feed($0) }
         if isWriting { processLater() } else { process() }
     }

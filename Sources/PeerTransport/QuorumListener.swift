@@ -30,7 +30,8 @@ package final class QuorumListener {
     private let outboundLimit: Int
     private let tls: MemberTLS?
     private(set) var listener: ListeningSocket?
-    private(set) var connections: [ConnectionID: QuorumConnection] = [:]
+    private(set) var connections = SmallMap<ConnectionID, QuorumConnection>()
+    private let link = WeakLink<QuorumListener>()
     private var lastID: ConnectionID = 0
     /// Connections with packets that the next `flush` sends.
     private var unflushed: [QuorumConnection] = []
@@ -49,6 +50,12 @@ package final class QuorumListener {
         self.eventLoop = eventLoop
         self.logger = logger
         self.outboundLimit = outboundLimit
+        link.attach(self)
+    }
+
+    deinit {
+        link.cut()
+        for connection in connections.values { connection.close() }
     }
 
     /// Starts to accept learners.
@@ -63,10 +70,12 @@ package final class QuorumListener {
         eventLoop.preconditionInEventLoop()
         precondition(listener == nil, "started twice")
         let listener = ListeningSocket(eventLoop: eventLoop, tls: tls, logger: logger) {
-            [weak self] channel in
+            [link] channel in
             // Refuse a connection that was accepted just before the port was closed.
-            guard let self, self.listener != nil else { throw ChannelError.ioOnClosedChannel }
-            try accept(channel)
+            guard let owner = link.target, owner.listener != nil else {
+                throw ChannelError.ioOnClosedChannel
+            }
+            try owner.accept(channel)
         }
         self.listener = listener
         // If the server was the leader before, the port might still be in use for a moment.
@@ -81,7 +90,7 @@ package final class QuorumListener {
         for connection in connections.values {
             connection.close()
         }
-        connections = [:]
+        connections = SmallMap()
         unflushed = []
     }
 
@@ -122,10 +131,7 @@ package final class QuorumListener {
     /// Sends the collected packets, with one write for each connection.
     package func flush() {
         eventLoop.assertInEventLoop()
-        for connection in unflushed {
-            connection.flush()
-        }
-        unflushed.removeAll(keepingCapacity: true)
+        while let connection = unflushed.popLast() { connection.flush() }
     }
 
     /// Closes a connection. Packets that were not flushed are not sent.

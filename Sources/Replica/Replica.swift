@@ -38,6 +38,7 @@ package final class Replica {
     }
 
     package let served: ServedTree
+    package let link = WeakLink<Replica>()
     /// The node's role and phase. It changes later than `peer.status`: only when all earlier
     /// effects are performed, for example when earlier transactions are applied.
     package internal(set) var status: Status
@@ -133,7 +134,10 @@ package final class Replica {
         served.write { consensus.setConfig(in: &$0, time: environment.wallClock) }
         consensus.learnLineage(from: served)
         consensus.learnLoggedLineage(from: served)
+        link.attach(self)
     }
+
+    deinit { link.cut() }
 
     // MARK: Time
 
@@ -176,26 +180,21 @@ package final class Replica {
         guard !isSettling else { return }
         isSettling = true
         defer { isSettling = false }
-        while true {
-            let effects = peer.takeEffects()
-            let hadEffects = !effects.isEmpty
-            if hadEffects {
-                perform(effects.span, now)
+        repeat {
+            if peer.state.hasEffects {
+                // Taking the last one moves an effect. A loop over the array would copy it.
+                var effects = peer.takeEffects()
+                effects.reverse()
+                while let effect = effects.popLast() { perform(effect, now) }
                 peer.recycle(consume effects)
             }
             reads.expire(now)
-            let ended = reads.takeEnded()
-            for (completion, outcome) in ended {
+            guard reads.haveEnded else { continue }
+            for (completion, outcome) in reads.takeEnded() {
                 end(completion, outcome, now)
                 environment.continueWork()
             }
-            if !hadEffects, ended.isEmpty { break }
-        }
-    }
-
-    /// Performs effects in order. They are a span, because a loop over an array copies each one.
-    private func perform(_ effects: Span<Effect>, _ now: Milliseconds) {
-        for index in effects.indices { perform(effects[index], now) }
+        } while peer.state.hasEffects || reads.haveEnded
     }
 
     /// A part of a member's announcement.

@@ -6,7 +6,7 @@ struct Boxed<Value: Sendable>: Sendable {
 
     init(_ value: Value) { storage = [value] }
 
-    var value: Value { storage[0] }
+    var value: Value { @inline(__always) _read { yield storage[0] } }
 
     /// Changes the value in place.
     mutating func update<Failure>(

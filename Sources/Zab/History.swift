@@ -85,7 +85,7 @@ package struct History: Sendable {
     /// Everything that is logged and not known to be committed, in order.
     package var tail: [Proposal] { Array(uncommitted) }
 
-    package var firstUncommitted: Proposal? { uncommitted.first }
+    package var firstUncommitted: Proposal? { hasUncommitted ? window[committedCount] : nil }
 
     mutating func append(_ proposal: Proposal) {
         precondition(

@@ -1,7 +1,7 @@
 package import Jute
 
 /// Why a server is excluded from the ensemble until an administrator decides.
-package enum Hold: Equatable, Sendable {
+package indirect enum Hold: Equatable, Sendable {
     /// The other servers have the data of a different ensemble. The value is the name of that
     /// ensemble; nil if it has no name.
     case otherEnsemble(EnsembleID?)

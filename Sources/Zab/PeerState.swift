@@ -155,6 +155,8 @@ package struct PeerState: Sendable {
         return first.map { end.epoch < $0.epoch || end.zxid == $0 } ?? true
     }
 
+    package var hasEffects: Bool { !effects.isEmpty }
+
     mutating func perform(_ effect: NetworkEffect) { effects.append(.network(effect)) }
     mutating func perform(_ effect: DiskEffect) { effects.append(.disk(effect)) }
     mutating func perform(_ effect: ReplicaEffect) { effects.append(.replica(effect)) }

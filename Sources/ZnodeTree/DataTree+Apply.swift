@@ -69,8 +69,10 @@ extension DataTree {
             // A multi cannot contain another multi. `Txn.init` refuses it.
             outcome.code = .runtimeInconsistency
         }
-        if let change = result.changes.last, change.position == position, change.kind != .deleted {
-            outcome.stat = change.znode.stat
+        if let last = result.changes.indices.last, result.changes[last].position == position,
+            result.changes[last].kind != .deleted
+        {
+            outcome.stat = result.changes[last].znode.stat
         }
         result.results.append(outcome)
     }
@@ -184,8 +186,7 @@ extension DataTree {
         }
         let replaced = Change.Replaced(
             stat: stat(of: ZnodeID(number: number)), data: self.data(of: ZnodeID(number: number)))
-        replaceData(of: number, path: path.bytes, with: data)
-        change(number) { record in
+        replaceData(of: number, path: path.bytes, with: data) { record in
             record.stat.version = version
             record.stat.mzxid = result.zxid.rawValue
             record.stat.mtime = result.header.time

@@ -76,10 +76,12 @@ extension DataTree {
     ///   - body: Called with the data, or with nil if the znode has null instead of data. The bytes
     ///     are valid only until `body` returns.
     /// - Returns: The result of `body`.
-    package func withData<Result>(
-        of znode: ZnodeID, _ body: (UnsafeRawBufferPointer?) throws -> Result
-    ) rethrows -> Result {
-        try withExtendedLifetime(self) { try body(store.data(of: znode.number)) }
+    /// - Throws: The errors of `body`.
+    package func withData<Result, Failure>(
+        of znode: ZnodeID, _ body: (UnsafeRawBufferPointer?) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        defer { extendLifetime(self) }
+        return try body(store.data(of: znode.number))
     }
 
     /// Reads a name without a copy.

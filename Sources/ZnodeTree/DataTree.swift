@@ -148,7 +148,10 @@ package struct DataTree: Sendable {
         store.remove(number)
     }
 
-    mutating func replaceData(of number: UInt32, path: [UInt8], with data: [UInt8]?) {
+    mutating func replaceData(
+        of number: UInt32, path: [UInt8], with data: [UInt8]?,
+        and change: (inout ZnodeRecord) -> Void = { _ in }
+    ) {
         digest &-= store[number].digest
         let canonical = number == ZnodeStore.root ? [] : path
         canonical.withUnsafeBytes { path in
@@ -156,6 +159,7 @@ package struct DataTree: Sendable {
                 store.replaceData(of: number, path: path, with: data)
             }
         }
+        change(&store[number])
         digest &+= store[number].digest
     }
 

@@ -3,8 +3,8 @@ package import HTTPServer
 // Requests are made from text, and header fields of answers are read as text.
 
 extension HTTPHeaders {
-    package init(_ pairs: [(name: String, value: String)], behind target: String = "") {
-        self.init(behind: Array(target.utf8))
+    package init(_ pairs: [(name: String, value: String)]) {
+        self.init()
         for pair in pairs { add(pair.name.utf8, pair.value.utf8) }
     }
 }
@@ -15,9 +15,10 @@ extension HTTPRequestHead {
         peerAddress: String = "127.0.0.1", contentLength: Int? = 0
     ) {
         self.init(
-            method: method, targetLength: target.utf8.count,
-            headers: HTTPHeaders(headers, behind: target), peerAddress: peerAddress,
-            contentLength: contentLength)
+            method: method, target: Array(target.utf8),
+            context: RequestContext(
+                headers: HTTPHeaders(headers), peerAddress: peerAddress,
+                contentLength: contentLength))
     }
 }
 

@@ -74,8 +74,8 @@ import Testing
     @Test func `the addresses of one IPv6 network count as one`() {
         let networks = ["2001:db8::1", "2001:db8::ffff:2", "2001:db8:0:1::1"].map {
             HTTPRequestHead(
-                method: .get, targetLength: 0, headers: HTTPHeaders(), peerAddress: $0,
-                contentLength: 0
+                method: .get, target: [],
+                context: RequestContext(headers: HTTPHeaders(), peerAddress: $0, contentLength: 0)
             ).peerNetwork
         }
         #expect(networks[0] == networks[1] && networks[1] != networks[2])

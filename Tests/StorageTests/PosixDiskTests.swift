@@ -12,6 +12,23 @@ import Testing
         try body(folder)
     }
 
+    @Test(arguments: ["nobody", "reader", "link"])
+    func `a removed file is freed in steps, unless somebody needs it`(other: String) throws {
+        try PosixDiskTests.inFolder { folder in
+            let (disk, path) = (PosixDisk(), folder + "/snapshot")
+            try disk.makeDirectory(folder)
+            let file = try disk.open(path, .create)
+            try file.write([7], at: (10 << 20) - 1)
+            let reader = other == "reader" ? try disk.open(path, .read) : nil
+            if other == "link" {
+                try FileManager.default.linkItem(atPath: path, toPath: path + "2")
+            }
+            try disk.remove(path)
+            try file.freeGradually()
+            #expect(try (reader ?? file).size() == (other == "nobody" ? 2 : 10) << 20)
+        }
+    }
+
     @Test func `bytes, sizes and names come back`() throws {
         try PosixDiskTests.inFolder { folder in
             let disk = PosixDisk()

@@ -190,7 +190,7 @@ import Testing
             var follower = PeerHarness()
             follower.follow(epoch: 1)
             let packet = QuorumPacket(
-                .proposal, zxid: zxid(1, 1), data: [1, 2], identities: checksum)
+                .proposal, zxid: zxid(1, 1), data: [1, 2], checksum: checksum)
             let effects = follower.step(.fromLeader(packet))
             #expect(effects.endsRole && effects.appended.isEmpty)
         }

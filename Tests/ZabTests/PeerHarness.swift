@@ -159,7 +159,7 @@ struct PeerHarness {
         let isTransaction = kind == .proposal || kind == .inform
         let proposal = data.map { Proposal(zxid: zxid, payload: $0) }
         let packet = QuorumPacket(
-            kind, zxid: zxid, data: data, identities: isTransaction ? proposal?.checksum : nil)
+            kind, zxid: zxid, data: data, checksum: isTransaction ? proposal?.checksum : nil)
         return step(.fromLeader(packet))
     }
 

@@ -29,6 +29,10 @@ package final class Authenticator: Sendable {
     private let options: AccessOptions
     private let principals: Mutex<Principals>
     let guesses = GuessLimit()
+    private let replacements = Atomic(0)
+
+    /// Changes after the principals have changed.
+    var version: Int { replacements.load(ordering: .acquiring) }
 
     package init(_ options: AccessOptions) {
         self.options = options
@@ -39,7 +43,8 @@ package final class Authenticator: Sendable {
     ///
     /// - Returns: The earlier content.
     package func replace(_ new: Principals) -> Principals {
-        principals.withLock { exchange(&$0, with: new) }
+        defer { replacements.add(1, ordering: .releasing) }
+        return principals.withLock { exchange(&$0, with: new) }
     }
 
     /// Whether the credentials still give the same rights. Streams check this while they are open.
@@ -72,6 +77,7 @@ package final class Authenticator: Sendable {
         if head.headers.contains("Aviary-Auth")
             || (owner == nil && head.headers.contains("Authorization"))
         {
+            credentials.areGuessable = true
             try readGuessable(head, into: &credentials)
         }
         if credentials.principal?.role == .admin || isSuperUser(credentials) {

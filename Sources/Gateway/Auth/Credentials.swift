@@ -15,6 +15,8 @@ package struct Credentials: Sendable {
     /// certificate if one is required.
     var isMember = false
     var hasMemberCertificate = false
+    /// Whether the request has a password or a short token, so that it passes the `GuessLimit`.
+    var areGuessable = false
 
     /// Whether the client has sent credentials. If not, a refusal may have status 401 instead of
     /// 403. Status 401 asks the client for credentials.

@@ -23,6 +23,10 @@ package final class OriginCheck: Sendable {
 
     /// The hosts in the lines `server.N` of the present members.
     private let memberHosts = Mutex<[String]>([])
+    private let notes = Atomic(0)
+
+    /// Changes after the members may have changed.
+    var version: Int { notes.load(ordering: .acquiring) }
 
     package init(hosts: [String] = [], origins: [String] = [], hasTLS: Bool = false) {
         self.hasTLS = hasTLS
@@ -35,10 +39,16 @@ package final class OriginCheck: Sendable {
         for member in members {
             urls[member.id] = member.url.map { ($0.lowercased(), member.quorumAddress) }
         }
-        memberURLs.withLock { $0 = urls }
+        let earlier = memberURLs.withLock { exchange(&$0, with: urls) }
+        if earlier.mapValues(\.url) != urls.mapValues(\.url) { notes.add(1, ordering: .releasing) }
     }
 
-    func note(hosts: [String]) { memberHosts.withLock { $0 = hosts.map { $0.lowercased() } } }
+    func note(hosts: [String]) {
+        let new = hosts.map { $0.lowercased() }
+        if memberHosts.withLock({ exchange(&$0, with: new) }) != new {
+            notes.add(1, ordering: .releasing)
+        }
+    }
 
     func lastURL(of member: ClusterMember) -> String? {
         memberURLs.withLock { $0[member.id] }.flatMap {

@@ -18,7 +18,7 @@ package enum Role: String, CaseIterable, Comparable, Sendable {
 }
 
 /// The owner of a token or of a client certificate: one line of the file `http.tokens`.
-package struct Principal: Equatable, Sendable {
+package final class Principal: Equatable, Sendable {
     package enum Proof: Hashable, Sendable {
         /// The SHA-256 of a bearer token. The token itself is not stored.
         case token(Digest)
@@ -31,11 +31,21 @@ package struct Principal: Equatable, Sendable {
         package init(token: some Collection<UInt8>) { self = .token(Digest.sha256(Array(token))) }
     }
 
-    package var name: String
-    package var role: Role
-    package var proof: Proof
+    package let name: String
+    package let role: Role
+    package let proof: Proof
     /// The only subtree that the client may use; nil for the whole tree.
-    package var subtree: ZnodePath?
+    package let subtree: ZnodePath?
+
+    init(name: String, role: Role, proof: Proof, subtree: ZnodePath? = nil) {
+        (self.name, self.role, self.proof, self.subtree) = (name, role, proof, subtree)
+    }
+
+    package static func == (one: Principal, other: Principal) -> Bool {
+        (one.name, one.role, one.proof, one.subtree) == (
+            other.name, other.role, other.proof, other.subtree
+        )
+    }
 }
 
 /// The content of the file `http.tokens`.
@@ -95,8 +105,8 @@ package struct Principals: Equatable, Sendable {
         guard let role = Role(anyCase: String(decoding: words[1], as: UTF8.self)) else {
             throw Mistake(description: "the role must be none, read, write or admin")
         }
-        var principal = Principal(name: name, role: role, proof: try proof(words[2]))
-        guard words.count == 4 else { return principal }
+        let proof = try proof(words[2])
+        guard words.count == 4 else { return Principal(name: name, role: role, proof: proof) }
         guard role != .admin else {
             throw Mistake(description: "an administrator cannot be limited to a subtree")
         }
@@ -105,11 +115,10 @@ package struct Principals: Equatable, Sendable {
             throw Mistake(description: "the subtree must not end with a slash")
         }
         do throws(Problem) {
-            principal.subtree = try ZnodePath.checked(words[3])
+            return Principal(name: name, role: role, proof: proof, subtree: try .checked(words[3]))
         } catch {
             throw Mistake(description: "the subtree is not a valid path")
         }
-        return principal
     }
 
     private static func proof(_ word: [UInt8]) throws(Mistake) -> Principal.Proof {

@@ -21,7 +21,7 @@ package enum Representation: Equatable, Sendable {
         }
         if encoding != nil {
             self = .jsonBase64
-        } else if isRaw || Accept(headers).prefersBytes {
+        } else if isRaw || Accept.prefersBytes(headers) {
             self = .raw
         } else {
             self = .json
@@ -64,6 +64,11 @@ package struct Accept: Sendable {
     /// Whether the client names the type itself. A wildcard such as `*/*` is not enough.
     package func names(_ type: StaticString) -> Bool {
         quality(of: type) > 0
+    }
+
+    /// Like `prefersBytes`, without parsing values that are too short for that type, such as curl's.
+    static func prefersBytes(_ headers: HTTPHeaders) -> Bool {
+        headers.values("Accept").contains { $0.count >= 24 } && Accept(headers).prefersBytes
     }
 
     /// Whether the client prefers the plain bytes. The default is JSON.

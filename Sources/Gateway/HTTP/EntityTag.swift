@@ -9,17 +9,17 @@ package struct EntityTag: Hashable, Sendable {
 
     /// The tag of a znode's plain bytes, and of the answer to a write: `"<mzxid>"`.
     package static func raw(mzxid: Zxid) -> EntityTag {
-        build(prefix: nil, [mzxid], aversion: nil)
+        build(prefix: nil, mzxid, aversion: nil)
     }
 
     /// The tag of a znode as JSON: `"<mzxid>.<pzxid>.<aversion>"`.
     package static func znode(mzxid: Zxid, pzxid: Zxid, aversion: Int32) -> EntityTag {
-        build(prefix: nil, [mzxid, pzxid], aversion: aversion)
+        build(prefix: nil, mzxid, pzxid, aversion: aversion)
     }
 
     /// The tag of a list of children: `"c<pzxid>.<mzxid>.<aversion>"`.
     package static func children(pzxid: Zxid, mzxid: Zxid, aversion: Int32) -> EntityTag {
-        build(prefix: "c", [pzxid, mzxid], aversion: aversion)
+        build(prefix: "c", pzxid, mzxid, aversion: aversion)
     }
 
     /// This tag of a list of children, for a page that also shows their stats or data.
@@ -39,40 +39,40 @@ package struct EntityTag: Hashable, Sendable {
 
     /// The tag of a lock or an election: `"l<pzxid>.<hash of the values>"`.
     static func contenders(pzxid: Zxid, values: UInt64) -> EntityTag {
-        build(prefix: "l", [pzxid, Zxid(rawValue: Int64(bitPattern: values))], aversion: nil)
+        build(prefix: "l", pzxid, Zxid(rawValue: Int64(bitPattern: values)), aversion: nil)
     }
 
     /// The tag of an access control list: `"a<czxid>.<aversion>"`.
     package static func acl(czxid: Zxid, aversion: Int32) -> EntityTag {
-        build(prefix: "a", [czxid], aversion: aversion)
+        build(prefix: "a", czxid, aversion: aversion)
     }
 
     private static func build(
-        prefix: Unicode.Scalar?, _ zxids: [Zxid], aversion: Int32?
+        prefix: Unicode.Scalar?, _ first: Zxid, _ second: Zxid? = nil, aversion: Int32?
     ) -> EntityTag {
-        var opaque: [UInt8] = []
-        opaque.reserveCapacity(48)
-        if let prefix { opaque.append(UInt8(ascii: prefix)) }
-        for (index, zxid) in zxids.enumerated() {
-            if index > 0 { opaque.append(UInt8(ascii: ".")) }
-            opaque.append(hexadecimal: UInt64(bitPattern: zxid.rawValue))
-        }
-        if let aversion {
-            opaque.append(UInt8(ascii: "."))
-            opaque.append(decimal: Int64(aversion))
+        let opaque = [UInt8](reserving: 48) { text in
+            if let prefix { text.put(bigEndian: UInt8(ascii: prefix)) }
+            text.put(hexadecimal: UInt64(bitPattern: first.rawValue))
+            if let second {
+                text.put(".")
+                text.put(hexadecimal: UInt64(bitPattern: second.rawValue))
+            }
+            if let aversion {
+                text.put(".")
+                text.put(decimal: Int64(aversion))
+            }
         }
         return EntityTag(opaque: opaque)
     }
 
     /// The tag as it is written in a header field, with quotes.
-    package var text: [UInt8] {
-        var text: [UInt8] = []
-        text.reserveCapacity(opaque.count + 4)
-        if isWeak { text.append(contentsOf: "W/".utf8) }
-        text.append(UInt8(ascii: "\""))
-        text.append(contentsOf: opaque)
-        text.append(UInt8(ascii: "\""))
-        return text
+    package var text: [UInt8] { [UInt8](reserving: opaque.count + 4, write) }
+
+    func write(to text: inout ByteCursor) {
+        if isWeak { text.put("W/") }
+        text.put("\"")
+        text.put(bytes: opaque)
+        text.put("\"")
     }
 
     /// The mzxid, if this is the tag of a znode (as JSON or as plain bytes). Nil for any other tag.
@@ -120,12 +120,18 @@ package enum EntityTagCondition: Equatable, Sendable {
     /// - Returns: The condition; nil if `values` is empty.
     /// - Throws: `bad-request` if the value is neither `*` nor a list of entity tags. A malformed
     ///   condition is never ignored.
-    package static func parse(
-        _ values: [ArraySlice<UInt8>]
-    ) throws(Problem) -> EntityTagCondition? {
-        if values.isEmpty { return nil }
-        let text = Array(values.joined(separator: [UInt8(ascii: ",")]))
-        if text.elementsEqual("*".utf8) { return .any }
+    @inline(__always) package static func parse(_ values: [ArraySlice<UInt8>]) throws(Problem)
+        -> EntityTagCondition?
+    {
+        values.isEmpty ? nil : try list(values)
+    }
+
+    private static func list(_ values: [ArraySlice<UInt8>]) throws(Problem) -> EntityTagCondition {
+        if values.count == 1, let tag = values[0].withUnsafeBufferPointer(asSent) {
+            return .tags([tag])
+        }
+        let text = Array(values.joined(separator: ",".utf8))
+        if text.count == 1, text[0] == UInt8(ascii: "*") { return .any }
         var tags: [EntityTag] = []
         var index = 0
         while true {
@@ -139,6 +145,16 @@ package enum EntityTagCondition: Equatable, Sendable {
         }
         guard !tags.isEmpty else { throw malformed }
         return .tags(tags)
+    }
+
+    /// One tag that no proxy has changed, as polls send it. Quotes, commas and dashes come before the dot.
+    private static func asSent(_ text: UnsafeBufferPointer<UInt8>) -> EntityTag? {
+        guard text.count > 2, text.first == UInt8(ascii: "\""), text.last == text.first else {
+            return nil
+        }
+        let opaque = UnsafeBufferPointer(rebasing: text.dropFirst().dropLast())
+        return opaque.allSatisfy { UInt8(ascii: ".")...UInt8(ascii: "z") ~= $0 }
+            ? EntityTag(opaque: Array(opaque)) : nil
     }
 
     private static let malformed = Problem(

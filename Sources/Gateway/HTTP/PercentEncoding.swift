@@ -49,13 +49,13 @@ extension ZnodePath {
     /// - Throws: `bad-path`, with the reason.
     package init(percentEncoded text: ArraySlice<UInt8>) throws(Problem) {
         let slash = UInt8(ascii: "/")
-        if text.isEmpty || text.elementsEqual([slash]) {
+        if text.isEmpty || text.count == 1 && text.first == slash {
             self = .root
             return
         }
         guard text.first == slash else { throw Problem(.badPath) }
         if ZnodePath.isPlain(text) {
-            self.init(bytes: Array(text))
+            self.init(bytes: text.withUnsafeBufferPointer { Array($0) })
             return
         }
         // An encoded slash separates names too. Generated clients send paths in this way.
@@ -72,6 +72,7 @@ extension ZnodePath {
             var hasName = true
             for byte in bytes {
                 switch byte {
+                case UInt8(ascii: "0")...0x7E: hasName = true
                 case UInt8(ascii: "/"):
                     // If the segment before this slash is empty or has only dots, the path needs
                     // the slow check.
@@ -79,7 +80,7 @@ extension ZnodePath {
                     hasName = false
                 case UInt8(ascii: "."): break
                 case UInt8(ascii: "%"): return false
-                case 0x21...0x7E: hasName = true
+                case 0x21..<UInt8(ascii: "."): hasName = true
                 default: return false
                 }
             }

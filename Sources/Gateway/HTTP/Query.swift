@@ -15,17 +15,25 @@ package struct Query: Sendable {
     /// - Throws: `bad-parameter` for wrong percent-encoding and invalid UTF-8.
     package init(_ raw: ArraySlice<UInt8>?) throws(Problem) {
         var parameters: [(name: String, value: String?)] = []
-        for part in raw?.split(separator: UInt8(ascii: "&")) ?? [] {
+        var rest = raw ?? []
+        while !rest.isEmpty {
+            let part = rest.prefix { $0 != UInt8(ascii: "&") }
+            rest = rest[part.endIndex...].dropFirst()
+            if part.isEmpty { continue }
             let equals = part.firstIndex(of: UInt8(ascii: "="))
-            guard
-                let name = String(ascii: try Query.decode(part[..<(equals ?? part.endIndex)]).utf8)
-            else { throw Problem(.badParameter, "The query has an unknown parameter.") }
+            let name = try Query.decode(part[..<(equals ?? part.endIndex)])
+            guard name.utf8.allSatisfy({ $0 < 0x80 }) else {
+                throw Problem(.badParameter, "The query has an unknown parameter.")
+            }
             var value: String?
             if let equals { value = try Query.decode(part[(equals + 1)...]) }
             parameters.append((name, value))
         }
         self.parameters = parameters
     }
+
+    /// No parameters.
+    init() { parameters = [] }
 
     private static func decode(_ text: ArraySlice<UInt8>) throws(Problem) -> String {
         if text.allSatisfy({ $0 < 0x80 && $0 != UInt8(ascii: "%") && $0 != UInt8(ascii: "+") }) {
@@ -75,8 +83,13 @@ package struct Query: Sendable {
             .sorted { $0.precede($1) }
     }
 
-    package func contains(_ name: String) -> Bool {
-        parameters.contains { $0.name == name }
+    @inline(__always) package func contains(_ name: String) -> Bool { index(of: name) != nil }
+
+    /// Most requests have no parameters, and most names differ in length.
+    @inline(__always) private func index(of name: String) -> Int? {
+        parameters.indices.first {
+            parameters[$0].name.utf8.count == name.utf8.count && parameters[$0].name == name
+        }
     }
 
     /// All values of a parameter that may occur several times.
@@ -99,7 +112,10 @@ package struct Query: Sendable {
     /// - Returns: The value.
     /// - Throws: `bad-parameter` if the value is empty, or not ASCII although it must be.
     package func text(_ name: String, isASCII: Bool = true) throws(Problem) -> String? {
-        guard contains(name), let value = try texts(name).first else { return nil }
+        guard let index = index(of: name) else { return nil }
+        guard let value = parameters[index].value, !value.isEmpty else {
+            throw Problem(.badParameter, "The parameter \(name) needs a value.")
+        }
         guard !isASCII || value.utf8.allSatisfy({ $0 < 0x80 }) else {
             throw Problem(.badParameter, "The parameter \(name) has a bad value.")
         }
@@ -108,8 +124,8 @@ package struct Query: Sendable {
 
     /// A parameter that is true or false. `?name` and `?name=` mean true.
     package func flag(_ name: String, default missing: Bool = false) throws(Problem) -> Bool {
-        guard let parameter = parameters.first(where: { $0.name == name }) else { return missing }
-        guard let value = parameter.value, !value.isEmpty else { return true }
+        guard let index = index(of: name) else { return missing }
+        guard let value = parameters[index].value, !value.isEmpty else { return true }
         guard let flag = Bool(parsing: value) else {
             throw Problem(.badParameter, "The parameter \(name) must be true or false.")
         }
@@ -119,7 +135,7 @@ package struct Query: Sendable {
     package func integer(
         _ name: String, in range: ClosedRange<Int64>
     ) throws(Problem) -> Int64? {
-        guard let text = try text(name) else { return nil }
+        guard !isEmpty, let text = try text(name) else { return nil }
         guard let value = Int64(text), range.contains(value), text.first != "+" else {
             throw Problem(
                 .badParameter,
@@ -138,7 +154,7 @@ package struct Query: Sendable {
     }
 
     package func duration(_ name: String) throws(Problem) -> Duration? {
-        guard let text = try text(name) else { return nil }
+        guard !isEmpty, let text = try text(name) else { return nil }
         guard let duration = Duration(parsing: text) else {
             throw Problem(
                 .badParameter,
@@ -152,8 +168,8 @@ package struct Query: Sendable {
     package func choice<Choice: RawRepresentable & CaseIterable>(
         _ name: String, _ type: Choice.Type
     ) throws(Problem) -> Choice? where Choice.RawValue == String {
-        guard let text = try text(name) else { return nil }
-        guard let choice = Choice(anyCase: text) else {
+        guard !isEmpty, let text = try text(name) else { return nil }
+        guard let choice = Choice(rawValue: text) ?? Choice(anyCase: text) else {
             let list = Choice.allCases.map(\.rawValue).joined(separator: ", ")
             throw Problem(.badParameter, "The parameter \(name) must be one of \(list).")
         }

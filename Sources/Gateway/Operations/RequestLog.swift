@@ -25,7 +25,7 @@ package final class RequestLog: Sendable {
 
     /// Called for each answer. `duration` is nil for a request that may wait for a change.
     func add(_ call: Call, status: Int, _ problem: ProblemCode?, duration: Duration?) {
-        let isSlow = (duration ?? .zero) >= .milliseconds(slowMilliseconds.load(ordering: .relaxed))
+        let isSlow = (duration?.milliseconds ?? 0) >= slowMilliseconds.load(ordering: .relaxed)
         let isWarning =
             (isSlow || status == 500) && warnings.withLock { $0.isDue(after: .milliseconds(100)) }
         guard isWarning || logger.logLevel <= .debug else { return }
@@ -40,7 +40,7 @@ package final class RequestLog: Sendable {
     }
 
     /// Called for each request that is refused because of its head.
-    func add(_ head: HTTPRequestHead, _ id: ArraySlice<UInt8>, refusedWith code: ProblemCode) {
+    func add(_ head: HTTPRequestHead, _ id: RequestID, refusedWith code: ProblemCode) {
         logger.debug("request", metadata: Self.details(head, id, status: code.status, code))
     }
 
@@ -58,13 +58,13 @@ package final class RequestLog: Sendable {
 
     /// The query is left out, because a client might have put a secret into it.
     private static func details(
-        _ head: HTTPRequestHead, _ id: ArraySlice<UInt8>, status: Int, _ problem: ProblemCode?
+        _ head: HTTPRequestHead, _ id: RequestID, status: Int, _ problem: ProblemCode?
     ) -> Logger.Metadata {
         func printable(_ bytes: ArraySlice<UInt8>) -> Logger.MetadataValue {
             .string(String(decoding: bytes.prefix(256).filter { 0x21...0x7E ~= $0 }, as: UTF8.self))
         }
         var details: Logger.Metadata = [
-            "request": printable(id), "method": "\(head.method.rawValue)",
+            "request": printable(id.text[...]), "method": "\(head.method.rawValue)",
             "path": printable(head.rawPath), "from": "\(head.peerAddress)",
             "status": .stringConvertible(status),
         ]

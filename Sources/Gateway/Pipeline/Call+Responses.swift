@@ -15,7 +15,7 @@ extension Call {
     ) -> HTTPResponse {
         var headers = self.responseHeaders(zxid: zxid)
         headers.add("Content-Type", type)
-        if let tag { headers.add("ETag", bytes: tag.text) }
+        if let tag { headers.add(tag) }
         return HTTPResponse(status: status, headers: headers, body: body)
     }
 
@@ -61,7 +61,8 @@ extension Call {
         _ path: ZnodePath, _ state: ZnodeState, _ tag: EntityTag, _ condition: ReadCondition,
         zxid: Zxid
     ) throws(Problem) -> HTTPResponse? {
-        try known(
+        if condition.ifMatch == nil, condition.ifNoneMatch == nil { return nil }
+        return try known(
             tag, condition, zxid: zxid, else: .failedCondition(path, state, tag, zxid: zxid))
     }
 
@@ -77,7 +78,7 @@ extension Call {
             throw failure()
         case .notModified:
             var headers = self.responseHeaders(zxid: zxid)
-            headers.add("ETag", bytes: tag.text)
+            headers.add(tag)
             return HTTPResponse(status: 304, headers: headers)
         }
     }

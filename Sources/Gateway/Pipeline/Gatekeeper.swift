@@ -36,7 +36,7 @@ final class Gatekeeper: Sendable {
             throw error
         }
         let isExempt =
-            match.traits.contains(.essential) && head.headers.byteCount <= RequestBudget.smallBytes
+            match.traits.contains(.essential) && head.byteCount <= RequestBudget.smallBytes
         if countsIfAdmitted, !isExempt { try rateLimit?.admit(head, credentials) }
         return match
     }
@@ -54,10 +54,7 @@ final class Gatekeeper: Sendable {
     private func admit(
         _ head: HTTPRequestHead, _ credentials: inout Credentials
     ) throws(Problem) -> MatchedRequest {
-        try gate.check(head)
-        // Before the request of a web page, a browser sends a *preflight request* with OPTIONS. A
-        // preflight request has no credentials.
-        if head.method != .options { credentials = try authenticator.identify(head) }
+        credentials = try recognize(head)
         checkProof(head, &credentials)
         let match = try MatchedRequest(head)
         let isMember = credentials.isMember || credentials.hasMemberCertificate
@@ -67,6 +64,34 @@ final class Gatekeeper: Sendable {
         if match.operation?.traits.contains(.audited) == true { try gate.checkOrigin(head) }
         if case .path(let path) = match.target { try credentials.requireWithinSubtree(path) }
         return match
+    }
+
+    /// What `recognize` has found for a context, and what else this depends on.
+    private final class Recognition: Sendable {
+        typealias Premises = (method: HTTPMethod, hosts: Int, principals: Int)
+
+        let credentials: Credentials
+        let premises: Premises
+
+        init(_ credentials: Credentials, _ premises: Premises) {
+            (self.credentials, self.premises) = (credentials, premises)
+        }
+    }
+
+    /// Checks the host and the origin, and identifies the client. The same fields give the same result,
+    /// until the tokens or the members change.
+    private func recognize(_ head: HTTPRequestHead) throws(Problem) -> Credentials {
+        let premises = (head.method, gate.version, authenticator.version)
+        if let known = head.context.note as? Recognition, known.premises == premises {
+            return known.credentials
+        }
+        try gate.check(head)
+        // Before the request of a web page, a browser sends a *preflight request* with OPTIONS. A
+        // preflight request has no credentials.
+        if head.method == .options { return Credentials() }
+        let credentials = try authenticator.identify(head)
+        if !credentials.areGuessable { head.context.note = Recognition(credentials, premises) }
+        return credentials
     }
 
     /// Checks whether the request is signed by another member.

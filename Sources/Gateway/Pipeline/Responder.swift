@@ -145,7 +145,7 @@ final class Responder: Sendable {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
         }
         if let age = call.age.withLock({ $0 }) {
-            response.headers.add("Aviary-Age-Ms", String(age.milliseconds))
+            response.headers.add("Aviary-Age-Ms", atMost: 20) { $0.put(decimal: age.milliseconds) }
         }
         if call.wait == nil {
             response.compress(for: call.headers)
@@ -162,7 +162,7 @@ final class Responder: Sendable {
 
     /// The answer to a request that is refused because of its head.
     func refuse(
-        _ head: HTTPRequestHead, _ credentials: Credentials, _ requestID: ArraySlice<UInt8>,
+        _ head: HTTPRequestHead, _ credentials: Credentials, _ requestID: RequestID,
         _ problem: Problem
     ) -> HTTPResponse {
         var response = response(to: problem, requestID)
@@ -174,7 +174,7 @@ final class Responder: Sendable {
     }
 
     /// The answer to a request that the server has refused itself.
-    func refuse(_ problem: Problem, _ head: HTTPRequestHead?, _ requestID: ArraySlice<UInt8>)
+    func refuse(_ problem: Problem, _ head: HTTPRequestHead?, _ requestID: RequestID)
         -> HTTPResponse
     {
         var response = response(to: problem, requestID)
@@ -185,7 +185,7 @@ final class Responder: Sendable {
     }
 
     private func response(
-        to problem: Problem, _ requestID: ArraySlice<UInt8>, isHeld: Bool = false
+        to problem: Problem, _ requestID: RequestID, isHeld: Bool = false
     ) -> HTTPResponse {
         problem.response(
             adding: site.headers(

@@ -40,17 +40,20 @@ final class Site: Sendable {
     ///     answer.
     /// - Returns: The header fields, to which the resource adds its own.
     func headers(
-        _ request: ArraySlice<UInt8>, zxid: Zxid, isHeld: Bool
+        _ request: RequestID, zxid: Zxid, isHeld: Bool
     ) -> HTTPResponseHeaders {
-        var headers = HTTPResponseHeaders(reservingBytes: 512)
-        var digits: [UInt8] = []
-        digits.append(hexadecimal: UInt64(bitPattern: zxid.rawValue))
-        headers.add("Aviary-Zxid", bytes: digits)
-        headers.add("Aviary-Node", bytes: nodeName)
-        headers.add("Aviary-Role", node.standing.role.rawValue)
-        headers.add("Request-Id", bytes: request)
-        headers.add("Cache-Control", isHeld ? "no-store" : "private, no-cache")
-        headers.add("Vary", "Accept, Accept-Encoding")
+        var headers = HTTPResponseHeaders()
+        var role = node.standing.role.rawValue
+        headers.block = [UInt8](reserving: 480) { fields in
+            fields.field("Aviary-Zxid") { $0.put(hexadecimal: UInt64(bitPattern: zxid.rawValue)) }
+            fields.field("Aviary-Node") { $0.put(bytes: nodeName) }
+            fields.field("Aviary-Role") { value in role.withUTF8 { value.put(.init($0)) } }
+            fields.field("Request-Id", request.write)
+            fields.field("Cache-Control") {
+                isHeld ? $0.put("no-store") : $0.put("private, no-cache")
+            }
+            fields.field("Vary") { $0.put("Accept, Accept-Encoding") }
+        }
         return headers
     }
 }

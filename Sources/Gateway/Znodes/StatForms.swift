@@ -96,11 +96,16 @@ struct ZnodeState: JSONWritable, Sendable {
 extension JSONWriter {
     /// Writes a value as `text` if it is valid UTF-8, otherwise as `base64`.
     mutating func data(_ data: [UInt8], forcingBase64: Bool = false) {
-        if !forcingBase64, data.withUnsafeBufferPointer({ $0.isEmpty || isValidUTF8($0) }) {
-            member("text", utf8: data)
+        data.withUnsafeBufferPointer { self.data($0, forcingBase64: forcingBase64) }
+    }
+
+    mutating func data(_ data: UnsafeBufferPointer<UInt8>, forcingBase64: Bool) {
+        if !forcingBase64, data.isEmpty || isValidUTF8(data) {
+            key("text")
+            string(utf8: data)
         } else {
             key("base64")
-            base64(data)
+            base64(Array(data))
         }
     }
 

@@ -73,12 +73,19 @@ struct ZnodeReads: Sendable {
             !call.headers.contains("Aviary-Min-Zxid"), node.standing.hasServed
         else { return nil }
         freshness.noteAge(call)
-        let (found, zxid) = node.served.read { tree in
-            (PastZnode(path, in: tree, upTo: ShortWork.bytes), tree.lastApplied)
+        return try node.served.read { tree throws(Problem) in
+            // The answer is written under the lock, so it must not take longer than a lookup or two.
+            guard let znode = tree.find(path), case let state = ZnodeState(znode, in: tree),
+                state.stat.dataLength <= 2 << 10,
+                case let acl = tree.acl(of: znode), acl.count <= 4
+            else { return nil }
+            try call.credentials.check(.read, on: path, acl)
+            return try tree.withData(of: znode) { data throws(Problem) in
+                try Self.represent(
+                    state, data?.assumingMemoryBound(to: UInt8.self) ?? .init(start: nil, count: 0),
+                    path, form, condition, call, zxid: tree.lastApplied)
+            }
         }
-        guard let found else { return nil }
-        try call.credentials.check(.read, on: path, found.attributes.acl)
-        return try Self.represent(found, path, form, condition, call, zxid: zxid)
     }
 
     private func znode(
@@ -98,17 +105,26 @@ struct ZnodeReads: Sendable {
         _ found: PastZnode, _ path: ZnodePath, _ form: Representation,
         _ condition: ReadCondition, _ call: Call, zxid: Zxid
     ) throws(Problem) -> HTTPResponse {
-        let (state, data) = (ZnodeState(found.attributes), found.data ?? [])
+        try (found.data ?? []).withUnsafeBufferPointer { data throws(Problem) in
+            try represent(
+                ZnodeState(found.attributes), data, path, form, condition, call, zxid: zxid)
+        }
+    }
+
+    private static func represent(
+        _ state: ZnodeState, _ data: UnsafeBufferPointer<UInt8>, _ path: ZnodePath,
+        _ form: Representation, _ condition: ReadCondition, _ call: Call, zxid: Zxid
+    ) throws(Problem) -> HTTPResponse {
         let tag = form == .raw ? state.rawTag : state.tag
         if let known = try call.known(path, state, tag, condition, zxid: zxid) { return known }
         var headers = call.responseHeaders(zxid: zxid)
-        headers.add("ETag", bytes: tag.text)
+        headers.add(tag)
         if form == .raw || call.method == .head { state.write(to: &headers) }
         if form == .raw {
             headers.add("Content-Type", "application/octet-stream")
             headers.add("X-Content-Type-Options", "nosniff")
             headers.add("Content-Security-Policy", "sandbox; default-src 'none'")
-            return HTTPResponse(status: 200, headers: headers, body: data)
+            return HTTPResponse(status: 200, headers: headers, body: Array(data))
         }
         headers.add("Content-Type", "application/json")
         let body = JSONWriter.line(reserving: 416 + path.bytes.count + data.count) { json in

@@ -26,14 +26,17 @@ extension Connection {
         let status = response.status
         precondition((200...599).contains(status), "no final status: \(status)")
         stage = .answered
-        var response = deliverable(response)
+        if !response.isPlain { response = deliverable(response) }
         if response.closesConnection || loop.isDraining { endsConnection = true }
         response.closesConnection = endsConnection
         guard let handle else { return false }
         grant = response.onUndelivered.map {
             Grant(takeBack: $0, earlierBytes: acknowledgedByteCount(socket))
         }
-        guard let stream = response.stream else { return handle.queue(response) }
+        guard let stream = response.stream else {
+            pooledReply = loop.replies.take(for: response)
+            return pooledReply.map { handle.queue($0, status: status) } ?? handle.queue(response)
+        }
         if isHead {
             stream.close()
             return handle.queueHead(response)

@@ -84,7 +84,7 @@ extension Connection {
     /// Called when the answer has ended. Frees the bytes that were not sent, because other threads
     /// can keep the connection object for a long time.
     func answerEnded() {
-        outbox = Outbox()
+        if isOutside { outbox = Outbox() }
         if let (bytes, _) = countedAnswer.take() { answers(like: bytes, adding: -bytes) }
     }
 
@@ -111,7 +111,7 @@ extension Connection {
     /// when large ones have reached the limit.
     private static let uncountedBytes = 1 << 10
     /// Answers of up to this size are bounded only by the limit of connections.
-    private static let uncountedAnswerBytes = 16 << 10
+    static let uncountedAnswerBytes = 16 << 10
     private static let patience: UInt64 = 5_000_000_000
 }
 

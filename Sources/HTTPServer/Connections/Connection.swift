@@ -20,7 +20,7 @@ final class Connection: @unchecked Sendable {
         /// The body is collected for the handler.
         case receiving(HTTPRequestHead, limit: Int)
         /// The receiver gets the body. The connection is suspended while the receiver has no room.
-        case forwarding(HTTPRequestHead, any HTTPBodyReceiver, limit: Int)
+        indirect case forwarding(HTTPRequestHead, any HTTPBodyReceiver, limit: Int)
         /// The answer is already known. The rest of the body is read and discarded.
         /// This case is indirect, because it is rare and would make every stage slow to copy.
         indirect case discarding(HTTPResponse)
@@ -85,6 +85,8 @@ final class Connection: @unchecked Sendable {
     var progress: Progress
     var target: [UInt8] = []
     private var targetAddress: UInt = 0
+    /// The context of the last request, if it is small.
+    private var context: RequestContext?
     var body: [UInt8] = []
     /// Counts the size of the body for the limit `bodyMemoryBytes`. Nil for a small body.
     var bodyMemory: BodyMemory?
@@ -93,6 +95,8 @@ final class Connection: @unchecked Sendable {
     var countedAnswer: (bytes: Int, since: UInt64)?
     /// What the answer that libmicrohttpd is sending grants.
     var grant: Grant?
+    /// The answer that libmicrohttpd is sending, if it can be used again.
+    var pooledReply: PooledReply?
     /// The bytes that our code is sending without libmicrohttpd.
     var outbox = Outbox()
     /// Whether `HangupPoller` calls `sendOn` when there is room to send.
@@ -147,12 +151,16 @@ extension Connection {
         case .readingHead:
             guard let handle else { return false }
             let raw = handle.head(
-                method: method, version: version, target: target, targetAddress: targetAddress)
+                method: method, version: version, target: target, targetAddress: targetAddress,
+                reusing: Swift.exchange(&loop.spareFields, with: []))
+            defer { loop.spareFields = raw.fields }
             return headCompleted(raw)
         case .receiving(let head, _):
-            var request = HTTPRequest(head: head, body: body)
-            request.memory = bodyMemory
-            dropBody()
+            var request = HTTPRequest(head: head, body: Swift.exchange(&body, with: []))
+            request.memory = bodyMemory.take()
+            request.wasJustConnected =
+                !isRead && isWatched && !hasPeerFinished && !loop.hasTLS
+                && head.receivedAt < loop.hangupsSeenAt + .milliseconds(1)
             return bodyCompleted(request)
         case .forwarding(let head, let receiver, _):
             return bodyCompleted(HTTPRequest(head: head, body: [], receiver: receiver))
@@ -281,25 +289,18 @@ extension Connection {
         consumedBytes += raw.sizeBytes
         // After a refusal, the connection must be closed. libmicrohttpd closes it automatically,
         // because the library gets the answer before it has read the body.
-        let length: Int?
+        let head: HTTPRequestHead
         do throws(HTTPRefusal) {
-            length = try loop.gate.check(raw)
+            head = try checked(raw)
         } catch {
             return answer(refuse(error, head: nil))
         }
+        let length = head.contentLength
         // A proxy and libmicrohttpd may disagree about where a chunked body ends, because the
         // library accepts line ends without CR. So the connection is closed after the answer, and
         // the bytes after the body are never read as a request.
         isChunked = length == nil
         if isChunked { endsConnection = true }
-        let certificate = tls.flatMap { tls in
-            tls.peer.map {
-                ClientCertificate(
-                    subject: $0.subject, otherNames: $0.otherNames, isOfMember: tls.isOfMember)
-            }
-        }
-        let head = raw.copied(
-            peerAddress: peerAddress, contentLength: length, certificate: certificate)
         isHead = head.method == .head
         isRead = isHead || head.method == .get
         if let surplus {
@@ -315,7 +316,7 @@ extension Connection {
                 return reject(head, with: refuse(.bodyTooLarge, head: head))
             }
             // No budget counts this memory, so more is allocated only when the bytes arrive.
-            body.reserveCapacity(min(length ?? 0, 4 << 10))
+            if let length, length > 0 { body.reserveCapacity(min(length, 4 << 10)) }
             stage = .receiving(head, limit: limit)
         case .receive(let receiver, let limit):
             if let length, length > limit {
@@ -328,6 +329,28 @@ extension Connection {
         }
         progress.bodyBegan(now: loop.now)
         return true
+    }
+
+    private func checked(_ raw: RawHead) throws(HTTPRefusal) -> HTTPRequestHead {
+        let certificate = tls.flatMap { tls in
+            tls.peer.map {
+                ClientCertificate(
+                    subject: $0.subject, otherNames: $0.otherNames, isOfMember: tls.isOfMember)
+            }
+        }
+        if let last = context, !raw.repeats(last) || loop.hasTLS && last.certificate != certificate
+        {
+            context = nil
+        }
+        let length = try loop.gate.check(raw, like: context)
+        let current =
+            context
+            ?? RequestContext(
+                headers: raw.headers, peerAddress: peerAddress, contentLength: length,
+                certificate: certificate, isVersion10: !raw.isVersion11)
+        if context == nil, raw.hasPlainPath, raw.fieldSizeBytes <= 2 << 10 { context = current }
+        let target = raw.hasPlainPath ? target : raw.absoluteTarget?.rest ?? target
+        return HTTPRequestHead(method: raw.knownMethod, target: target, context: current)
     }
 
     /// Larger bodies and answers are *large*. They must leave memory for the others.
@@ -364,9 +387,9 @@ extension Connection {
         }
         stage = .handling
         let number = exchange.withLock { $0.begin() }
-        let direct = loop.handler.handle(
-            request, HTTPExchange(connection: self, number: number))
-        if let response = exchange.withLock({ $0.returned(direct) }) {
+        var direct = loop.handler.handle(request, HTTPExchange(connection: self, number: number))
+        exchange.withLock { $0.returned(&direct) }
+        if let response = consume direct {
             return answer(response)
         }
         loop.waiting += 1

@@ -62,20 +62,17 @@ struct ExchangeState {
 
     /// Called when the handler has returned.
     ///
-    /// - Returns: The answer; nil if the connection must be suspended.
-    mutating func returned(_ direct: HTTPResponse?) -> HTTPResponse? {
-        guard let answer = response ?? direct else {
-            stage = .parked
-            return nil
-        }
-        end()
-        return answer
+    /// - Parameter answer: What the handler has returned. An earlier answer replaces it. If it stays
+    ///   nil, the connection must be suspended.
+    mutating func returned(_ answer: inout HTTPResponse?) {
+        if response != nil { swap(&answer, &response) }
+        if answer == nil { stage = .parked } else { end() }
     }
 
     /// Called when the loop resumes a connection whose request has waited. Returns the answer.
     mutating func resumed() -> HTTPResponse? {
         defer { end() }
-        return response
+        return response.take()
     }
 
     /// Ends the exchange, so that further answers are refused.
@@ -90,11 +87,12 @@ struct ExchangeState {
     /// - Returns: An answer that was accepted but will not be sent; nil if there is none.
     mutating func requestEnded() -> HTTPResponse? {
         switch stage {
+        case .closed: return nil
         case .running, .parked, .resuming: goneNumber = number
-        case .closed, .streaming, .drained: break
+        case .streaming, .drained: break
         }
         defer { end() }
-        return response
+        return response.take()
     }
 
     /// Called when the answer's body is a stream.

@@ -19,13 +19,11 @@ package struct Proposal: Equatable, Sendable {
 // Aviary leaders add a checksum to everything that becomes a part of a learner's data, because
 // TCP's own checksum does not find all changed bits. ZooKeeper servers ignore the added checksum.
 extension Proposal {
-    /// The checksum of the zxid and the payload, as it is sent in `QuorumPacket.identities`.
-    package var checksum: [Identity] {
+    /// The checksum of the zxid and the payload.
+    package var checksum: UInt32 {
         var sum = CRC32()
         sum.update(bigEndian: zxid.rawValue)
         payload.withUnsafeBytes { sum.update($0) }
-        // Without leading zeros.
-        let digits = max(1, 8 - sum.value.leadingZeroBitCount / 4)
-        return [Identity(scheme: "crc32", id: hexadecimal(UInt64(sum.value), digits: digits))]
+        return sum.value
     }
 }

@@ -2,7 +2,7 @@
 ///
 /// - Source: ZooKeeper's `zookeeper.jute` and `MultiOperationRecord`.
 package enum Operation: Equatable, Sendable {
-    case create(CreateOperation)
+    indirect case create(CreateOperation)
     case delete(path: ZnodePath, version: Int32)
     case setData(path: ZnodePath, data: [UInt8]?, version: Int32)
     /// `version` is the expected `aversion`, the version of the ACL.

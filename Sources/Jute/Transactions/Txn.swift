@@ -3,7 +3,7 @@
 ///
 /// - Source: docs/internals/files.md, "Transaction bodies".
 package enum Txn: Equatable, Sendable {
-    case create(CreateTxn)
+    indirect case create(CreateTxn)
     /// A delete, or a deleteContainer if `container` is true. They differ only in their type.
     case delete(path: ZnodePath, container: Bool)
     /// `version` is the new version.
@@ -21,6 +21,15 @@ package enum Txn: Equatable, Sendable {
     case error(ErrorCode)
     /// If one of these transactions is an `error`, none of them is applied.
     indirect case multi([Txn])
+
+    /// The size of the body, for the most frequent transactions.
+    var likelyBytes: Int {
+        switch self {
+        case .setData(let path, let data, _): path.bytes.count + (data?.count ?? 0) + 12
+        case .create(let create): create.path.bytes.count + (create.data?.count ?? 0) + 48
+        default: 84
+        }
+    }
 
     package var type: OperationCode {
         switch self {

@@ -30,11 +30,13 @@ package struct TxnHeader: Equatable, Sendable {
     }
 
     package func write(to writer: inout JuteWriter) {
-        writer.write(session: session)
-        writer.write(int: cxid)
-        writer.write(zxid: zxid)
-        writer.write(long: time)
-        writer.write(int: type.rawValue)
+        writer.write(sizeBytes: Self.size) { fields in
+            fields.put(bigEndian: session.rawValue)
+            fields.put(bigEndian: cxid)
+            fields.put(bigEndian: zxid.rawValue)
+            fields.put(bigEndian: time)
+            fields.put(bigEndian: type.rawValue)
+        }
     }
 }
 

@@ -13,7 +13,7 @@ package struct TxnRecord: Equatable, Sendable {
         self.header = header
         self.txn = txn
         self.digest = digest
-        var writer = JuteWriter(reserving: 128)
+        var writer = JuteWriter(reserving: TxnHeader.size + txn.likelyBytes + TxnDigest.size)
         header.write(to: &writer)
         txn.writeBody(to: &writer)
         digest?.write(to: &writer)

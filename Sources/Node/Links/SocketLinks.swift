@@ -21,7 +21,8 @@ final class SocketLinks: PeerLinks {
     /// Limits the log lines about failed attempts to connect to a leader.
     private var failedDials = Throttle()
     /// Nil before the start.
-    private weak var core: Core?
+    private var link: WeakLink<Core>?
+    private var core: Core? { link?.target }
 
     init(
         _ settings: LinkSettings, _ node: NodeSettings, on eventLoop: any EventLoop, logger: Logger,
@@ -42,7 +43,7 @@ final class SocketLinks: PeerLinks {
 
     /// Opens the election port.
     func start(for core: Core, then bound: @escaping (BindError?) -> Void) {
-        self.core = core
+        link = core.link
         connectTransports(to: core)
         guard let election else { return bound(nil) }
         election.start { [self] result in
@@ -171,7 +172,7 @@ final class SocketLinks: PeerLinks {
     }
 
     func awaitLearner(_ learner: LearnerConnection) {
-        listener.whenReady(learner) { [weak core] in core?.step(.learnerReady(learner)) }
+        listener.whenReady(learner) { [link] in link?.target?.step(.learnerReady(learner)) }
     }
 
     func close(_ learner: LearnerConnection) { listener.close(learner) }

@@ -20,6 +20,8 @@ final class NodeLoop: NodeHost {
     /// An empty buffer. It is swapped with the mailbox's buffer, so that both buffers are used
     /// again and again.
     private var spareJobs: [Lanes.Job] = []
+    /// Nil outside `runPostedBatch`.
+    private var isBatchEndDue: Bool?
     private var timer: Scheduled<Void>?
 
     /// Opens the data directory.
@@ -77,7 +79,18 @@ final class NodeLoop: NodeHost {
 
     // MARK: NodeHost
 
-    func endBatchSoon() { eventLoop.execute { [bound] in bound.value.core?.endBatch() } }
+    func endBatchSoon() {
+        if isBatchEndDue != nil { return isBatchEndDue = true }
+        eventLoop.execute { [bound] in bound.value.core?.endBatch() }
+    }
+
+    /// Runs the jobs of other threads as a task of the event loop. Tasks come after all reads of a turn,
+    /// so a batch that begins here needs no further task to end it.
+    func runPostedBatch() {
+        isBatchEndDue = false
+        runPosted()
+        if isBatchEndDue.take() == true { core?.endBatch() }
+    }
 
     func schedule(after delay: Milliseconds, _ work: @escaping () -> Void) {
         let work = NIOLoopBound(work, eventLoop: eventLoop)

@@ -31,7 +31,7 @@ final class NodeShared: Lanes {
 
     func post(_ job: @escaping Lanes.Job) {
         guard mailbox.put(job) else { return }
-        eventLoop.execute { [loop] in loop.value?.runPosted() }
+        eventLoop.execute { [loop] in loop.value?.runPostedBatch() }
     }
 
 }

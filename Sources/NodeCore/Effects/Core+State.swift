@@ -55,8 +55,8 @@ extension Core: ReplicaEnvironment {
 
     package func announce(_ session: SessionID) {
         Announcement(
-            ownPath: SystemPath.node(settings.id), data: settings.announcement, replica: replica,
-            host: host, lanes: lanes
+            ownPath: SystemPath.node(settings.id), data: settings.announcement, link: replica?.link,
+            core: link, lanes: lanes
         ).announce(session)
     }
 }

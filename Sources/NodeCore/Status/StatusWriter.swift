@@ -11,7 +11,7 @@ struct StatusWriter {
     /// When the last message arrived from each server (in an election, or as an earlier leader),
     /// from each learner, and from the leader.
     private var heardFromServers: [PeerID: Milliseconds] = [:]
-    private var heardFromLearners: [LearnerConnection: Milliseconds] = [:]
+    private var heardFromLearners = SmallMap<LearnerConnection, Milliseconds>()
     private var heardFromLeader: Milliseconds?
     /// See `NodeStatus.silentLeaders`.
     private var silentLeaders: [PeerID: Milliseconds] = [:]

@@ -222,7 +222,7 @@ final class Leadership {
     }
 
     /// Whether a server may write under a session. The owner may write. If no owner
-    /// is known, every server may write, because a ZooKeeper server does not consensus.ask the leader about
+    /// is known, every server may write, because a ZooKeeper server does not ask the leader about
     /// sessions that it has opened itself.
     func mayWrite(_ server: PeerID?, under session: SessionID) -> Bool {
         tracker.owner(of: session).map { $0 == server } ?? true

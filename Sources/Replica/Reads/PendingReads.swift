@@ -15,8 +15,8 @@ package enum ReadOutcome: Equatable, Sendable {
 }
 
 /// Reads that wait until a quorum has confirmed the leader, or until a zxid is applied.
-struct PendingReads: Sendable {
-    struct Waiter: Sendable {
+struct PendingReads {
+    struct Waiter {
         var deadline: Milliseconds
         var completion: Completion
 
@@ -25,7 +25,7 @@ struct PendingReads: Sendable {
         }
     }
 
-    enum Completion: Sendable {
+    enum Completion {
         case client(ReadCompletion)
         /// The answer to a keepalive. It is valid only while the leader of this epoch still leads,
         /// because a later leader has not received the keepalive.
@@ -33,7 +33,7 @@ struct PendingReads: Sendable {
         /// A write that this node could not turn into a request. This node's tree may have been out
         /// of date. So the node tries again after a linearizable read. It refuses the write only if
         /// this attempt fails too.
-        indirect case write(PendingWrite)
+        case write(PendingWrite)
         /// The answer to an observer that takes over a session. The answer is sent when all earlier
         /// writes of this session are committed.
         case takeover(SessionID, LearnerConnection)
@@ -63,7 +63,7 @@ struct PendingReads: Sendable {
     /// of different ones.
     private var applying: Heap<Applying> = []
 
-    private struct Applying: Comparable, Sendable {
+    private struct Applying: Comparable {
         var zxid: Zxid
         var order: UInt64
         var waiter: Waiter
@@ -77,6 +77,8 @@ struct PendingReads: Sendable {
 
     private var lastOrder: UInt64 = 0
 
+    var awaitZxids: Bool { !applying.isEmpty }
+    var haveEnded: Bool { !ended.isEmpty }
     var isRoundUnderWay: Bool { !rounds.isEmpty }
 
     /// When `expire` must next search for reads whose deadline has passed.
@@ -104,8 +106,9 @@ struct PendingReads: Sendable {
 
     /// Called when a quorum has confirmed the leader in a round of reads. These reads then wait
     /// only until `zxid` is applied.
-    mutating func confirm(_ token: ReadToken, through zxid: Zxid) {
-        wait(for: zxid, rounds.removeValue(forKey: token) ?? [])
+    mutating func confirm(_ token: ReadToken, through zxid: Zxid, applied: Zxid) {
+        let waiters = rounds.removeValue(forKey: token) ?? []
+        zxid <= applied && applying.isEmpty ? end(waiters, .ready) : wait(for: zxid, waiters)
     }
 
     mutating func wait(for zxid: Zxid, _ waiters: [Waiter]) {
@@ -118,7 +121,7 @@ struct PendingReads: Sendable {
 
     mutating func applied(through zxid: Zxid) {
         while let first = applying.min, first.zxid <= zxid {
-            end([first.waiter], .ready)
+            ended.append((first.waiter.completion, .ready))
             applying.removeMin()
         }
     }

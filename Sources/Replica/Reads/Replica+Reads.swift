@@ -35,7 +35,7 @@ extension Replica {
             // The end of the session may not be committed yet, and the next leader may not have it.
             guard lives else { return keepalives.repeatLater(renewal) }
             renewal.complete(true)
-        case .write(var write):
+        case .write(let write):
             guard outcome == .ready, !isStopping else {
                 return end(write, .unavailable(isStopping ? .stopping : .noQuorum))
             }
@@ -74,13 +74,13 @@ extension Replica {
     }
 
     func confirmed(_ token: ReadToken, through zxid: Zxid) {
-        reads.confirm(token, through: zxid)
+        reads.confirm(token, through: zxid, applied: served.read { $0.lastApplied })
         appliedReads()
         // Reads that came during this round need another round.
         beginReads(peer.state.now)
     }
 
     func appliedReads() {
-        reads.applied(through: served.read { $0.lastApplied })
+        if reads.awaitZxids { reads.applied(through: served.read { $0.lastApplied }) }
     }
 }

@@ -220,14 +220,14 @@ extension Replica {
     ) {
         let renewal = Keepalives.Renewal(
             session: session, deadline: deadline, complete: complete)
-        let answer = { [weak self] (lives: Bool?) in
-            guard let self else { return complete(nil) }
-            guard let lives else { return interrupt(renewal) }
-            reads.gather(
+        let answer = { [link] (lives: Bool?) in
+            guard let replica = link.target else { return complete(nil) }
+            guard let lives else { return replica.interrupt(renewal) }
+            replica.reads.gather(
                 .init(
-                    deadline: deadline, completion: .keepalive(renewal, status.epoch, lives: lives))
-            )
-            beginReads(peer.state.now)
+                    deadline: deadline,
+                    completion: .keepalive(renewal, replica.status.epoch, lives: lives)))
+            replica.beginReads(replica.peer.state.now)
         }
         if let leadership {
             answer(leadership.renew(session, for: timeout(of: session), now: now))

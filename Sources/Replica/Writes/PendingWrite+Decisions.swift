@@ -21,7 +21,7 @@ extension PendingWrite {
     ///   - mostAttempts: How often a write may be sent.
     ///   - others: Has the budgets.
     /// - Returns: The next step.
-    mutating func plan(
+    func plan(
         with compiler: RequestCompiler, after refusal: WriteOutcome.Refusal?, mostAttempts: Int,
         among others: inout WritesInFlight
     ) -> Plan {
@@ -48,7 +48,7 @@ extension PendingWrite {
             guard attempts < mostAttempts, attempts * new.operations.count < 100_000
             else { return .end(.refused(.init(.contended, zxid: refusal.zxid))) }
         }
-        guard others.hasRoom(for: new, &self) else { return .end(.unavailable(.busy)) }
+        guard others.hasRoom(for: new, self) else { return .end(.unavailable(.busy)) }
         (viewIsFresh, mayBeHidden, compiled) = (false, false, new)
         attempts += 1
         return .send(new.operation)
@@ -65,8 +65,7 @@ extension PendingWrite {
     }
 
     /// Called with the transaction that answers the write.
-    mutating func verdict(on result: TxnResult, in served: ServedTree, mostAttempts: Int) -> Verdict
-    {
+    func verdict(on result: TxnResult, in served: ServedTree, mostAttempts: Int) -> Verdict {
         guard let compiled else { preconditionFailure("a write that was sent is compiled") }
         // `result.error` searches all results, and there may be a hundred thousand of them. So it
         // is called only once.
@@ -101,7 +100,7 @@ extension PendingWrite {
     /// Called when the leader has refused a write. If this node's tree may have been out of date,
     /// the write is compiled again. If the result is the same request as before, the refusal is
     /// final.
-    private mutating func failed(
+    private func failed(
         with error: ErrorCode, _ compiled: RequestCompiler.Compiled, _ result: TxnResult,
         _ served: ServedTree
     ) -> Verdict {

@@ -12,13 +12,14 @@ struct RequestKey: Comparable, Hashable, Sendable {
     }
 }
 
-/// A write that waits for its transaction, or for a leader.
-struct PendingWrite: Sendable {
-    var write: Write
-    var caller = Caller(identities: [])
-    var deadline = Milliseconds.max
+/// A write that waits for its transaction, or for a leader. It has one owner at a time, and is a
+/// class only because it is slow to copy.
+final class PendingWrite {
+    let write: Write
+    var caller: Caller
+    var deadline: Milliseconds
     /// The last transaction in this node's log when the write came.
-    var cameAfter = Zxid.zero
+    let cameAfter: Zxid
     /// Whether the session was used at another node after the write was sent. If so, the write must
     /// not be sent again, even if the session is used here again: it could overwrite a newer write.
     var isOutdated = false
@@ -40,6 +41,14 @@ struct PendingWrite: Sendable {
     /// came. Only then may this node refuse the write without asking the leader.
     var viewIsFresh = false
     var completion: Completion
+
+    init(
+        write: Write, caller: Caller = Caller(identities: []), deadline: Milliseconds = .max,
+        cameAfter: Zxid = .zero, completion: Completion
+    ) {
+        (self.write, self.caller, self.deadline) = (write, caller, deadline)
+        (self.cameAfter, self.completion) = (cameAfter, completion)
+    }
 
     /// What to do with the outcome.
     enum Completion: Sendable {

@@ -57,7 +57,6 @@ extension Replica {
         _ write: PendingWrite, _ now: Milliseconds, after refusal: WriteOutcome.Refusal? = nil
     ) {
         environment.continueWork()
-        var write = write
         write.sentIn = nil
         if write.isOutdated { return end(write, .refused(.init(.sessionMoved))) }
         if isAbandoned(write) { return end(write, .unavailable(.abandoned)) }
@@ -133,7 +132,7 @@ extension Replica {
 
     /// Answers the request that caused this transaction, if this node sent the request.
     func answer(_ result: TxnResult, _ now: Milliseconds) {
-        guard var write = writes.take(answeredBy: result) else { return }
+        guard let write = writes.take(answeredBy: result) else { return }
         switch write.verdict(on: result, in: served, mostAttempts: options.maximumAttempts) {
         case .end(let outcome): end(write, outcome)
         case .again(let refusal): dispatch(write, now, after: refusal)

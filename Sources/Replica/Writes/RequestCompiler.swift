@@ -349,6 +349,9 @@ package struct RequestCompiler: Sendable {
         _ path: ZnodePath, _ condition: Condition, _ operation: (Int32) -> Operation
     ) throws(Refusal) -> Compiled {
         var compiled = Compiled(operation: operation(condition.version))
+        if condition.mzxids == nil, condition.czxid == nil, condition.unchangedSince == nil {
+            return compiled
+        }
         let stat = tree.stat(of: path)
         let tag = condition.mzxids?.first { $0 == stat?.mzxid } ?? condition.mzxids?.first
         if condition.mzxids != nil, tag == nil { throw Refusal(.conditionFailed) }

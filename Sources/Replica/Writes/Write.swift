@@ -23,6 +23,8 @@ package struct Caller: Sendable {
     /// client has given up this request, and may have written something newer since then. Each call
     /// makes one system call.
     package var hasLeft: @Sendable () -> Bool
+    /// Whether the first call of `hasLeft` can be saved, because the client was seen a moment ago.
+    package var wasJustConnected = false
     /// If the outcome of a write is `unknown` at its deadline, this closure is called once at a
     /// later time. It gets the real outcome, or `unknown` again if the real outcome cannot be found
     /// out.
@@ -97,7 +99,7 @@ package struct Creation: Equatable, Sendable {
 /// ordinary ZooKeeper transactions.
 ///
 /// - Source: docs/internals/semantics.md, "Requests that ZooKeeper lacks".
-package enum Write: Equatable, Sendable {
+package indirect enum Write: Equatable, Sendable {
     /// Creates a znode, or replaces the data of an existing one.
     ///
     /// The `Creation` is nil if the request does not say how to create the znode.
@@ -208,7 +210,7 @@ package typealias WriteCompletion = @Sendable (WriteOutcome) -> Void
 package enum WriteOutcome: Sendable {
     case committed(Committed)
     /// Certainly not applied: this node or the leader has refused the write.
-    case refused(Refusal)
+    indirect case refused(Refusal)
     /// Certainly not applied: this node has given up sending the write.
     case unavailable(Unavailability)
     /// Sent to the leader, but this node does not know whether the write was applied.

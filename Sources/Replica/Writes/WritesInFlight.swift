@@ -20,7 +20,7 @@ struct WritesInFlight {
 
     mutating func nextNumber() -> Int32 { numbers.next() }
 
-    mutating func add(_ write: consuming PendingWrite, as key: RequestKey, sentIn epoch: Epoch) {
+    mutating func add(_ write: PendingWrite, as key: RequestKey, sentIn epoch: Epoch) {
         precondition(write.compiled != nil, "only a request can be sent")
         write.sentIn = epoch
         pending[key] = write
@@ -43,8 +43,9 @@ struct WritesInFlight {
     /// The write that has caused a transaction, if this node has sent it.
     mutating func take(answeredBy result: TxnResult) -> PendingWrite? {
         let key = RequestKey(session: result.header.session, cxid: result.header.cxid)
-        // Even an empty dictionary would hash the key.
-        guard !pending.isEmpty, let write = take(key) else { return nil }
+        // Even an empty dictionary would hash the key. A new session has the cxid 0.
+        guard !pending.isEmpty, key.cxid == 0 || numbers.areOwn(key.cxid), let write = take(key)
+        else { return nil }
         if write.compiled?.mayHaveCaused(result) == true { return write }
         pending[key] = write
         return nil
@@ -62,15 +63,15 @@ struct WritesInFlight {
             guard !write.mayBeLost, case .client = write.completion,
                 write.caller.learnsLate != nil || write.expandedBytes > 0
             else { return write }
-            var told = write
-            let learnsLate = told.caller.learnsLate.take()
-            var late = told
-            late.completion = .client(learnsLate ?? { _ in })
+            let learnsLate = write.caller.learnsLate.take()
+            let told = PendingWrite(
+                write: write.write, caller: write.caller, completion: write.completion)
+            write.completion = .client(learnsLate ?? { _ in })
             // After this answer, the write must never be sent again, so its client counts as
             // disconnected.
-            late.caller.hasLeft = { true }
-            late.deadline = .max
-            pending[key] = late
+            write.caller.hasLeft = { true }
+            write.deadline = .max
+            pending[key] = write
             return told
         }
     }
@@ -108,7 +109,7 @@ struct WritesInFlight {
         var unknown: [PendingWrite] = []
         var undecided: [RequestKey] = []
         for key in pending.keys.sorted() {
-            guard var write = pending[key] else { continue }
+            guard let write = pending[key] else { continue }
             let isSameLeader = write.sentIn == status.epoch
             if isSameLeader, case .client = write.completion {
                 undecided.append(key)
@@ -143,7 +144,7 @@ struct WritesInFlight {
 
     /// Limits the memory for recursive deletes and for the creation of parents. Their requests can
     /// be ten thousand times larger than what the client has sent.
-    func hasRoom(for compiled: RequestCompiler.Compiled, _ write: inout PendingWrite)
+    func hasRoom(for compiled: RequestCompiler.Compiled, _ write: PendingWrite)
         -> Bool
     {
         write.expandedBytes = 0

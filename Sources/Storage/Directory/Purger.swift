@@ -45,10 +45,16 @@ package struct Purger: Sendable {
         }
         for file in removable {
             let folder = folder(of: file.kind)
+            // A file that cannot be opened, such as one of another owner, is freed at once.
+            let large =
+                file.sizeBytes > 8 << 20
+                ? try? disk.open(folder + "/" + file.fileName, .update) : nil
             guard try remove(file.fileName, in: folder) else { break }
             removed.append(file.fileName)
             try disk.syncDirectory(folder)
             if file.kind == .log { _ = try remove(FileNames.sidecar(file.zxid), in: folder) }
+            // Only now: after a crash, no shortened file may have its name.
+            try large?.freeGradually()
         }
         try disk.syncDirectory(folders.logs)
         return removed

@@ -84,6 +84,12 @@ package protocol DiskFile: AnyObject, Sendable {
     /// then unspecified.
     func allocate(to size: Int) throws(StorageError)
 
+    /// Frees the space of a removed file in small steps, with pauses. Freeing much at once can stop all
+    /// syncs on the disk for over 100 ms.
+    ///
+    /// Does nothing if the file has another name, or if any program has it open.
+    func freeGradually() throws(StorageError)
+
     /// Makes everything written so far durable (`fdatasync`).
     ///
     /// After a failure the page cache cannot be trusted: the kernel marks the pages as clean, and a
@@ -96,6 +102,9 @@ package protocol DiskFile: AnyObject, Sendable {
 package protocol DiskLock: AnyObject, Sendable {}
 
 extension DiskFile {
+    /// A file in memory delays nobody.
+    package func freeGradually() throws(StorageError) {}
+
     package func write(_ bytes: [UInt8], at offset: Int) throws(StorageError) {
         try bytes.withUnsafeBufferPointer { buffer throws(StorageError) in
             try write(UnsafeRawBufferPointer(buffer), at: offset)

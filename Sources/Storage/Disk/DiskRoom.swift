@@ -24,7 +24,7 @@ package final class DiskRoom: Sendable {
 
     /// Whether the last `update` found too little space, or a part of a reserve is used now.
     package var isLow: Bool {
-        low.load(ordering: .acquiring) || !reserves.allSatisfy(\.isWhole)
+        low.load(ordering: .acquiring) || !reserves.allSatisfy { $0.isWhole }
     }
 
     /// Makes the log's reserve large enough for recursive deletes, from the next `update` on. A delete

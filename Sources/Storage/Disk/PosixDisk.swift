@@ -257,6 +257,27 @@ private final class PosixFile: DiskFile, DiskLock {
         }
     }
 
+    func freeGradually() throws(StorageError) {
+        var status = stat()
+        _ = try uninterrupted(.examine, path) { fstat(descriptor, &status) }
+        guard status.st_nlink == 0, isOnlyOpenHere else { return }
+        let step = 4 << 20
+        for size in stride(from: Int(status.st_size) - step, to: 0, by: -step) {
+            try resize(to: size)
+            try sync()
+            usleep(10_000)
+        }
+    }
+
+    /// Linux gives a lease for writing only if a file is open nowhere else (fcntl(2), "Leases").
+    private var isOnlyOpenHere: Bool {
+        let (setSignal, setLease): (Int32, Int32) = (10, 1_024)
+        // By default, a broken lease would end the process.
+        guard fcntl(descriptor, setSignal, SIGURG) == 0, fcntl(descriptor, setLease, F_WRLCK) == 0
+        else { return false }
+        return fcntl(descriptor, setLease, F_UNLCK) == 0
+    }
+
     func sync() throws(StorageError) {
         try checkTrust(.sync)
         // An interrupted call counts as failed too, because some data may not be on the disk.

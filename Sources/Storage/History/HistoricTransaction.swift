@@ -36,15 +36,17 @@ extension HistoricTransaction {
             }
         }
         var size = TransactionSize(total: 64)
-        for change in changes {
-            let acl = newBytes(change.znode.acl)
-            let isNew = change.kind == .created || change.kind == .aclChanged
+        // A loop over the elements would copy each change.
+        for index in changes.indices {
+            let acl = newBytes(changes[index].znode.acl)
+            let isNew = changes[index].kind == .created || changes[index].kind == .aclChanged
             size.total +=
-                change.path.bytes.count + (change.data?.count ?? 0) + 560 + (isNew ? acl : 0)
+                changes[index].path.bytes.count + (changes[index].data?.count ?? 0) + 560
+                + (isNew ? acl : 0)
             size.oldACLs += isNew ? 0 : acl
-            if let parent = change.parent { size.oldACLs += newBytes(parent.acl) }
-            if let replaced = change.replaced.acl { size.oldACLs += newBytes(replaced) }
-            size.shared += change.replaced.data?.count ?? 0
+            if let parent = changes[index].parent?.acl { size.oldACLs += newBytes(parent) }
+            if let replaced = changes[index].replaced.acl { size.oldACLs += newBytes(replaced) }
+            size.shared += changes[index].replaced.data?.count ?? 0
         }
         size.shared += size.oldACLs
         size.total += size.shared

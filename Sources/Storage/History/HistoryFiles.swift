@@ -300,26 +300,24 @@ package final class HistoryFiles {
 
     /// Appends transactions. They must follow the last transaction in the files.
     func append(_ transactions: ArraySlice<HistoricTransaction>) throws(StorageError) {
-        var bytes: [UInt8] = []
+        var records = JuteWriter()
         for transaction in transactions {
-            if size + bytes.count > segmentBytes, transaction.zxid > last {
-                try write(bytes)
-                bytes = []
+            if size + records.bytes.count > segmentBytes, transaction.zxid > last {
+                try write(records.bytes)
+                records.clear()
                 try finish()
                 try begin(at: last)
             }
-            let offset = size + bytes.count
-            try transaction.forEachPart { part throws(StorageError) in
-                HistoryRecord.append(payload: part, to: &bytes)
-                if bytes.count >= HistoryFiles.writeBytes {
-                    try write(bytes)
-                    bytes.removeAll(keepingCapacity: true)
-                }
+            let offset = size + records.bytes.count
+            try transaction.append(to: &records) { records throws(StorageError) in
+                guard records.bytes.count >= HistoryFiles.writeBytes else { return }
+                try write(records.bytes)
+                records.clear()
             }
             growing.content.withLock { _ = $0.add(transaction, at: offset) }
             last = transaction.zxid
         }
-        try write(bytes)
+        try write(records.bytes)
     }
 
     /// Small enough for the processor's cache.

@@ -2,29 +2,36 @@ import Jute
 import ZnodeTree
 
 extension HistoricTransaction {
-    /// Splits the transaction into the payloads of records.
+    /// Appends the records of the transaction, and calls `afterPart` after each.
     ///
     /// The history of a transaction may be much larger than the transaction, because it includes
     /// deleted data and the ACLs of all changed znodes. So it may need several records. Each record
     /// has some of the changes. It also has a count: how many changes are in this record and the
     /// later records together.
-    func forEachPart(_ body: ([UInt8]) throws(StorageError) -> Void) throws(StorageError) {
+    func append(
+        to records: inout JuteWriter, afterPart: (inout JuteWriter) throws(StorageError) -> Void
+    ) throws(StorageError) {
         var lists = ACLsWritten()
         var written = 0
         while written < changes.count {
-            var payload = JuteWriter(reserving: 512)
-            payload.write(byte: HistoryRecord.Tag.part.rawValue)
-            payload.write(zxid: zxid)
-            payload.write(long: time)
-            payload.write(session: session)
-            payload.write(int: operation.rawValue)
-            // The number of changes fits into an Int32, because a transaction has at most 2 MiB.
-            payload.write(int: Int32(changes.count - written))
-            while written < changes.count, payload.bytes.count < HistoryRecord.partBytes {
-                changes[written].write(to: &payload, &lists)
-                written += 1
+            HistoryRecord.append(to: &records) { payload in
+                let end = payload.bytes.count + HistoryRecord.partBytes
+                payload.write(sizeBytes: 33) { fields in
+                    fields.put(bigEndian: HistoryRecord.Tag.part.rawValue)
+                    fields.put(bigEndian: zxid.rawValue)
+                    fields.put(bigEndian: time)
+                    fields.put(bigEndian: session.rawValue)
+                    fields.put(bigEndian: operation.rawValue)
+                    // The number of changes fits into an Int32, because a transaction has at most 32 MiB.
+                    fields.put(bigEndian: Int32(changes.count - written))
+                }
+                let all = changes.span
+                while written < all.count, payload.bytes.count < end {
+                    all[written].write(to: &payload, &lists)
+                    written += 1
+                }
             }
-            try body(payload.bytes)
+            try afterPart(&records)
         }
     }
 }

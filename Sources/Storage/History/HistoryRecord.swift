@@ -50,6 +50,21 @@ enum HistoryRecord {
         return bytes
     }
 
+    /// Appends a record whose payload is written in place.
+    static func append(to records: inout JuteWriter, payload: (inout JuteWriter) -> Void) {
+        let start = records.bytes.count + frameSize
+        records.write(long: 0)
+        payload(&records)
+        let checksum = records.bytes.withUnsafeBytes { bytes in
+            var sum = CRC32C()
+            sum.update(UnsafeRawBufferPointer(rebasing: bytes[start...]))
+            return sum.value
+        }
+        precondition(records.bytes.count - start <= longestPayload, "the record is too long")
+        records.replace(intAt: start - 8, with: Int32(records.bytes.count - start))
+        records.replace(intAt: start - 4, with: Int32(bitPattern: checksum))
+    }
+
     static func append(payload: [UInt8], to bytes: inout [UInt8]) {
         precondition(payload.count <= longestPayload, "the record is too long")
         bytes.append(bigEndian: Int32(payload.count))

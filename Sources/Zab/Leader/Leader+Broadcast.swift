@@ -71,14 +71,14 @@ extension Leader {
         _ zxid: Zxid, _ connection: LearnerConnection, _ state: inout PeerState
     ) {
         // Two kinds of ACK do not count: the second ACK of NEWLEADER, which has the counter 0, and
-        // the ACKs of observers. With an index, the connection is hashed only once.
-        guard !zxid.beginsEpoch, let index = followers.index(forKey: connection),
-            !followers.values[index].observes
-        else { return }
+        // the ACKs of observers.
+        guard !zxid.beginsEpoch, let follower = followers[connection], !follower.observes else {
+            return
+        }
         guard zxid <= state.history.lastLogged else {
             return close(connection, "ACK \(zxid) of what was never proposed", &state)
         }
-        followers.values[index].acknowledged = max(followers.values[index].acknowledged, zxid)
+        followers[connection]?.acknowledged = max(follower.acknowledged, zxid)
     }
 
     /// The zxid of the next proposal; nil if this leader is not established yet, or hands over.
@@ -117,7 +117,9 @@ extension Leader {
         guard let limit = lastAcknowledgedByQuorum(state) else { return }
         while let next = state.history.firstUncommitted, next.zxid <= limit {
             guard let designated = designatedLeader(after: next.zxid, state) else { return }
-            sendCommit(of: next, naming: designated, &state)
+            // The next turn of this loop certainly commits a later transaction.
+            let isImplied = next.zxid < limit && handover == nil && !next.isReconfig
+            sendCommit(of: next, naming: designated, isImplied: isImplied, &state)
             answerOrderedSyncs(behind: next.zxid, &state)
             state.deliverNext()
             if handover != nil, !state.history.hasUncommitted { name(successor: designated, state) }
@@ -148,17 +150,22 @@ extension Leader {
     /// - Parameters:
     ///   - proposal: The transaction.
     ///   - designated: The server that leads after this transaction.
+    ///   - isImplied: Whether a later COMMIT follows. For an Aviary follower, it commits this
+    ///     transaction too.
     ///   - state: This server's state.
     private func sendCommit(
-        of proposal: Proposal, naming designated: PeerID, _ state: inout PeerState
+        of proposal: Proposal, naming designated: PeerID, isImplied: Bool, _ state: inout PeerState
     ) {
         lazy var checksum = proposal.checksum
         let (zxid, isReconfig) = (proposal.zxid, proposal.isReconfig)
         for connection in connections {
             guard let follower = followers[connection], follower.isForwarding else { continue }
+            if isImplied, follower.stage == .active, !follower.isOriginal, !follower.observes {
+                continue
+            }
             var packet =
                 follower.observes
-                ? QuorumPacket(.inform, zxid: zxid, data: proposal.payload, identities: checksum)
+                ? QuorumPacket(.inform, zxid: zxid, data: proposal.payload, checksum: checksum)
                 : QuorumPacket(.commit, zxid: zxid)
             // A ZooKeeper server accepts an activation only for a change of the members.
             if isReconfig || (designated != state.id && !follower.isOriginal) {

@@ -127,13 +127,13 @@ extension Leader {
     }
 
     func sendProposal(
-        _ proposal: Proposal, _ checksum: [Identity], _ connection: LearnerConnection,
+        _ proposal: Proposal, _ checksum: UInt32, _ connection: LearnerConnection,
         _ state: inout PeerState
     ) {
         state.perform(
             .send(
                 QuorumPacket(
-                    .proposal, zxid: proposal.zxid, data: proposal.payload, identities: checksum),
+                    .proposal, zxid: proposal.zxid, data: proposal.payload, checksum: checksum),
                 connection))
     }
 

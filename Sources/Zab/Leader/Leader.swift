@@ -86,9 +86,8 @@ struct Leader: Sendable {
     }
 
     var phase = Phase.discovery
-    var followers: [LearnerConnection: Follower] = [:]
-    /// The keys of `followers`, sorted. The order of a dictionary differs in every process.
-    private(set) var connections: [LearnerConnection] = []
+    var followers = SmallMap<LearnerConnection, Follower>()
+    var connections: [LearnerConnection] { followers.keys }
     /// Where the learners listen, see `LearnerInfo.line`.
     var servers: [LearnerConnection: Server] = [:]
     /// Learners that do not send an id get negative ids. This is the last of these ids.
@@ -171,12 +170,10 @@ struct Leader: Sendable {
     mutating func connected(_ connection: LearnerConnection, _ state: inout PeerState) {
         followers[connection] = Follower(
             deadline: state.now + state.timing.initPeriod + state.timing.syncPeriod)
-        connections = followers.keys.sorted()
     }
 
     @discardableResult
     private mutating func remove(_ connection: LearnerConnection) -> Follower? {
-        connections.removeAll { $0 == connection }
         servers[connection] = nil
         return followers.removeValue(forKey: connection)
     }

@@ -129,12 +129,15 @@ extension Learner {
         }
     }
 
-    /// Acknowledges every new transaction on disk, one by one, because a Java leader counts the
-    /// ACKs.
+    /// Acknowledges every new transaction on disk. An Aviary leader needs only the last ACK, but a
+    /// Java leader counts each.
     mutating func acknowledgeDurable(_ state: inout PeerState) {
         guard state.history.durable > acknowledged else { return }
         defer { acknowledged = max(acknowledged, state.history.durable) }
         guard !observes else { return }
+        if isLedByAviary, statusPhase == .broadcast {
+            return acknowledge(state.history.durable, &state)
+        }
         for entry in state.history.entries(after: acknowledged, through: state.history.durable) {
             acknowledge(entry.zxid, &state)
         }

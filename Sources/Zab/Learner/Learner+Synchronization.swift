@@ -52,7 +52,7 @@ extension Learner {
             data.removeFirst(8)
         }
         let proposal = Proposal(zxid: packet.zxid, payload: data)
-        try check(proposal, packet.identities ?? [])
+        try check(proposal, packet)
         // With the old members, this server could later lead beside another leader.
         if state.memberships != nil, proposal.isReconfig, Membership(setBy: proposal) == nil {
             throw RoleEnded("transaction \(proposal.zxid) sets members that Aviary cannot use")
@@ -62,9 +62,9 @@ extension Learner {
 
     /// Checks a proposal before it is logged. The reason: if a server has to apply an unreadable
     /// transaction, its process ends.
-    private func check(_ proposal: Proposal, _ checksum: [Identity]) throws(RoleEnded) {
-        if !checksum.isEmpty {
-            guard checksum == proposal.checksum else {
+    private func check(_ proposal: Proposal, _ packet: QuorumPacket) throws(RoleEnded) {
+        if packet.checksum != nil || packet.identities?.isEmpty == false {
+            guard packet.checksum == proposal.checksum else {
                 throw RoleEnded("transaction \(proposal.zxid) was changed on its way")
             }
             return

@@ -19,7 +19,7 @@ package enum AccessPolicy {
 
     static func allowsAnyone(_ permission: Permissions, by acl: [ACL]) -> Bool {
         acl.isEmpty
-            || acl.contains { $0.permissions.contains(permission) && $0.identity == .anyone }
+            || acl.contains { $0.permissions.contains(permission) && $0.identity.isAnyone }
     }
 
     /// The identities of a client, in the form in which they are compared with ACLs.

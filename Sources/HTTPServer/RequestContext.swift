@@ -1,0 +1,34 @@
+internal import Synchronization
+
+/// The head of a request without its method and target.
+///
+/// Most clients send the same fields again and again. Consecutive requests of a connection then
+/// share one context, so that the fields are checked and copied once.
+package final class RequestContext: Sendable {
+    package let headers: HTTPHeaders
+    /// The client's numeric address. An IPv4 address that is mapped to IPv6 is given as IPv4.
+    package let peerAddress: String
+    /// The client's certificate, which a trusted authority has signed; nil if there is none.
+    package let certificate: ClientCertificate?
+    package let isVersion10: Bool
+    /// The length of the body: 0 if there is none, nil if it is chunked.
+    package let contentLength: Int?
+    private let storedNote: Mutex<(any AnyObject & Sendable)?> = Mutex(nil)
+
+    package init(
+        headers: HTTPHeaders, peerAddress: String, contentLength: Int?,
+        certificate: ClientCertificate? = nil, isVersion10: Bool = false
+    ) {
+        self.headers = headers
+        self.peerAddress = peerAddress
+        self.contentLength = contentLength
+        self.certificate = certificate
+        self.isVersion10 = isVersion10
+    }
+
+    /// What the handler has concluded from this context.
+    package var note: (any AnyObject & Sendable)? {
+        get { storedNote.withLock { $0 } }
+        set { storedNote.withLock { $0 = newValue } }
+    }
+}
