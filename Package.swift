@@ -33,6 +33,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+        .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.1"),
+        .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
     ],
     targets: [
         // MARK: Pure: no clock, socket or thread.
@@ -164,9 +166,9 @@ let package = Package(
         .target(
             name: "Client",
             dependencies: [
-                "CProcess", "JSON", "Jute", "PeerTransport", "TLS", "Text", arguments, nioCore,
-                nioHTTP1,
-                nioPosix,
+                "CProcess", "JSON", "Jute", "PeerTransport", "Storage", "TLS", "Text", "Yams",
+                arguments,
+                nioCore, nioHTTP1, nioPosix, .product(name: "Mustache", package: "swift-mustache"),
             ],
             swiftSettings: strict),
         // The program: its configuration, and its commands for servers.

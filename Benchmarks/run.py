@@ -27,6 +27,7 @@ import threading
 import time
 from pathlib import Path
 
+import documents
 import noise
 import outages
 from consul import Consul
@@ -313,6 +314,23 @@ class Bench:
                 self.results.add(what, "µs", values, *targets)
         self.end(large)
 
+    def documents(self):
+        """Many values with one request, over one connection to a follower."""
+        systems, changed = (self.aviary, self.etcd, self.consul), {}
+        for count in (1_000, 10_000):
+            for system in systems:
+                documents.fill(system, count)
+            for changes in (False, True):
+                read = functools.partial(documents.milliseconds, count=count, changes=changes)
+                runs = {system.name: functools.partial(read, system) for system in systems}
+                found = noise.alternate(runs, self.options.rounds, lambda time: time)
+                what = f"{count:,} values in one read, " + ("after a change" if changes else "unchanged")
+                targets = [(ETCD, "<=", 0.33), (CONSUL, "<=", 0.33)] if count == 1_000 else []
+                self.results.add(what, "ms", found, *targets)
+            changed[count] = statistics.median(found[AVIARY])
+        what = "time to read a changed document: 10,000 values ÷ 1,000"
+        self.results.add(what, "×", {AVIARY: [changed[10_000] / changed[1_000]]}, (None, "<=", 12))
+
     def syncs(self):
         """How many syncs each node makes for 1,000 writes over one connection."""
         figures = {}
@@ -550,7 +568,7 @@ class Bench:
         self.results.add("CPU of the server for these answers", "ms", figures("cpu"))
 
 
-QUICK = ("reads", "linearizable", "writes", "transactions", "latencies")
+QUICK = ("reads", "linearizable", "writes", "transactions", "latencies", "documents")
 FULL = (*QUICK, "loops", "syncs", "failovers", "million", "growth", "nodes", "children", "waits")
 GROUPS = {
     "latencies": "Slowest requests at a fixed rate",

@@ -364,6 +364,313 @@ paths:
         '501': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/documents/{path}:
+    parameters:
+      - $ref: '#/components/parameters/path'
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+      - $ref: '#/components/parameters/session'
+    get:
+      tags: [data]
+      operationId: readDocument
+      summary: One exact state of a subtree, as one JSON object.
+      description: |
+        The `ETag` is the same on all nodes, and changes with any name or value. With a wait and
+        `If-None-Match`, the request is held until then. Ephemerals are included, and the system's
+        znodes are not.
+
+        If an ACL hides any part, the answer is 403. With `at`, this applies to the ACLs of that
+        moment and to the present ones. A document has at most 20,000 znodes, 30 levels and 16 MiB.
+      parameters:
+        - name: values
+          in: query
+          description: >-
+            With `json`, a value that is exactly a JSON number, boolean or array appears as such.
+          schema: {enum: [text, json], default: text}
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
+        - $ref: '#/components/parameters/minZxid'
+        - $ref: '#/components/parameters/ifNoneMatch'
+        - $ref: '#/components/parameters/ifMatchRead'
+        - $ref: '#/components/parameters/wait'
+        - $ref: '#/components/parameters/preferWait'
+        - $ref: '#/components/parameters/at'
+      responses:
+        '200':
+          description: The document.
+          headers:
+            ETag: {$ref: '#/components/headers/etag'}
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            Aviary-Age-Ms: {$ref: '#/components/headers/age'}
+            Preference-Applied: {$ref: '#/components/headers/preferenceApplied'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Document'}
+        '304': {$ref: '#/components/responses/NotModified'}
+        '307':
+          description: Only another node's history reaches back that far.
+          headers:
+            Location: {schema: {type: string, format: uri}}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      tags: [data]
+      operationId: replaceDocument
+      summary: Replace a subtree, in one transaction.
+      description: |
+        Only what differs is written. Missing parents are created, and new znodes get their parent's
+        ACL. A member that is `null` counts as absent. If a znode would be deleted, the request
+        needs `If-Match`, or gets 428.
+
+        Ephemerals and their ancestors stay, and changing an ephemeral is 409. The client must be
+        allowed to read the subtree. A ZooKeeper leader cannot guard a subtree, which gives 501.
+      parameters:
+        - name: dryRun
+          in: query
+          description: >-
+            Changes nothing. The answer has the old and new values, and the document's present
+            `ETag`.
+          schema: {$ref: '#/components/schemas/Flag'}
+        - name: values
+          in: query
+          description: >-
+            Has no effect, so that one URL can read and write.
+          schema: {enum: [text, json]}
+        - name: If-Match
+          in: header
+          description: >-
+            The document's `ETag`, or `*` if it only has to exist. The tag of a missing one is
+            `"0"`.
+          schema: {type: string}
+        - $ref: '#/components/parameters/createOnly'
+        - $ref: '#/components/parameters/fence'
+        - $ref: '#/components/parameters/idempotencyKey'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Document'}
+      responses:
+        '200':
+          description: What has changed, or would change.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            ETag: {$ref: '#/components/headers/etag'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Edit'}
+        '204': {$ref: '#/components/responses/AnswerGone'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '428': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '501': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+    patch:
+      tags: [data]
+      operationId: mergeDocument
+      summary: Merge changes into a subtree, in one transaction.
+      description: |
+        The body is a merge patch (RFC 7396): objects are merged, `null` deletes a znode with its
+        children, and any other value replaces both. Otherwise this is like `PUT`, but needs no
+        `If-Match`.
+      parameters:
+        - name: dryRun
+          in: query
+          description: >-
+            Changes nothing. The answer has the old and new values, and the document's present
+            `ETag`.
+          schema: {$ref: '#/components/schemas/Flag'}
+        - name: values
+          in: query
+          description: >-
+            Has no effect, so that one URL can read and write.
+          schema: {enum: [text, json]}
+        - name: If-Match
+          in: header
+          description: >-
+            The document's `ETag`, or `*` if it only has to exist. The tag of a missing one is
+            `"0"`.
+          schema: {type: string}
+        - $ref: '#/components/parameters/createOnly'
+        - $ref: '#/components/parameters/fence'
+        - $ref: '#/components/parameters/idempotencyKey'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Document'}
+      responses:
+        '200':
+          description: What has changed, or would change.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            ETag: {$ref: '#/components/headers/etag'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Edit'}
+        '204': {$ref: '#/components/responses/AnswerGone'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '501': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/search/{path}:
+    parameters:
+      - $ref: '#/components/parameters/path'
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+      - $ref: '#/components/parameters/session'
+    get:
+      tags: [data]
+      operationId: searchNames
+      summary: Find the znodes below a path by their names.
+      description: |
+        Parents come before their children. A page ends after about 60,000 znodes were looked at, so
+        it can be empty and still have a `next`. Each page shows the state of its own moment.
+      parameters:
+        - name: name
+          in: query
+          required: true
+          description: >-
+            A part of a name, or a whole name in which `*` stands for anything. The case of ASCII
+            letters does not matter.
+          schema: {type: string, minLength: 1, maxLength: 256}
+        - name: limit
+          in: query
+          description: >-
+            The most paths on a page.
+          schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}
+        - name: cursor
+          in: query
+          description: >-
+            The `next` of the previous page.
+          schema: {type: string}
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
+        - $ref: '#/components/parameters/minZxid'
+      responses:
+        '200':
+          description: A page of paths.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Matches'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/sizes/{path}:
+    parameters:
+      - $ref: '#/components/parameters/path'
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+      - $ref: '#/components/parameters/session'
+    get:
+      tags: [data]
+      operationId: readSizes
+      summary: The size of a subtree, and its largest children.
+      description: |
+        The node visits each znode, so do not poll a large subtree. A quota shows its usage at once.
+      parameters:
+        - name: limit
+          in: query
+          description: >-
+            How many children are listed.
+          schema: {type: integer, minimum: 0, maximum: 1000, default: 20}
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
+        - $ref: '#/components/parameters/minZxid'
+      responses:
+        '200':
+          description: The sizes.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Sizes'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/targets/{path}:
+    parameters:
+      - $ref: '#/components/parameters/path'
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+      - $ref: '#/components/parameters/session'
+    get:
+      tags: [recipes]
+      operationId: readTargets
+      summary: The registrations below a path, for Prometheus' `http_sd_configs`.
+      description: |
+        Each leaf with an address is a target: `host:port`, an HTTP URL, or JSON with `address` or
+        `host`, `port` and optional `labels`. Other leaves are left out, and a missing folder gives
+        an empty list. ACLs and limits apply as for a document.
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/maxStale'
+        - $ref: '#/components/parameters/minZxid'
+      responses:
+        '200':
+          description: The targets.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: array
+                items: {$ref: '#/components/schemas/TargetGroup'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/acl/{path}:
     parameters:
       - $ref: '#/components/parameters/path'
@@ -829,7 +1136,7 @@ paths:
     get:
       tags: [history]
       operationId: readHistory
-      summary: The transactions that changed a path, newest first; for administrators.
+      summary: The transactions that changed a path, newest first; for owners.
       description: |
         There is one entry for each znode that a transaction changed. Changes of `/aviary` and
         `/zookeeper` are left out if `path` is above them.
@@ -892,6 +1199,65 @@ paths:
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/undo:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+      - $ref: '#/components/parameters/session'
+    post:
+      tags: [history]
+      operationId: undo
+      summary: Revert one transaction by another one; for owners.
+      description: |
+        Later transactions stay. Deleted znodes return with their values, modes and ACLs. The answer
+        is 409 `cannot-undo` if one of the znodes has changed since, if a created one has new
+        children, if a deleted one has lost its parent, and for ephemerals, sessions, members and
+        quotas.
+
+        The undo of an ACL change records no `Idempotency-Key`. A copy of it gets 409.
+      security: [{}, {admin: []}]
+      parameters:
+        - $ref: '#/components/parameters/fence'
+        - $ref: '#/components/parameters/idempotencyKey'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [zxid]
+              additionalProperties: false
+              properties:
+                zxid: {$ref: '#/components/schemas/Zxid'}
+                dryRun: {type: boolean, default: false}
+      responses:
+        '200':
+          description: What has changed, or would change.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Edit'}
+        '204': {$ref: '#/components/responses/AnswerGone'}
+        '307':
+          description: Only another node's history reaches back that far.
+          headers:
+            Location: {schema: {type: string, format: uri}}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '501': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
   /v1/rollbacks:
     parameters:
       - $ref: '#/components/parameters/requestID'
@@ -899,7 +1265,7 @@ paths:
     post:
       tags: [history]
       operationId: rollBack
-      summary: Restore an earlier state of a subtree; for administrators.
+      summary: Restore an earlier state of a subtree; for owners.
       description: |
         Restores which znodes exist at and below `path`, and their data and modes. This is an
         ordinary transaction with a new zxid, or several transactions if `atomic` is false. The
@@ -993,7 +1359,7 @@ paths:
     get:
       tags: [backup]
       operationId: exportTree
-      summary: Export a subtree as lines of JSON; for administrators.
+      summary: Export a subtree as lines of JSON; for owners.
       description: |
         Each line is one znode, parents first (`TreeLine`). All lines show the same state. The
         answer is sent while it is written, so the export of a large tree needs hardly any memory.
@@ -1039,7 +1405,7 @@ paths:
     put:
       tags: [backup]
       operationId: importTree
-      summary: Change a subtree to the state in the body; for administrators.
+      summary: Change a subtree to the state in the body; for owners.
       description: |
         The body is an export or a snapshot file, of at most `http.import.max` bytes. A snapshot
         must be complete and exact, which means that it contains the state after one transaction.
@@ -1140,10 +1506,19 @@ paths:
                   name:
                     description: The owner of the token or certificate.
                     type: [string, 'null']
-                  role: {enum: [none, read, write, admin]}
+                  role: {enum: [none, read, write, owner, admin]}
                   subtree:
-                    description: The only subtree that the client may use.
+                    description: The first of `subtrees`; null for the whole tree.
                     type: [string, 'null']
+                  subtrees:
+                    description: Where the token or certificate has which role. `role` is the highest.
+                    type: array
+                    items:
+                      type: object
+                      required: [path, role]
+                      properties:
+                        path: {type: string}
+                        role: {type: string}
                   identities:
                     description: Of a `digest` identity, only the user is shown.
                     type: array
@@ -1464,6 +1839,35 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+
+  /v1/recovery/tree:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+      - $ref: '#/components/parameters/session'
+    get:
+      tags: [recovery]
+      operationId: exportHeldTree
+      summary: What a held node has written on its own, as an export.
+      description: |
+        It has the znodes that were written since the last transaction that the quorum has too, with
+        their ancestors and without ephemerals. Writes at the end of the log count even if their
+        commit is not recorded.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: One line for each znode.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/x-ndjson:
+              schema: {$ref: '#/components/schemas/TreeLine'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
 
   /v1/recovery/flag:
@@ -2444,8 +2848,9 @@ components:
       type: http
       scheme: bearer
       description: |
-        A token with the role `read`, `write` or `admin`. Reads need `read`, writes and sessions need
-        `write`. An administrator is also ZooKeeper's `super`. On a node that listens only on
+        A token with the role `read`, `write`, `owner` or `admin`. Reads need `read`, writes and
+        sessions need `write`.
+        An administrator is also ZooKeeper's `super`. On a node that listens only on
         loopback and has no settings for access, local clients are administrators without a token.
         Beside a token, the header `Aviary-Auth: digest user:password` adds a password.
 
@@ -2784,6 +3189,85 @@ components:
         such as `10m`.
       type: string
       pattern: '^[0-9a-fA-F][0-9A-Za-z:.,+ -]*$'
+    Document:
+      type: object
+      additionalProperties: true
+      description: |
+        Each member is a child: an object if it has children, and otherwise its text. The znode's own
+        value is the member `.`. Bytes that are not UTF-8 are `{"/base64":"…"}`. Numbers, booleans
+        and arrays are stored as their JSON text.
+    DocumentValue:
+      description: Text, or an object with the member `/base64`.
+      oneOf:
+        - {type: string}
+        - {type: object, additionalProperties: {type: string}}
+    Edit:
+      type: object
+      required: [zxid, results]
+      properties:
+        zxid: {$ref: '#/components/schemas/Zxid'}
+        results:
+          description: Empty if nothing differs.
+          type: array
+          items: {$ref: '#/components/schemas/EditResult'}
+        kept:
+          description: In a dry run, the ephemerals that stay although the document lacks them.
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
+    EditResult:
+      type: object
+      description: Only a dry run has `old` and `new`.
+      required: [op, path]
+      properties:
+        op: {enum: [create, set, delete, acl]}
+        path: {$ref: '#/components/schemas/Path'}
+        old: {$ref: '#/components/schemas/DocumentValue'}
+        new: {$ref: '#/components/schemas/DocumentValue'}
+    Matches:
+      type: object
+      required: [path, paths, next, hidden]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        paths:
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
+        next:
+          description: Null if this is the last page.
+          type: [string, 'null']
+        hidden:
+          description: How many znodes have children that an ACL hides from the client.
+          type: integer
+    Sizes:
+      type: object
+      required: [path, znodes, bytes, hidden, children]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        znodes: {type: integer, description: The top counts too.}
+        bytes: {type: integer, format: int64, description: The size of all values.}
+        hidden:
+          description: How many znodes have children that an ACL hides from the client.
+          type: integer
+        children:
+          description: The subtrees of the children, the largest first.
+          type: array
+          items:
+            type: object
+            required: [name, znodes, bytes]
+            properties:
+              name: {type: string}
+              znodes: {type: integer}
+              bytes: {type: integer, format: int64}
+    TargetGroup:
+      type: object
+      required: [targets, labels]
+      properties:
+        targets: {type: array, items: {type: string}}
+        labels:
+          description: >-
+            `__meta_aviary_path`, `__meta_aviary_name`, `__meta_aviary_service` (the parent's name),
+            `__meta_aviary_label_*`, and for a URL `__scheme__`.
+          type: object
+          additionalProperties: {type: string}
     HistoryLine:
       type: object
       required: [zxid, time, session, operation, type, path, version]
@@ -2798,6 +3282,11 @@ components:
             The session that made the transaction. For a write over HTTP, this is the session in
             `Aviary-Session`. Without this header, it is the node's own session.
           oneOf: [{$ref: '#/components/schemas/SessionID'}, {type: 'null'}]
+        author:
+          description: >-
+            The name of the token, certificate or SASL user. Null for anonymous clients, and perhaps
+            beside older or Java members.
+          type: [string, 'null']
         operation:
           description: ZooKeeper's name for this kind of transaction.
           type: string
@@ -3050,9 +3539,10 @@ components:
       description: |
         `version` and `ifMatch` (tags, or `*`) are for `check`, `set` and `delete`. Like `If-Match`
         of a write, `ifMatch` compares only the mzxid in the tag. `mode`, `sequential`, `acl` and
-        `ttl` are for `create`. A value is for `create` and `set`.
+        `ttl` are for `create`. `put` sets a znode or creates it, and its result says which. `parents`
+        is for `create` and `put`. A `check` with a value fails unless the znode has this value.
       properties:
-        op: {enum: [check, create, set, delete]}
+        op: {enum: [check, create, set, put, delete]}
         path: {$ref: '#/components/schemas/Path'}
         text: {type: string}
         base64: {type: string, contentEncoding: base64}
@@ -3060,13 +3550,14 @@ components:
         ifMatch: {type: string}
         mode: {$ref: '#/components/schemas/Mode'}
         sequential: {type: boolean}
+        parents: {type: boolean}
         acl: {$ref: '#/components/schemas/ACL'}
         ttl: {$ref: '#/components/schemas/Duration'}
     TransactionResult:
       type: object
       required: [op, path, status]
       properties:
-        op: {enum: [check, create, set, delete]}
+        op: {enum: [check, create, set, put, delete]}
         path: {$ref: '#/components/schemas/Path'}
         status: {type: integer}
         code: {type: string}
@@ -3819,3 +4310,5 @@ components:
         - http-version
         - quota
         - no-space
+        - document-too-large
+        - cannot-undo

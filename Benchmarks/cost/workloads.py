@@ -15,8 +15,8 @@ def get(target: str, fields: str = "") -> Callable[[int], bytes]:
     return lambda key: f"GET {target % key} HTTP/1.1\r\nHost: {HOST}:7181\r\n{fields}\r\n".encode()
 
 
-def put(key: int) -> bytes:
-    head = f"PUT /v1/znodes/bench/{key:08} HTTP/1.1\r\nHost: {HOST}:7181\r\n"
+def put(key: int, fields: str = "") -> bytes:
+    head = f"PUT /v1/znodes/bench/{key:08} HTTP/1.1\r\nHost: {HOST}:7181\r\n{fields}"
     return f"{head}Content-Length: {len(VALUE)}\r\n\r\n".encode() + VALUE
 
 
@@ -60,6 +60,7 @@ WORKS = {
     "poll": Work("unchanged conditional GET, 64", get(ZNODE), polls=True),
     "linear": Work("linearizable GET, 64", get(ZNODE + "?consistency=linearizable")),
     "put64": Work("PUT, 64 connections", put, writes=True),
+    "author": Work("PUT with a token and its author, 64", lambda key: put(key, BEARER), writes=True),
     "put1": Work("PUT, 1 connection", put, connections=1, batches=192, writes=True),
     "getdata": Work("getData, 64 connections", get_data, zookeeper=True),
     "setdata": Work("setData, 64 connections", set_data, writes=True, zookeeper=True),

@@ -45,11 +45,13 @@ struct WatchCommand: ClientCommand {
               aviary watch /app/color
               aviary watch /app/config -- sh -c 'cat > app.conf && systemctl reload app'
               aviary watch /services/web --children    # all children, then an empty line
+              aviary watch /app -r --json              # each state of the subtree on one line
             """)
 
     @Argument(help: "The znode.") var path: PathArgument
     @Flag(help: "Watch the children and their values, in the form of `ls --values`.")
     var children = false
+    @OptionGroup var document: DocumentOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
     @Argument(parsing: .postTerminator, help: "The command, after --.") var command: [String] = []
@@ -57,6 +59,7 @@ struct WatchCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
         // At the start, an outage ends the command. Later, it does not.
         var cursor = try await client.presentCursor(for: path.path)
+        if document.isWanted { return try await followDocument(client) }
         var mustRead = true
         while true {
             do throws(ClientFailure) {
@@ -71,6 +74,23 @@ struct WatchCommand: ClientCommand {
                 mustRead = true
                 _ = await pause(.milliseconds(200))
             }
+        }
+    }
+
+    func validate() throws {
+        if document.isWanted, children {
+            throw ValidationError("Use --children or --recursive, not both.")
+        }
+    }
+
+    private func followDocument(_ client: EnsembleClient) async throws(ClientFailure) {
+        var follower = DocumentFollower(client, path.path)
+        var state: Document? = try await follower.first(isPatient: true)
+        while let present = state {
+            let text = try (document.format ?? .json).text(of: present, isCompact: format.json)
+            // An empty line shows where a state of several lines ends.
+            try await deliver(text + (format.json && command.isEmpty ? [] : [0x0A]))
+            state = await follower.next()
         }
     }
 
@@ -175,7 +195,7 @@ struct EventsCommand: ClientCommand {
 
 struct HistoryCommand: ClientCommand {
     static let configuration = CommandConfiguration(
-        commandName: "history", abstract: "List earlier changes, newest first (administrators).",
+        commandName: "history", abstract: "List earlier changes, newest first (owners).",
         discussion: """
               aviary history /app
               aviary history /app/color --since 2h
@@ -215,8 +235,15 @@ struct HistoryCommand: ClientCommand {
             [
                 change[cell: "zxid"], TimeText.exact(change["time"]?.integer ?? 0),
                 change[cell: "type"], change[cell: "version"], change[cell: "path"],
+                change["author"]?.string.map { oneLine(Array($0.utf8), keeping: "\\") } ?? "",
             ]
         }
-        output(table: [["ZXID", "TIME", "CHANGE", "VERSION", "PATH"]] + rows)
+        output(
+            table: [
+                [
+                    "ZXID", "TIME", "CHANGE", "VERSION", "PATH",
+                    changes.contains { $0["author"]?.string != nil } ? "AUTHOR" : "",
+                ]
+            ] + rows)
     }
 }

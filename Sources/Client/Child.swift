@@ -31,10 +31,7 @@ final class Child: Sendable {
             arguments: [Keeper.name, "\(pipe.reading)", inherited].map { Array($0.utf8) }
                 + cStrings(CommandLine.unsafeArgv).suffix(command.count),
             blockedSignals: [SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTTOU])
-        for (name, value) in variables {
-            spawn.environment.removeAll { $0.starts(with: "\(name)=".utf8) }
-            spawn.environment.append(Array("\(name)=\(value)".utf8))
-        }
+        spawn.add(variables)
         if let input { spawn.input = try Child.reader(of: input) }
         defer { if let reader = spawn.input { close(reader) } }
         do {
@@ -59,6 +56,9 @@ final class Child: Sendable {
         // If the keeper has ended, no process is left.
         orders.withLock { if let pipe = $0 { _ = writeAll([UInt8(signal)], to: pipe) } }
     }
+
+    /// Sends a signal to the command alone, which is expected to go on.
+    func notify(_ signal: Int32) { send(signal | Keeper.onlyCommand) }
 
     /// Waits until the command has ended. If it was interrupted, also waits for the processes that
     /// it has started, because they may still be cleaning up. Called once.

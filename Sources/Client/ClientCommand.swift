@@ -95,9 +95,8 @@ package struct ConnectionOptions: ParsableArguments {
 
     private func headers() throws(ClientFailure) -> HTTPHeaders {
         var headers = HTTPHeaders()
-        if var token = token ?? environment("AVIARY_TOKEN") {
-            token = token.hasPrefix("@") ? SavedText.value(in: try readInput(token)) : token.trimmed
-            headers.add(name: "Authorization", value: "Bearer " + token)
+        if let token = token ?? environment("AVIARY_TOKEN") {
+            headers.add(name: "Authorization", value: "Bearer " + (try readToken(token)))
         }
         if let user = user ?? environment("AVIARY_USER") {
             headers.add(name: "Aviary-Auth", value: "digest " + user)
@@ -121,6 +120,11 @@ package struct ConnectionOptions: ParsableArguments {
     }
 }
 
+/// A token, or the one in `@FILE`.
+func readToken(_ argument: String) throws(ClientFailure) -> String {
+    argument.hasPrefix("@") ? SavedText.value(in: try readInput(argument)) : argument.trimmed
+}
+
 /// The value of an environment variable; nil if it is missing or empty.
 func environment(_ name: String) -> String? {
     ProcessInfo.processInfo.environment[name].flatMap { $0.isEmpty ? nil : $0 }
@@ -138,6 +142,7 @@ func readInput(_ argument: String) throws(ClientFailure) -> [UInt8] {
     }
     let name = argument == "-" ? argument : String(argument.dropFirst())
     let descriptor = try openInput(name)
+    defer { if name != "-" { close(descriptor) } }
     var (content, piece) = ([UInt8](), [UInt8](repeating: 0, count: 64 << 10))
     while content.count <= juteBufferBytes.upperBound {
         let count = read(descriptor, &piece, piece.count)

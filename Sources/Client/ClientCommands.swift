@@ -9,6 +9,12 @@ package enum ClientCommands {
             subcommands: [
                 GetCommand.self, SetCommand.self, CreateCommand.self, RemoveCommand.self,
                 ListCommand.self, TreeCommand.self, WatchCommand.self, EventsCommand.self,
+                FindCommand.self, SizeCommand.self,
+            ]),
+        CommandGroup(
+            name: "Configuration",
+            subcommands: [
+                DiffCommand.self, ApplyCommand.self, ExecCommand.self, RenderCommand.self,
             ]),
         CommandGroup(
             name: "Coordination",
@@ -16,9 +22,10 @@ package enum ClientCommands {
         CommandGroup(
             name: "Administration",
             subcommands: [
-                StatusCommand.self, MembersCommand.self, HistoryCommand.self, RollbackCommand.self,
+                StatusCommand.self, MembersCommand.self, HistoryCommand.self, RollbackCommand.self, UndoCommand.self,
                 ExportCommand.self,
                 ImportCommand.self, QuotaCommand.self,
+SnapshotCommand.self, RecoveryCommand.self,
             ]),
     ]
 
@@ -28,7 +35,7 @@ package enum ClientCommands {
     /// The variables that client commands read or set. A node ignores them.
     package static let variables = [
         "AVIARY_ENDPOINTS", "AVIARY_TOKEN", "AVIARY_USER", "AVIARY_CACERT", "AVIARY_CERT",
-        "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH",
+        "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH", "AVIARY_FILE",
     ]
 
     /// Does not return if this process was started as the `Keeper` of another command.

@@ -23,6 +23,7 @@ package struct ClientFailure: Error, CustomStringConvertible {
     static let help = """
         EXIT STATUS:
           0   done
+          1   `diff` has found a difference
           64  wrong arguments
           65  conflict: the znode exists, has children, or has another version
           66  the znode does not exist

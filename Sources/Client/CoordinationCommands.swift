@@ -15,7 +15,7 @@ struct SupervisionOptions: ParsableArguments {
     @Argument(parsing: .postTerminator, help: "The command, after --.")
     var command: [String] = []
 
-    func validate() throws {
+    func requireCommand() throws {
         if command.isEmpty { throw ValidationError("The command is missing: add -- COMMAND.") }
     }
 }
@@ -54,6 +54,8 @@ struct LockCommand: ClientCommand {
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    func validate() throws { try supervision.requireCommand() }
+
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
         let request = Request(.POST, "/v1/locks", path.path).with { json in
             json.member("mode", shared ? "shared" : "exclusive")
@@ -89,96 +91,13 @@ struct ElectCommand: ClientCommand {
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    func validate() throws { try supervision.requireCommand() }
+
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
         let request = Request(.POST, "/v1/elections", path.path).with { json in
             json.member("names", ifPresent: entry.names?.rawValue)
             json.member("value", anyValue ?? value ?? machineName())
         }
         await Contender(client, path.path, request, wait: nil).run(supervision, connection)
-    }
-}
-
-struct RegisterCommand: ClientCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "register", abstract: "Keep a znode for as long as a command runs.",
-        discussion: """
-            The znode is ephemeral: it disappears when COMMAND ends or this machine fails. If it \
-            expires during an outage or is deleted, COMMAND continues, and the znode is created again. \
-            The exit status is that of COMMAND.
-
-              aviary register /services/web/$(hostname) 10.0.0.7:80 -- ./server
-              aviary ls /services/web --values
-            """)
-
-    @Argument(help: "The znode.") var path: PathArgument
-    @Argument(help: valueHelp) var value: String?
-    @OptionGroup var supervision: SupervisionOptions
-    @OptionGroup(title: "Connection") var connection: ConnectionOptions
-
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
-        let request = Request(
-            .PUT, "/v1/znodes", path.path, ["mode": "ephemeral", "parents": "true"]
-        )
-        .with(body: try readInput(value ?? "")).repeatable()
-        let supervisor = Supervisor()
-        await supervisor.run {
-            let first = try await register(request, client)
-            let registration = Task {
-                var current = first
-                while true {
-                    let restoring = Task { [current] in await restore(current, request, client) }
-                    _ = await current.session.keepAlive()
-                    restoring.cancel()
-                    guard !Task.isCancelled else { return current.session }
-                    note("the registration has expired; registering again")
-                    current = await registerAgain(request, client) ?? current
-                }
-            }
-            supervisor.beforeExit {
-                registration.cancel()
-                await registration.value.close()
-            }
-            return try await supervisor.start(supervision.command, connection.childVariables).wait()
-        }
-    }
-
-    private typealias Registration = (session: ClientSession, zxid: String?)
-
-    /// Creates the znode again whenever it is missing, until the task is cancelled. If another
-    /// process has taken it over, it stays with that process.
-    private func restore(_ first: Registration, _ request: Request, _ client: EnsembleClient) async
-    {
-        let request = first.session.own(request).with(header: "If-None-Match", "*")
-        var zxid = first.zxid
-        repeat {
-            guard await client.isDeleted(path.path, after: zxid) else { continue }
-            do {
-                zxid = try await client.send(request).zxid
-                note("\(path.path) was deleted; it is registered again")
-            } catch {
-                let isExpected = [.conflict, .lockLost].contains(error.status) || Task.isCancelled
-                if !isExpected { note("\(error)") }
-            }
-        } while await pause(.seconds(1))
-    }
-
-    private func register(
-        _ request: Request, _ client: EnsembleClient
-    ) async throws(ClientFailure) -> Registration {
-        let session = try await ClientSession(client, timeout: supervision.sessionTimeout.value)
-        return (session, try await client.send(session.own(request)).zxid)
-    }
-
-    /// - Returns: Nil if the task is cancelled first.
-    private func registerAgain(_ request: Request, _ client: EnsembleClient) async -> Registration?
-    {
-        repeat {
-            do {
-                return try await register(request, client)
-            } catch {
-                if !Task.isCancelled { note("\(error)") }
-            }
-        } while await pause(.seconds(2))
-        return nil
     }
 }

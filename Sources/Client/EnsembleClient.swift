@@ -9,7 +9,7 @@ import TLS
 /// A write goes to another node only if it certainly had no effect, if it has an idempotency key,
 /// or if it is marked as repeatable.
 final class EnsembleClient: Sendable {
-    private let endpoints: [Endpoint]
+    let endpoints: [Endpoint]
     /// Added to every request.
     private let credentials: HTTPHeaders
     private let tls: TLSContext?
@@ -26,6 +26,13 @@ final class EnsembleClient: Sendable {
         self.tls = tls
         self.timeout = timeout ?? .seconds(10)
         timeoutWithoutNodes = timeout ?? .seconds(2)
+    }
+
+    /// A client for one node, perhaps with another token.
+    func only(_ endpoint: Endpoint, token: String? = nil) -> EnsembleClient {
+        var credentials = credentials
+        if let token { credentials.replaceOrAdd(name: "Authorization", value: "Bearer " + token) }
+        return EnsembleClient([endpoint], credentials: credentials, tls: tls, timeout: timeout)
     }
 
     /// Returns the first answer that is not a temporary failure.

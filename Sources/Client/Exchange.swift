@@ -124,7 +124,8 @@ final class Exchange: ChannelInboundHandler {
         case .head(let head) where head.status == .continue:
             sendNextPiece(context)
         case .head(let head):
-            answer = Answer(status: Int(head.status.code), headers: head.headers)
+            answer = Answer(
+                status: Int(head.status.code), headers: head.headers, endpoint: endpoint)
         case .body(let buffer):
             guard let sink = request.sink, answer.status == 200 else {
                 return answer.body += buffer.readableBytesView

@@ -12,6 +12,8 @@ final class Keeper: Sendable {
     static let name = "command-keeper"
     /// Tells the keeper that the command has got a signal from elsewhere.
     static let noSignal: Int32 = 0
+    /// Added to a signal that the command's own processes must not get.
+    static let onlyCommand: Int32 = 128
 
     /// The descriptors that this program was started with. The command gets only these. The filter
     /// removes the descriptor with which the folder was read.
@@ -67,6 +69,12 @@ final class Keeper: Sendable {
     private func obey(_ orders: Int32) {
         var order: UInt8 = 0
         while read(orders, &order, 1) == 1 {
+            if order > Self.onlyCommand {
+                if !hasEnded.load(ordering: .relaxed) {
+                    kill(command, Int32(order) - Self.onlyCommand)
+                }
+                continue
+            }
             // Background processes of a shell script ignore Ctrl-C. So a later one becomes SIGTERM.
             let insists = order == Self.noSignal && hasComplained.load(ordering: .relaxed)
             send(insists ? SIGTERM : Int32(order))

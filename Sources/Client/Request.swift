@@ -52,7 +52,8 @@ struct Request: Sendable {
     /// Whether `--local` would make this request work without a leader.
     var hasLocalForm: Bool {
         target.contains("consistency=linearizable")
-            && ["/v1/znodes", "/v1/children", "/v1/tree"].contains(where: target.hasPrefix)
+            && ["/v1/znodes", "/v1/children", "/v1/tree", "/v1/documents"].contains(
+                where: target.hasPrefix)
     }
     /// The idempotency key of a write.
     private(set) var key: String?
@@ -139,6 +140,10 @@ struct Answer: Sendable {
     var status = 0
     var headers = HTTPHeaders()
     var body: [UInt8] = []
+    /// The node that has answered.
+    var endpoint: Endpoint?
+
+    var tag: String? { headers.first(name: "ETag") }
 
     /// The last transaction of the state that was read, or the transaction of a write.
     var zxid: String? { headers.first(name: "Aviary-Zxid") }

@@ -13,6 +13,13 @@ struct Spawn {
     /// The descriptor that becomes the standard input; nil for that of this process.
     var input: Int32?
 
+    mutating func add(_ variables: [String: String]) {
+        environment.removeAll {
+            variables[String(decoding: $0.prefix { $0 != UInt8(ascii: "=") }, as: UTF8.self)] != nil
+        }
+        environment += variables.map { Array("\($0)=\($1)".utf8) }
+    }
+
     /// Starts a program, which is searched in `PATH`.
     ///
     /// - Returns: The new process, or the number of an error.
@@ -63,7 +70,9 @@ struct ProcessExit {
 
     /// Waits for a child. Other children that end before it are removed from the process table.
     init(of pid: pid_t) {
-        while waitpid(-1, &status, 0) != pid {}
+        while case let ended = waitpid(-1, &status, 0), ended != pid {
+            ShellCommand.note(ended, status: status)
+        }
     }
 
     var isBySignal: Bool { status & 0x7F != 0 }

@@ -10,7 +10,7 @@ import Text
 ///
 /// - Returns: Whether anything would change.
 @discardableResult
-private func show(difference: JSONValue, changesACLs: Bool) -> Bool {
+func show(difference: JSONValue, changesACLs: Bool) -> Bool {
     let kinds: [StaticString] = ["create", "change", "delete"] + (changesACLs ? ["acl"] : [])
     for kind in kinds {
         for znode in difference[all: kind] { output(line: "\(kind)\t\(znode[cell: "path"])") }
@@ -34,7 +34,7 @@ private func show(difference: JSONValue, changesACLs: Bool) -> Bool {
     return changesAnything
 }
 
-private func show(change: JSONValue, asJSON: Bool) {
+func show(change: JSONValue, asJSON: Bool) {
     if let warning = change["warning"]?.string { note("warning: \(warning)") }
     if asJSON { return output(json: change) }
     output(
@@ -47,7 +47,7 @@ private func show(change: JSONValue, asJSON: Bool) {
 struct RollbackCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "rollback",
-        abstract: "Bring a subtree back to an earlier state (administrators).",
+        abstract: "Bring a subtree back to an earlier state (owners).",
         discussion: """
             Shows what would change, and asks. A rollback is an ordinary write, so another rollback \
             can undo it. Ephemeral znodes are left as they are.
@@ -69,30 +69,22 @@ struct RollbackCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
-        let preview = try await client.send(request(dryRun: true).repeatable())
+        let preview = try await withProgress("comparing") { () throws(ClientFailure) in
+            try await client.send(request(dryRun: true).repeatable())
+        }
         let difference = try preview.json()
         if format.json {
             if dryRun { return output(json: difference) }
         } else {
             guard show(difference: difference, changesACLs: restoreAcl), !dryRun else { return }
         }
-        if !yes { try confirm() }
+        if !yes { try confirm("the rollback", mayAsk: !format.json) }
         let progress = ProgressBar("rolling back")
         defer { progress.end() }
         let tag = preview.headers.first(name: "ETag")
         let change = try await client.send(request(dryRun: false).with(header: "If-Match", tag))
         progress.end()
         show(change: try change.json(), asJSON: format.json)
-    }
-
-    private func confirm() throws(ClientFailure) {
-        guard isatty(STDIN_FILENO) == 1, !format.json else {
-            throw ClientFailure(.usage, "nothing was changed; add --yes to apply the rollback")
-        }
-        _ = writeAll(Array("Apply these changes? [y/N] ".utf8), to: STDERR_FILENO)
-        guard ["y", "yes"].contains(readLine()?.lowercased()) else {
-            throw ClientFailure(.other, "nothing was changed")
-        }
     }
 
     private func request(dryRun: Bool) -> Request {
@@ -112,7 +104,7 @@ struct RollbackCommand: ClientCommand {
 
 struct ExportCommand: ClientCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Print one exact state of a subtree (administrators).",
+        commandName: "export", abstract: "Print one exact state of a subtree (owners).",
         discussion: """
             Each line is one znode as JSON, with its value and its ACL.
 
@@ -153,7 +145,7 @@ struct ExportCommand: ClientCommand {
 struct ImportCommand: ClientCommand {
     static let configuration = CommandConfiguration(
         commandName: "import",
-        abstract: "Write an export or a snapshot into a subtree (administrators).",
+        abstract: "Write an export or a snapshot into a subtree (owners).",
         discussion: """
               aviary import /app app.ndjson --dry-run
               aviary import /app app.ndjson --on-conflict replace --prune

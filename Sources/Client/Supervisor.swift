@@ -9,6 +9,7 @@ final class Supervisor: Sendable {
         var cleanUp: (@Sendable () async -> Void)?
         var isEnding = false
         var hasGotSIGINT = false
+        var wasAskedToEnd = false
     }
 
     private let state = Mutex(State())
@@ -20,6 +21,9 @@ final class Supervisor: Sendable {
         signals = Signals([SIGINT, SIGTERM, SIGQUIT] + hangup)
     }
 
+    /// Whether a signal has come that is not SIGHUP, which many commands survive.
+    var wasAskedToEnd: Bool { state.withLock { $0.wasAskedToEnd } }
+
     /// Sets the action that gives up whatever this process holds in the ensemble.
     func beforeExit(_ cleanUp: @escaping @Sendable () async -> Void) {
         state.withLock { $0.cleanUp = cleanUp }
@@ -28,7 +32,9 @@ final class Supervisor: Sendable {
     /// Starts the user's command. From now on, signals go to it, and no longer end this process.
     func start(_ command: [String], _ variables: [String: String]) throws(ClientFailure) -> Child {
         try state.withLock { state throws(ClientFailure) in
-            guard !state.isEnding else { throw ClientFailure(.other, "interrupted") }
+            guard !state.isEnding, !state.wasAskedToEnd else {
+                throw ClientFailure(.other, "interrupted")
+            }
             let child = try Child(command, adding: variables)
             state.child = child
             return child
@@ -56,6 +62,7 @@ final class Supervisor: Sendable {
     private func take(_ number: Int32) async {
         let mustEnd = state.withLock { state in
             if number == SIGINT { state.hasGotSIGINT = true }
+            if number != SIGHUP { state.wasAskedToEnd = true }
             if state.isEnding { return false }
             state.child?.forward(number)
             state.isEnding = state.child == nil

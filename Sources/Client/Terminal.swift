@@ -125,3 +125,25 @@ final class ProgressBar: Sendable {
         _ = writeAll(Array("\r\u{1B}[K\(line)".utf8), to: STDERR_FILENO)
     }
 }
+
+/// Asks the user, and throws unless the answer is yes.
+func confirm(_ what: String, question: String = "Apply these changes?", mayAsk: Bool = true)
+    throws(ClientFailure)
+{
+    guard isatty(STDIN_FILENO) == 1, mayAsk else {
+        throw ClientFailure(.usage, "nothing was changed; add --yes to apply \(what)")
+    }
+    _ = writeAll(Array("\(question) [y/N] ".utf8), to: STDERR_FILENO)
+    guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+        throw ClientFailure(.other, "nothing was changed")
+    }
+}
+
+/// Shows on a terminal for how long some work has been running.
+func withProgress<Result>(_ title: String, _ work: () async throws(ClientFailure) -> Result)
+    async throws(ClientFailure) -> Result
+{
+    let progress = ProgressBar(title)
+    defer { progress.end() }
+    return try await work()
+}

@@ -14,16 +14,29 @@ struct GetCommand: ClientCommand {
               aviary get /app/color --at 10m          # as it was ten minutes ago
               aviary get /app/color --max-stale 15s   # also during an election
               aviary get /app/logo --raw > logo.png
+              aviary get /app -r --format yaml        # the whole subtree
             """)
 
     @Argument(help: "The znode.") var path: PathArgument
     @Flag(help: "Print exactly the value's bytes, without a newline.") var raw = false
     @Flag(help: "Print versions, times and sizes instead of the value.") var stat = false
+    @OptionGroup var document: DocumentOptions
     @OptionGroup var freshness: FreshnessOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    func validate() throws {
+        if document.isWanted, raw || stat {
+            throw ValidationError("--raw and --stat are for one znode.")
+        }
+    }
+
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        if document.isWanted {
+            let whole = try Document(await client.send(freshness.read("/v1/documents", path.path)))
+            return output(
+                try (document.format ?? .json).text(of: whole, isCompact: format.json) + [0x0A])
+        }
         let znode = try await client.send(freshness.read("/v1/znodes", path.path)).json()
         if format.json { return output(json: znode) }
         if stat, case .object(let stat)? = znode["stat"] {
@@ -37,6 +50,9 @@ struct GetCommand: ClientCommand {
                 })
         }
         let value = znode.znodeValue ?? []
+        if value.isEmpty, znode["stat"]?["numChildren"] != .integer(0), isatty(STDOUT_FILENO) == 1 {
+            note("\(path.path) has no value, but children; -r prints them")
+        }
         if raw { output(value) } else { output(value: value) }
     }
 }

@@ -70,7 +70,7 @@ final class Call: Sendable {
         let ignoresSession = credentials.role < .write || traits.contains(.essential)
         session = try ignoresSession ? nil : site.node.session(headers)
         fence = try Fence.parse(headers)
-        if let fence { try credentials.requireWithinSubtree(fence.lock) }
+        if let fence { try credentials.require(.read, at: fence.lock) }
         key = try IdempotencyKey.parse(headers, credentials)
         wait =
             traits.contains(.waits)
@@ -122,7 +122,10 @@ final class Call: Sendable {
             caller.wasJustConnected =
                 ContinuousClock.now < request.head.receivedAt + .milliseconds(1)
         }
-        caller.subtree = credentials.principal?.subtree
+        if let principal = credentials.principal {
+            caller.subtrees = credentials.subtrees(with: .write)
+            caller.identities.append(Identity(author: principal.name))
+        }
         caller.key = key.map { ($0, fingerprint) }
         return caller
     }
@@ -134,6 +137,16 @@ final class Call: Sendable {
         caller.identities.append(Identity(scheme: "super", id: ""))
         caller.mayWriteEntries = true
         return caller
+    }
+
+    /// The answer to a write is always sent, so its memory is reserved before the write.
+    func reserveAnswer(bytes: Int) throws(Problem) {
+        // A request can be planned a second time.
+        answerMemory.withLock { $0 = .nothing }
+        guard let memory = client.reserveAnswer(bytes: bytes) else {
+            throw Problem(.overloaded, "The node has no memory for the answer to this transaction.")
+        }
+        answerMemory.withLock { $0 = memory }
     }
 
     /// Refuses a client that is not an administrator. For requests about a session or a lock that

@@ -95,7 +95,9 @@ package final class Gateway: HTTPHandler {
             var credentials = Credentials()
             do throws(Problem) {
                 _ = try keeper.admit(head, &credentials, countsIfAdmitted: false)
-                if traits.contains(.uploads) { return try handlers.trees.uploadPolicy() }
+                if traits.contains(.uploads) {
+                    return try handlers.trees.uploadPolicy(for: credentials)
+                }
             } catch {
                 return .refuse(
                     responder.refuse(head, credentials, requestIDs.id(for: head.headers), error))
@@ -103,6 +105,7 @@ package final class Gateway: HTTPHandler {
         }
         // These requests need no body, and some of them need no role.
         if [.get, .head, .options].contains(head.method) { return .accept(limit: 4 << 10) }
+        if traits.contains(.document) { return .accept(limit: DocumentWrites.largestBody) }
         let isJSON = traits.contains(.json) || ZnodeBody.isEnvelope(head.headers["Content-Type"])
         let extra = site.options.extraBytes
         return .accept(

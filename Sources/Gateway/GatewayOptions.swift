@@ -10,6 +10,8 @@ package struct GatewayOptions: Sendable {
     package var budget = RequestBudget.Limits()
     /// The memory for long events that streams have not yet sent.
     package var unreadEventBytes = 256 << 20
+    /// The memory for the renderings of documents.
+    package var renderingBytes = 128 << 20
     package var audit = AuditOptions()
     /// Whether the port has TLS.
     package var hasTLS = false

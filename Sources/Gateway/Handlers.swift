@@ -8,6 +8,11 @@ struct Handlers: Sendable {
     let znodeReads: ZnodeReads
     let znodeWrites: ZnodeWrites
     let children: Children
+    let documentReads: DocumentReads
+    let documentWrites: DocumentWrites
+    let explorer: Explorer
+    let targets: Targets
+    let undo: Undo
     let acls: ACLs
     let transactions = Transactions()
     let multiReads: MultiReads
@@ -45,6 +50,13 @@ struct Handlers: Sendable {
         znodeReads = ZnodeReads(node: node, freshness: freshness, past: past)
         znodeWrites = ZnodeWrites(node: node)
         children = Children(node: node, freshness: freshness, past: past)
+        documentReads = DocumentReads(
+            node: node, freshness: freshness, past: past,
+            cache: RenderingCache(node.served, mostBytes: options.renderingBytes))
+        documentWrites = DocumentWrites(editor: Editor(node: node, restores: false))
+        explorer = Explorer(node: node, freshness: freshness)
+        targets = Targets(node: node, freshness: freshness)
+        undo = Undo(node: node, past: past, editor: Editor(node: node, restores: true))
         acls = ACLs(node: node, freshness: freshness)
         multiReads = MultiReads(node: node, freshness: freshness)
         outcomes = Outcomes(node: node, members: members)

@@ -79,7 +79,9 @@ extension Resource {
 
         /// The lowest role that may use the operation.
         package var role: Role {
-            if traits.contains(.administrative) { return .admin }
+            if traits.contains(.administrative) {
+                return traits.contains(.forOwners) ? .owner : .admin
+            }
             if traits.contains(.open) { return .none }
             return method == .get || traits.contains(.onlyReads) ? .read : .write
         }
@@ -145,6 +147,12 @@ extension Resource {
         /// Exists only if the path ends with the token of a lock's entry, or only if it does not.
         static let onEntry = Traits(rawValue: 1 << 13)
         static let onQueue = Traits(rawValue: 1 << 14)
+        /// Although it is administrative, an owner may use it within its subtrees.
+        static let forOwners = Traits(rawValue: 1 << 15)
+        /// The node makes the transaction; see `Editor`.
+        static let planned = Traits(rawValue: 1 << 16)
+        /// The body is a document, which may be larger than other JSON.
+        static let document = Traits(rawValue: 1 << 17)
     }
 }
 

@@ -28,6 +28,17 @@ extension Resource {
                 ["limit", "cursor", "prefix", "include", "consistency", "maxStale", "wait", "at"],
                 .waits)),
         Resource(
+            "/v1/documents/{path}", metric: "documents",
+            .get(
+                { $0.documentReads.readDocument },
+                ["values", "consistency", "maxStale", "wait", "at"], .waits),
+            .put(
+                { $0.documentWrites.writeDocument }, ["dryRun", "values"],
+                [.json, .fenced, .planned, .document]),
+            .patch(
+                { $0.documentWrites.writeDocument }, ["dryRun", "values"],
+                [.json, .fenced, .planned, .document])),
+        Resource(
             "/v1/acl/{path}", metric: "acl",
             .get({ $0.acls.readACL }, ["consistency", "maxStale", "wait"], .waits),
             .put({ $0.acls.putACL }, ["version"], [.json, .audited])),
@@ -48,6 +59,18 @@ extension Resource {
             .get({ $0.quotas.readQuota }, ["consistency", "maxStale"], .unconditional),
             .put({ $0.quotas.putQuota }, [], [.json, .administrative, .unconditional]),
             .delete({ $0.quotas.deleteQuota }, [], [.administrative, .unconditional])),
+
+        Resource(
+            "/v1/search/{path}", metric: "search",
+            .get(
+                { $0.explorer.search }, ["name", "limit", "cursor", "consistency", "maxStale"],
+                .unconditional)),
+        Resource(
+            "/v1/sizes/{path}", metric: "sizes",
+            .get({ $0.explorer.measure }, ["limit", "consistency", "maxStale"], .unconditional)),
+        Resource(
+            "/v1/targets/{path}", metric: "targets",
+            .get({ $0.targets.readTargets }, ["consistency", "maxStale"], .unconditional)),
 
         // MARK: Coordination
 
@@ -77,18 +100,23 @@ extension Resource {
             "/v1/history", metric: "history",
             .get(
                 { $0.history.readHistory }, ["path", "scope", "since", "limit", "cursor"],
-                [.administrative, .unconditional])),
+                [.administrative, .forOwners, .unconditional])),
+        Resource(
+            "/v1/undo", metric: "undo",
+            .post(
+                { $0.undo.undo }, [],
+                [.json, .administrative, .forOwners, .fenced, .planned, .unconditional])),
         Resource(
             "/v1/rollbacks", metric: "rollbacks",
-            .post({ $0.trees.rollBack }, [], [.json, .administrative])),
+            .post({ $0.trees.rollBack }, [], [.json, .administrative, .forOwners])),
         Resource(
             "/v1/tree/{path}", metric: "tree",
             .get(
                 { $0.trees.readTree }, ["consistency", "maxStale", "at", "depth"],
-                [.administrative, .unconditional, .audited]),
+                [.administrative, .forOwners, .unconditional, .audited]),
             .put(
                 { $0.trees.putTree }, ["onConflict", "prune", "dryRun", "atomic", "parents"],
-                [.uploads, .administrative])),
+                [.uploads, .administrative, .forOwners])),
 
         // MARK: Operation
 
@@ -134,6 +162,9 @@ extension Resource {
         Resource(
             "/v1/recovery/report", metric: "recovery-report",
             .get({ $0.recovery.readReport }, ["limit", "cursor"], .administrative)),
+        Resource(
+            "/v1/recovery/tree", metric: "recovery-tree",
+            .get({ $0.trees.readHeldTree }, [], [.administrative, .unconditional, .audited])),
         Resource(
             "/v1/recovery/flag", metric: "recovery-flag",
             .put({ $0.recovery.raiseFlag }, [], [.json, .administrative]),

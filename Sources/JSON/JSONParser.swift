@@ -3,6 +3,8 @@ import Jute
 /// Why a text is not valid JSON, or not the JSON that was expected.
 package struct JSONError: Error, CustomStringConvertible {
     package var description: String
+    /// Whether the text may be valid, but is beyond a limit.
+    package var isLimit = false
 }
 
 /// Reads one JSON text (RFC 8259). The text must be valid UTF-8, with at most 32 levels of nesting.
@@ -10,6 +12,10 @@ package struct JSONError: Error, CustomStringConvertible {
 package struct JSONParser {
     private let bytes: [UInt8]
     private var index = 0
+    /// How many more members a document may have; nil for other texts. See `document`.
+    private var membersLeft: Int?
+    /// Whether the parser is inside a value of which only the text is needed.
+    private var isSkipping = false
 
     private static let deepestLevel = 32
     /// For an object with this many members or more, the parser uses a set to find duplicate names.
@@ -21,18 +27,38 @@ package struct JSONParser {
     /// - Returns: The value.
     /// - Throws: An error with the position of the wrong byte.
     package static func parse(_ bytes: [UInt8]) throws(JSONError) -> JSONValue {
-        var parser = JSONParser(bytes: bytes)
+        try whole(JSONParser(bytes: bytes))
+    }
+
+    /// Like `parse`, but each number, boolean and array becomes a string with its exact text.
+    package static func document(_ bytes: [UInt8], mostMembers: Int) throws(JSONError) -> JSONValue
+    {
+        try whole(JSONParser(bytes: bytes, membersLeft: mostMembers))
+    }
+
+    /// Whether `document` makes exactly this text of a number, a boolean or an array.
+    package static func isLiteral(_ text: [UInt8]) -> Bool {
+        guard let first = text.first, beginsLiteral(first) else { return false }
+        var parser = JSONParser(bytes: text, isSkipping: true)
+        return (try? parser.value(level: 0)) != nil && parser.index == text.count
+    }
+
+    private static func beginsLiteral(_ byte: UInt8) -> Bool {
+        "0123456789-[tf".utf8.contains(byte)
+    }
+
+    private static func whole(_ parser: consuming JSONParser) throws(JSONError) -> JSONValue {
         parser.skipBlanks()
         let value = try parser.value(level: 0)
         parser.skipBlanks()
-        guard parser.index == bytes.count else {
+        guard parser.index == parser.bytes.count else {
             throw parser.fault("there is more after the value")
         }
         return value
     }
 
-    private func fault(_ what: String) -> JSONError {
-        JSONError(description: "\(what), at byte \(index)")
+    private func fault(_ what: String, isLimit: Bool = false) -> JSONError {
+        JSONError(description: "\(what), at byte \(index)", isLimit: isLimit)
     }
 
     private var next: UInt8? { index < bytes.count ? bytes[index] : nil }
@@ -44,7 +70,20 @@ package struct JSONParser {
     }
 
     private mutating func value(level: Int) throws(JSONError) -> JSONValue {
-        guard level <= JSONParser.deepestLevel else { throw fault("it is nested too deeply") }
+        guard level <= JSONParser.deepestLevel else {
+            throw fault("it is nested too deeply", isLimit: true)
+        }
+        if let left = membersLeft, !isSkipping {
+            guard left >= 0 else { throw fault("it has too many members", isLimit: true) }
+            membersLeft = left - 1
+            if next.map(Self.beginsLiteral) == true {
+                let start = index
+                isSkipping = true
+                _ = try value(level: 0)
+                isSkipping = false
+                return .string(Array(bytes[start..<index]))
+            }
+        }
         switch next {
         case UInt8(ascii: "{"): return .object(try object(level: level))
         case UInt8(ascii: "["): return .array(try array(level: level))
@@ -74,6 +113,7 @@ package struct JSONParser {
         while try hasElement(before: UInt8(ascii: "}"), isFirst: object.members.isEmpty) {
             guard next == UInt8(ascii: "\"") else { throw fault("a member's name is missing") }
             let key = try string()
+            if isSkipping { object.members.removeAll() }
             if object.members.count == JSONParser.manyMembers {
                 names = Set(object.members.map(\.key))
             }
@@ -94,7 +134,8 @@ package struct JSONParser {
         var elements: [JSONValue] = []
         index += 1
         while try hasElement(before: UInt8(ascii: "]"), isFirst: elements.isEmpty) {
-            elements.append(try value(level: level + 1))
+            let element = try value(level: level + 1)
+            if !isSkipping || elements.isEmpty { elements.append(element) }
         }
         return elements
     }

@@ -56,6 +56,11 @@ package struct JSONWriter: Sendable {
         endKey()
     }
 
+    package mutating func key(utf8: UnsafeBufferPointer<UInt8>) {
+        string(utf8: utf8)
+        endKey()
+    }
+
     package mutating func null() { literal("null") }
 
     package mutating func string(_ text: String) {

@@ -4,6 +4,7 @@ package import Storage
 import Synchronization
 import Text
 package import Zab
+package import ZnodeTree
 
 /// Why a member is held, and which transactions it would lose if the quorum's state replaced its
 /// own state.
@@ -49,6 +50,7 @@ package final class RecoveryDesk: Sendable {
     private let lanes: any Lanes
     private let lane: any Lane
     private let current = Mutex<RecoveryReport?>(nil)
+    private let held = Mutex<(served: DataTree, tail: [Proposal])?>(nil)
     private let isRebuildOrdered = Mutex(false)
     private let restart = Mutex<@Sendable () -> Void>({})
     private let isStopped = Atomic(false)
@@ -63,6 +65,25 @@ package final class RecoveryDesk: Sendable {
 
     /// The recovery report; nil while the member is not held.
     package var report: RecoveryReport? { current.withLock { $0 } }
+
+    /// Keeps the state of a held member, and the transactions of its log that are not applied.
+    func keep(_ served: DataTree, tail: [Proposal]) { held.withLock { $0 = (served, tail) } }
+
+    /// The state at the end of a held member's log, and the last transaction that the quorum has too.
+    /// A client may have got an answer to a write whose commit this member has not recorded.
+    package var heldState: (tree: DataTree, common: Zxid)? {
+        guard let report, case (var tree, let tail)? = held.withLock({ $0 }) else { return nil }
+        do throws(JuteError) {
+            for proposal in tail where proposal.zxid > tree.lastApplied {
+                _ = tree.apply(try TxnRecord(payload: proposal.payload))
+            }
+        } catch {
+            warn("the log cannot be read after \(tree.lastApplied): \(error)")
+        }
+        return if case .wouldLose(let lost) = report.hold { (tree, lost.common) } else {
+            (tree, .zero)
+        }
+    }
 
     /// Creates the recovery report of a held member, on a separate thread.
     ///

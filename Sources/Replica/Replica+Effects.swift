@@ -87,7 +87,7 @@ extension Replica {
         if record.header.type == .closeSession {
             environment.expectWork(closing: record.header.session, in: served)
         }
-        let result = served.write { $0.apply(record) { environment.continueWork() } }
+        let result = served.apply(record) { environment.continueWork() }
         counted.committed += 1
         if let matches = result.digestMatches,
             digests.suggestsGap(matches: matches, at: proposal.zxid),

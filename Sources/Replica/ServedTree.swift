@@ -1,4 +1,4 @@
-import Jute
+package import Jute
 package import Synchronization
 package import ZnodeTree
 
@@ -9,6 +9,7 @@ package final class ServedTree: Sendable {
     private let knownLineage = Mutex<(mzxid: Zxid, lineage: Lineage?)?>(nil)
 
     private let secretDeleted = Atomic(false)
+    private let seals = SubtreeSeals()
 
     package init(_ tree: DataTree) {
         self.tree = Mutex(tree)
@@ -61,7 +62,31 @@ package final class ServedTree: Sendable {
         tree.withLock { $0 }
     }
 
+    /// Like `view`, with a seal for a subtree. The caller must call `release` for it.
+    package func view(sealing path: ZnodePath) -> (tree: DataTree, seal: SubtreeSeal) {
+        tree.withLock { ($0, seals.seal(path)) }
+    }
+
+    /// The last applied transaction; nil if the seal is broken.
+    package func zxid(ifIntact seal: SubtreeSeal) -> Zxid? {
+        tree.withLock { seal.isIntact ? $0.lastApplied : nil }
+    }
+
+    package func release(_ seal: SubtreeSeal) { tree.withLock { _ in seals.breakSeal(seal) } }
+
+    func apply(_ record: TxnRecord, afterStep: () -> Void) -> TxnResult {
+        tree.withLock { tree in
+            let result = tree.apply(record, afterStep: afterStep)
+            seals.breakSeals(around: result.changes)
+            return result
+        }
+    }
+
+    /// A change without a transaction.
     func write<Answer>(_ body: (inout DataTree) -> sending Answer) -> sending Answer {
-        tree.withLock { body(&$0) }
+        tree.withLock { tree in
+            seals.breakAll()
+            return body(&tree)
+        }
     }
 }

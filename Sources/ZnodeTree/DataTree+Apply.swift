@@ -13,7 +13,7 @@ extension DataTree {
     /// - Returns: The result of each operation, and the changes.
     /// - Source: docs/internals/files.md, "Fuzzy snapshots".
     package mutating func apply(_ record: TxnRecord, afterStep: () -> Void = {}) -> TxnResult {
-        var result = TxnResult(header: record.header)
+        var result = TxnResult(header: record.header, author: record.author)
         if case .multi(let txns) = record.txn {
             apply(multi: txns, &result, afterStep)
         } else {

@@ -229,7 +229,7 @@ package struct TreeDifference: Sendable {
 }
 
 extension ZnodeMode {
-    fileprivate var ofCreation: CreateOperation.Mode {
+    package var ofCreation: CreateOperation.Mode {
         switch self {
         case .persistent: .persistent(sequential: false)
         case .ephemeral: preconditionFailure("ephemerals are never created here")

@@ -98,6 +98,8 @@ package struct TxnResult: Equatable, Sendable {
     /// Whether the tree's digest is equal to the digest in the record; nil if the record has none.
     /// Not meaningful while the log is replayed over a fuzzy snapshot.
     package var digestMatches: Bool?
+    /// See `TxnRecord.author`.
+    package var author: String?
 
     package var zxid: Zxid { header.zxid }
 

@@ -32,7 +32,8 @@ struct Aviary: AsyncParsableCommand {
             CommandGroup(
                 name: "Server",
                 subcommands: [
-                    Serve.self, Join.self, Local.self, CertificatesCommand.self, ConfigCommand.self,
+                    Serve.self, Join.self, Local.self, CertificatesCommand.self, TokenCommand.self,
+                    ConfigCommand.self,
                     DataCommand.self,
                 ])
         ])

@@ -45,9 +45,25 @@ package struct Credentials: Sendable {
             "This needs the role \(needed), and your role is \(role). \(hint)")
     }
 
-    /// Refuses a path outside the client's subtree.
-    func requireWithinSubtree(_ path: ZnodePath) throws(Problem) {
-        guard let subtree = principal?.subtree, !path.isAtOrBelow(subtree) else { return }
-        throw Problem(.forbidden, "You may use only the subtree \(subtree).", path: path)
+    func role(at path: ZnodePath) -> Role {
+        guard let granted = principal?.role(at: path) else { return role }
+        // ZooKeeper's super user raises the role of a token, but stays within its subtrees.
+        return role == .admin && (granted > .none || principal?.subtree == nil) ? .admin : granted
+    }
+
+    /// Refuses a path outside the subtrees in which the client has this role.
+    func require(_ needed: Role, at path: ZnodePath) throws(Problem) {
+        if role(at: path) >= needed { return }
+        try require(needed)
+        let names = (subtrees(with: needed) ?? []).map { "\($0)" }.joined(separator: " and ")
+        throw Problem(
+            .forbidden, "You may use only the subtree \(names) with the role \(needed).", path: path
+        )
+    }
+
+    /// Nil if the client has the role everywhere.
+    func subtrees(with needed: Role) -> [ZnodePath]? {
+        role(at: .root) >= needed
+            ? nil : principal?.grants.compactMap(\.subtree).filter { role(at: $0) >= needed }
     }
 }

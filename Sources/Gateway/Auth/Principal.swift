@@ -3,7 +3,7 @@ import Text
 
 /// What a client may do at all. Each role includes the roles before it. ACLs apply in addition.
 package enum Role: String, CaseIterable, Comparable, Sendable {
-    case none, read, write, admin
+    case none, read, write, owner, admin
 
     package static func < (one: Role, other: Role) -> Bool { one.rank < other.rank }
 
@@ -12,7 +12,8 @@ package enum Role: String, CaseIterable, Comparable, Sendable {
         case .none: 0
         case .read: 1
         case .write: 2
-        case .admin: 3
+        case .owner: 3
+        case .admin: 4
         }
     }
 }
@@ -32,19 +33,38 @@ package final class Principal: Equatable, Sendable {
     }
 
     package let name: String
+    /// The highest role. It applies to requests that name no znode.
     package let role: Role
     package let proof: Proof
-    /// The only subtree that the client may use; nil for the whole tree.
-    package let subtree: ZnodePath?
+    /// The role at a znode is the highest one of the grants at or above it.
+    package let grants: [Grant]
 
-    init(name: String, role: Role, proof: Proof, subtree: ZnodePath? = nil) {
-        (self.name, self.role, self.proof, self.subtree) = (name, role, proof, subtree)
+    package struct Grant: Equatable, Sendable {
+        package let role: Role
+        /// Nil if the line names none, which means the whole tree.
+        package let subtree: ZnodePath?
+    }
+
+    init(name: String, role: Role, proof: Proof, subtree: ZnodePath? = nil, further: [Grant] = []) {
+        (self.name, self.proof) = (name, proof)
+        grants =
+            (role == .none && !further.isEmpty ? [] : [Grant(role: role, subtree: subtree)])
+            + further
+        self.role = grants.map(\.role).max() ?? role
+    }
+
+    /// The first subtree; nil if the client may use the whole tree.
+    package var subtree: ZnodePath? { grants.first?.subtree }
+
+    func role(at path: ZnodePath) -> Role {
+        grants.reduce(.none) { highest, grant in
+            grant.role > highest && grant.subtree.map(path.isAtOrBelow) != false
+                ? grant.role : highest
+        }
     }
 
     package static func == (one: Principal, other: Principal) -> Bool {
-        (one.name, one.role, one.proof, one.subtree) == (
-            other.name, other.role, other.proof, other.subtree
-        )
+        (one.name, one.proof, one.grants) == (other.name, other.proof, other.grants)
     }
 }
 
@@ -99,23 +119,47 @@ package struct Principals: Equatable, Sendable {
         guard words.allSatisfy({ String(validating: $0, as: UTF8.self) != nil }) else {
             throw Mistake(description: "the line is not valid UTF-8; save the file as UTF-8")
         }
-        guard 3...4 ~= words.count, let name = String(validating: words[0], as: UTF8.self) else {
-            throw Mistake(description: "a line must be: name role proof [subtree]")
+        guard words.count >= 3, let name = String(validating: words[0], as: UTF8.self) else {
+            throw Mistake(description: "a line must be: name role proof [subtree] [role:subtree …]")
         }
         guard let role = Role(anyCase: String(decoding: words[1], as: UTF8.self)) else {
-            throw Mistake(description: "the role must be none, read, write or admin")
+            throw Mistake(description: "the role must be none, read, write, owner or admin")
         }
         let proof = try proof(words[2])
-        guard words.count == 4 else { return Principal(name: name, role: role, proof: proof) }
-        guard role != .admin else {
-            throw Mistake(description: "an administrator cannot be limited to a subtree")
+        var rest = words.dropFirst(3)
+        let subtree =
+            rest.first.map { $0.first == UInt8(ascii: "/") || !$0.contains(UInt8(ascii: ":")) }
+                == true
+            ? try subtree(rest.removeFirst()[...]) : nil
+        let principal = Principal(
+            name: name, role: role, proof: proof, subtree: subtree, further: try rest.map(grant))
+        guard principal.role != .admin || words.count == 3 else {
+            throw Mistake(
+                description: "an administrator cannot be limited to a subtree; use the role owner")
         }
+        return principal
+    }
+
+    private static func grant(_ word: [UInt8]) throws(Mistake) -> Principal.Grant {
+        let parts = word.split(separator: UInt8(ascii: ":"), maxSplits: 1)
+        guard parts.count == 2, let role = Role(anyCase: String(decoding: parts[0], as: UTF8.self))
+        else {
+            throw Mistake(
+                description: "a further subtree needs its role in front, as in read:/config")
+        }
+        guard role != .none else {
+            throw Mistake(description: "a subtree cannot take rights away; use an ACL")
+        }
+        return Principal.Grant(role: role, subtree: try subtree(parts[1]))
+    }
+
+    private static func subtree(_ word: ArraySlice<UInt8>) throws(Mistake) -> ZnodePath {
         // `/teams/$name` with an empty variable must not give all teams.
-        guard words[3].count <= 1 || words[3].last != UInt8(ascii: "/") else {
+        guard word.count <= 1 || word.last != UInt8(ascii: "/") else {
             throw Mistake(description: "the subtree must not end with a slash")
         }
         do throws(Problem) {
-            return Principal(name: name, role: role, proof: proof, subtree: try .checked(words[3]))
+            return try .checked(Array(word))
         } catch {
             throw Mistake(description: "the subtree is not a valid path")
         }

@@ -19,6 +19,13 @@ extension SystemPath {
         if path.isAtOrBelow(quota) { try call.credentials.require(.admin) }
     }
 
+    /// Refuses all of the system's znodes, quotas included.
+    static func requireOrdinary(_ path: ZnodePath) throws(Problem) {
+        if isHidden(path, from: .root) {
+            throw Problem(.forbidden, "This znode belongs to the system.", path: path)
+        }
+    }
+
     /// Refuses subtrees that cannot be exported, imported or rolled back.
     ///
     /// - Throws: `forbidden` for the system's znodes. `/zookeeper/quota` and the znodes below it

@@ -6,9 +6,9 @@ extension HTTPResponse {
     private static let longestPlainBody = 1 << 10
 
     /// Compresses a long JSON body with gzip, if the client accepts this.
-    mutating func compress(for request: HTTPHeaders) {
-        guard body.count > Self.longestPlainBody,
-            Accept(request, "Accept-Encoding").names("gzip"),
+    mutating func compress(for request: HTTPHeaders, with gzip: ([UInt8]) -> [UInt8]? = gzip) {
+        guard body.count > Self.longestPlainBody, request.acceptsGzip,
+            headers.value(of: "Content-Encoding") == nil,
             headers.value(of: "Content-Type")?.hasSuffix("json") == true,
             let compressed = gzip(body)
         else { return }
@@ -17,8 +17,12 @@ extension HTTPResponse {
     }
 }
 
+extension HTTPHeaders {
+    var acceptsGzip: Bool { Accept(self, "Accept-Encoding").names("gzip") }
+}
+
 /// Compresses at the fastest level. Nil if the result is not shorter.
-private func gzip(_ plain: [UInt8]) -> [UInt8]? {
+func gzip(_ plain: [UInt8]) -> [UInt8]? {
     guard let compressor = libdeflate_alloc_compressor(1) else { return nil }
     defer { libdeflate_free_compressor(compressor) }
     let compressed = [UInt8](unsafeUninitializedCapacity: plain.count) { buffer, count in

@@ -25,12 +25,14 @@ private struct HistoryPage: Sendable {
     ///   - subject: The znodes whose changes are wanted.
     ///   - after: The page has only transactions after this one. Nil means the whole history.
     ///   - through: The newest transaction that the page may have.
+    ///   - isShown: Whether the client may see a change.
     ///   - limit: The number of lines at which the page ends. A page can be longer, because a
     ///     transaction is never split.
     /// - Returns: The page.
     /// - Throws: `HistoryGone` if the history does not reach back to `after`.
     static func read(
-        _ reader: HistoryReader, _ subject: HistorySubject, after: Zxid?, through: Zxid, limit: Int
+        _ reader: HistoryReader, _ subject: HistorySubject, after: Zxid?, through: Zxid,
+        isShown: (Change) -> Bool, limit: Int
     ) throws(HistoryGone) -> HistoryPage {
         var page = HistoryPage()
         var last: Zxid?
@@ -41,12 +43,13 @@ private struct HistoryPage: Sendable {
             }
             for change in transaction.changes.reversed()
             where subject.concerns(change)
-                && !SystemPath.isHidden(change.path, from: subject.path)
+                && !SystemPath.isHidden(change.path, from: subject.path) && isShown(change)
             {
                 page.lines.object { json in
                     json.member("zxid", transaction.zxid)
                     json.member("time", transaction.time)
                     json.member("session", transaction.session)
+                    json.member("author", transaction.author)
                     json.member("operation", "\(transaction.operation)")
                     json.member("type", Event.Kind(change.kind).rawValue)
                     json.member("path", change.path)
@@ -67,13 +70,14 @@ struct HistoryPages: Sendable {
     let freshness: Freshness
     let past: PastReads
 
-    /// `GET /v1/history`, for administrators: the changes of one znode, of its children, or of its
+    /// `GET /v1/history`: the changes of one znode, of its children, or of its
     /// subtree.
     func readHistory(_ call: Call) throws(Problem) -> Reply {
         guard let text = try call.query.text("path", isASCII: false) else {
             throw Problem(.badParameter, "The parameter path is missing.")
         }
         let path = try ZnodePath.typed(Array(text.utf8))
+        try OwnerAccess.require(path, call.credentials)
         let stated = try call.query.choice("scope", Interest.Scope.self)
         let scope: HistorySubject.Scope =
             switch stated {
@@ -89,9 +93,11 @@ struct HistoryPages: Sendable {
             past.lookBack(
                 to: since ?? .zxid(.zero), call,
                 past: { reader, moment throws(HistoryGone) in
+                    var access = OwnerAccess(call.credentials)
                     let page = try HistoryPage.read(
                         reader, subject, after: since == nil ? nil : moment.zxid,
-                        through: min(moment.now, before ?? moment.now), limit: limit)
+                        through: min(moment.now, before ?? moment.now),
+                        isShown: { access.shows($0, now: moment.present) }, limit: limit)
                     return (page, moment.now)
                 },
                 answer: { page, now throws(Problem) in
@@ -146,7 +152,11 @@ extension HistoryPages {
             throw Problem(.forbidden, "The ensemble's secret was deleted, so it proves nothing.")
         }
         let last = min(through, node.history.last)
-        return .after({ node.history.export(after: place, through: last, complete: $0) }) { piece in
+        // A member of version 0.2 cannot read records with authors.
+        let withAuthors = call.headers.contains("Aviary-Authors")
+        return .after({
+            node.history.export(after: place, through: last, withAuthors: withAuthors, complete: $0)
+        }) { piece in
             // Signing a long answer takes too long for the waits thread.
             .lane(.reading, isBegun: true) { () throws(Problem) in
                 guard let piece else { throw Problem(.cursorExpired) }

@@ -56,7 +56,8 @@ struct PastReads: Sendable {
                 throw Problem(.zxidDiverged)
             }
             let deadline = ContinuousClock.now + call.timeLeft
-            let isAdministrative = call.match.traits.contains(.administrative)
+            let isAdministrative =
+                call.match.traits.contains(.administrative) && call.credentials.role == .admin
             let growth = MemoryGrowth(mostBytes: mostBytes) {
                 memory.residentBytes
             }
@@ -210,6 +211,16 @@ struct PastReads: Sendable {
     /// The problem `history-gone` (410), with the zxid at which this node's history begins.
     private func historyGone() -> Problem {
         Problem(.historyGone, members: ["oldest": node.history.floor])
+    }
+}
+
+extension HistoryReader {
+    /// The tree with an earlier state of a subtree; nil if what differs needs more than `mostBytes`.
+    func tree(_ path: ZnodePath, at moment: PastReads.PastMoment, mostBytes: Int)
+        throws(HistoryGone) -> DataTree?
+    {
+        try tree(
+            path, at: moment.zxid, now: moment.present, through: moment.now, mostBytes: mostBytes)
     }
 }
 

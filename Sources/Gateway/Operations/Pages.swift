@@ -66,6 +66,10 @@ struct Pages: Sendable {
                 json.member("name", credentials.principal?.name)
                 json.member("role", credentials.role.rawValue)
                 json.member("subtree", credentials.principal?.subtree)
+                json.objects("subtrees", credentials.principal?.grants ?? []) { json, grant in
+                    json.member("path", grant.subtree ?? .root)
+                    json.member("role", grant.role.rawValue)
+                }
                 json.objects("identities", credentials.publicIdentities) { json, identity in
                     json.member("scheme", identity.scheme)
                     json.member("id", identity.id)

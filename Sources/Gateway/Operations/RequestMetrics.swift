@@ -26,7 +26,8 @@ final class RequestMetrics: Sendable {
     private static let resources = Resource.all.map(\.metric) + ["none"]
     /// For each resource: whether its requests count as traffic.
     private static let isData = resources.map(
-        ["znodes", "children", "acl", "transactions", "reads", "locks", "elections"].contains)
+        ["znodes", "children", "documents", "acl", "transactions", "reads", "locks", "elections"]
+            .contains)
     private static let reads = resources.firstIndex(of: "reads")
     /// All methods. The last one, `other`, stands for all unknown methods.
     private static let methods = HTTPMethod.allCases

@@ -62,7 +62,9 @@ final class Gatekeeper: Sendable {
         try credentials.require(match.operation?.role ?? .none)
         // Even a read could otherwise push the earlier lines out of the audit log.
         if match.operation?.traits.contains(.audited) == true { try gate.checkOrigin(head) }
-        if case .path(let path) = match.target { try credentials.requireWithinSubtree(path) }
+        if case .path(let path) = match.target {
+            try credentials.require(match.operation?.role ?? .none, at: path)
+        }
         return match
     }
 

@@ -2,7 +2,7 @@ import Dispatch
 
 /// The queues for work that is too long for the HTTP threads and the replica's thread.
 final class WorkLanes: Sendable {
-    enum Name { case parsing, reading }
+    enum Name { case parsing, reading, walking }
 
     /// Begins requests whose URLs have long queries, one at a time.
     let queries = DispatchQueue(label: "aviary.queries", qos: .utility)
@@ -12,5 +12,14 @@ final class WorkLanes: Sendable {
     /// Runs long reads, one at a time.
     let reading = DispatchQueue(label: "aviary.reads", qos: .userInitiated)
 
-    subscript(name: Name) -> DispatchQueue { name == .parsing ? parsing : reading }
+    /// Searches and measures subtrees of any size, one at a time.
+    let walking = DispatchQueue(label: "aviary.walks", qos: .utility)
+
+    subscript(name: Name) -> DispatchQueue {
+        switch name {
+        case .parsing: parsing
+        case .reading: reading
+        case .walking: walking
+        }
+    }
 }

@@ -34,18 +34,23 @@ struct TreeBody {
     ///   - top: The znode at which the imported subtree begins.
     ///   - mustBeSnapshot: Whether JSON lines are refused.
     ///   - extraBytes: `GatewayOptions.extraBytes`.
+    ///   - isOwners: Whether the limits of an owner apply.
     /// - Returns: A tree with the subtree at `top`. ACLs that are not in the body are empty.
     /// - Throws: `too-large`; `bad-snapshot` for a snapshot file; `bad-request`, `bad-path`,
     ///   `bad-acl` and `forbidden` for JSON lines.
     static func read(
         _ path: String, on disk: any Disk, at top: ZnodePath, mustBeSnapshot: Bool = false,
-        extraBytes: Int = 0
+        extraBytes: Int = 0, isOwners: Bool = false
     ) throws(Problem) -> DataTree {
         let file = try reading { () throws(StorageError) in try disk.open(path, .read) }
         let magic = try reading { () throws(StorageError) in try file.read(4, at: 0) }
         // The tree may use a quarter of the memory. The served tree has the same limit.
-        let mostBytes = ProcessMemory(on: disk).plan.treeBytes
+        let mostBytes = min(
+            ProcessMemory(on: disk).plan.treeBytes, isOwners ? 2 * OwnerAccess.limits.bytes : .max)
         if mustBeSnapshot || magic.elementsEqual("ZKSN".utf8) {
+            if isOwners {
+                throw Problem(.forbidden, "Only an administrator can import a snapshot.")
+            }
             let size = try reading { () throws(StorageError) in try file.size() }
             guard size <= mostBytes else { throw needsTooMuchMemory }
             do throws(StorageError) {

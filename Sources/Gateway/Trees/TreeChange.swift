@@ -198,7 +198,7 @@ struct TreeChange: Sendable {
     /// - Returns: The zxid. Nil if the transaction was refused because something has changed after
     ///   the comparison.
     private func submit(_ write: Write) async throws(Problem) -> Zxid? {
-        var caller = call.administrator
+        var caller = call.credentials.role == .admin ? call.administrator : call.caller
         caller.identities.append(.restorer)
         if outlivesClient { (caller.session, caller.hasLeft) = (nil, { false }) }
         switch await node.submitted(write, caller, call) {
@@ -211,10 +211,7 @@ struct TreeChange: Sendable {
             }
             return try await submit(write)
         case .refused(let refusal)
-        where [
-            .code(.noNode), .code(.nodeExists), .code(.notEmpty), .code(.noChildrenForEphemerals),
-            .conditionFailed, .missingParent,
-        ].contains(refusal.reason):
+        where refusal.reason.meansStalePlan:
             return nil
         case let outcome: throw call.problem(outcome, write.path)
         }
@@ -226,7 +223,14 @@ struct TreeChange: Sendable {
         let now = node.served.view()
         let options = call.site.options
         let plan = try await lane.run { () throws(Problem) in
-            try TreePlan(TreeDifference(from: now, to: target, at: path, rules), options)
+            try OwnerAccess.requireWhole(path, in: now, call.credentials)
+            return try TreePlan(TreeDifference(from: now, to: target, at: path, rules), options)
+        }
+        if call.credentials.role < .admin, moment == nil, let entry = plan.difference.acl.first {
+            throw Problem(
+                .forbidden,
+                "An owner's import is one transaction, which cannot change an ACL. Use /v1/acl.",
+                path: plan.difference.path(of: entry))
         }
         try checkPlace(plan.difference)
         return plan
@@ -234,7 +238,7 @@ struct TreeChange: Sendable {
 
     /// The ancestors of `path` that do not exist, top down.
     private func missingParents(in tree: DataTree) -> [ZnodePath] {
-        sequence(first: path, next: \.parent).dropFirst().prefix { tree.find($0) == nil }.reversed()
+        tree.missingAncestors(of: path)
     }
 
     /// Checks that the top of the subtree exists or can be created.
@@ -248,6 +252,9 @@ struct TreeChange: Sendable {
         if let highest = missing.first, !createsParents {
             let advice = "The parent does not exist; create it first, or roll back \(highest)."
             throw Problem(.noParent, moment == nil ? nil : advice, path: path)
+        }
+        if let highest = missing.first, call.credentials.role < .admin {
+            try call.credentials.require(.write, at: highest)
         }
         if let above = (missing.first ?? path).parent.flatMap({ now.find($0) }) {
             if case .ephemeral = now.mode(of: above) { throw Problem(.ephemeralParent, path: path) }

@@ -4,6 +4,7 @@ import JSON
 import Jute
 import Logging
 import Node
+import NodeCore
 import Replica
 import Storage
 import Synchronization
@@ -26,19 +27,22 @@ struct Trees: Sendable {
     let options: GatewayOptions
     let disk: any Disk
     let logger: Logger
+    /// Each request of an owner keeps a tree in memory. They must not use up the administrator's slots.
+    let owners = Slots(4, else: "Too many owners export, import or roll back right now.")
 
-    /// `GET /v1/tree/{path}`, for administrators: a subtree as JSON lines.
+    /// `GET /v1/tree/{path}`: a subtree as JSON lines.
     func readTree(_ call: Call) throws(Problem) -> Reply {
         let path = call.path
         try SystemPath.checkTree(path)
+        try OwnerAccess.require(path, call.credentials)
         let depth = try call.query.integer("depth", in: 0...1_000_000).map { Int($0) } ?? .max
         if let point = try call.query.point("at") {
             return try past.readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
-                let tree = try reader.tree(
-                    path, at: moment.zxid, now: moment.present, through: moment.now)
-                return (tree, moment.zxid)
-            } answer: { tree, zxid throws(Problem) in
-                .now(try self.export(tree, path, depth: depth, zxid: zxid, call))
+                (try reader.tree(path, at: moment, mostBytes: call.pastBytes), moment)
+            } answer: { tree, moment throws(Problem) in
+                try OwnerAccess.requireWhole(path, in: moment.present, call.credentials)
+                guard let tree else { throw OwnerAccess.tooLarge }
+                return .now(try self.export(tree, path, depth: depth, zxid: moment.zxid, call))
             }
         }
         return try freshness.whenFresh(call) { () throws(Problem) in
@@ -47,27 +51,57 @@ struct Trees: Sendable {
         }
     }
 
+    /// `GET /v1/recovery/tree`: what a held node has written since it left the quorum's history.
+    func readHeldTree(_ call: Call) throws(Problem) -> Reply {
+        .lane(.walking) { () throws(Problem) in
+            guard let (tree, common) = node.recovery.heldState else { throw Problem(.noReport) }
+            var own: Set<ZnodeID> = []
+            if let root = tree.find(.root) {
+                tree.forEachFromLeaves(to: root) { znode in
+                    let stat = tree.stat(of: znode)
+                    if own.contains(znode) || stat.mzxid > common && stat.ephemeralOwner == .none {
+                        own.formUnion([znode, tree.parent(of: znode) ?? znode])
+                    }
+                    return true
+                }
+            }
+            return .now(
+                try export(tree, .root, depth: .max, zxid: tree.lastApplied, call, only: own))
+        }
+    }
+
     private func export(
-        _ tree: DataTree, _ path: ZnodePath, depth: Int, zxid: Zxid, _ call: Call
+        _ tree: DataTree, _ path: ZnodePath, depth: Int, zxid: Zxid, _ call: Call,
+        only: Set<ZnodeID>? = nil
     ) throws(Problem) -> HTTPResponse {
+        try OwnerAccess.requireWhole(path, in: tree, call.credentials)
         guard let top = tree.find(path) else { throw Problem(.noNode, path: path, zxid: zxid) }
         var headers = call.responseHeaders(zxid: zxid)
         headers.add("Content-Type", "application/x-ndjson")
-        let lines = Mutex(TreeExport(tree: tree, path: path, depth: depth, pending: [(top, 0)]))
+        let lines = Mutex(
+            TreeExport(tree: tree, path: path, depth: depth, only: only, pending: [(top, 0)]))
         let stream = HTTPBodyStream()
-        stream.send(in: try downloads.take()) { lines.withLock { $0.next() } }
+        stream.send(in: try slot(for: call) ?? downloads.take()) { lines.withLock { $0.next() } }
         return HTTPResponse(status: 200, headers: headers, stream: stream)
+    }
+
+    /// Nil for an administrator.
+    private func slot(for call: Call) throws(Problem) -> Slots.Slot? {
+        call.credentials.role == .admin ? nil : try owners.take()
     }
 
     /// Tells the server to write the body of `PUT /v1/tree/{path}` to a file, because the body can
     /// be long.
-    func uploadPolicy() throws(Problem) -> BodyPolicy {
+    func uploadPolicy(for credentials: Credentials) throws(Problem) -> BodyPolicy {
         try node.checkServing()
-        guard UploadFile.count < UploadFile.most else {
+        let isOwner = credentials.role < .admin
+        guard UploadFile.count < UploadFile.most / (isOwner ? 2 : 1) else {
             throw Problem(.busy, "Too many imports are being received.")
         }
         let path = "\(uploadFolder)/\(UInt64.random(in: .min ... .max)).tmp"
-        return .receive(UploadFile(to: path, on: disk), limit: options.maximumImportBytes)
+        return .receive(
+            UploadFile(to: path, on: disk),
+            limit: min(options.maximumImportBytes, isOwner ? 2 * OwnerAccess.limits.bytes : .max))
     }
 
     private var uploadFolder: String { options.cluster.dataDirectory + "/aviary-uploads" }
@@ -84,10 +118,11 @@ struct Trees: Sendable {
         }
     }
 
-    /// `PUT /v1/tree/{path}`, for administrators: brings a subtree to the state in the body.
+    /// `PUT /v1/tree/{path}`: brings a subtree to the state in the body.
     func putTree(_ call: Call) throws(Problem) -> Reply {
         let path = call.path
         try SystemPath.checkTree(path)
+        try OwnerAccess.require(path, call.credentials)
         let isDryRun = try call.query.flag("dryRun")
         let approved = try call.approvedDifferences(isDryRun: isDryRun)
         let rule = try call.query.choice("onConflict", ConflictRule.self) ?? .fail
@@ -97,8 +132,13 @@ struct Trees: Sendable {
         guard let upload = call.request.receiver as? UploadFile else {
             throw Problem(.badRequest, "The body is empty.")
         }
+        let slot = try slot(for: call)
+        guard isAtomic || slot == nil else {
+            throw Problem(.forbidden, "Only an administrator can import in several transactions.")
+        }
         return .task { () throws(Problem) in
-            let target = try await self.tree(in: upload, at: path)
+            defer { withExtendedLifetime(slot) {} }
+            let target = try await self.tree(in: upload, at: path, isOwners: slot != nil)
             let change = TreeChange(
                 call: call, lane: lane, path: path, target: target,
                 rules: .init(replaces: rule == .replace, prunes: prunes),
@@ -110,7 +150,8 @@ struct Trees: Sendable {
 
     /// Reads an uploaded body, and removes its file.
     func tree(
-        in upload: UploadFile, at path: ZnodePath, mustBeSnapshot: Bool = false
+        in upload: UploadFile, at path: ZnodePath, mustBeSnapshot: Bool = false,
+        isOwners: Bool = false
     ) async throws(Problem) -> DataTree {
         defer { upload.abandon() }
         do throws(StorageError) {
@@ -124,11 +165,11 @@ struct Trees: Sendable {
         return try await lane.run { () throws(Problem) in
             try TreeBody.read(
                 upload.path, on: disk, at: path, mustBeSnapshot: mustBeSnapshot,
-                extraBytes: options.extraBytes)
+                extraBytes: options.extraBytes, isOwners: isOwners)
         }
     }
 
-    /// `POST /v1/rollbacks`, for administrators.
+    /// `POST /v1/rollbacks`.
     func rollBack(_ call: Call) throws(Problem) -> Reply {
         let request = try RollbackRequest(call.request.body)
         let approved = try call.approvedDifferences(isDryRun: request.isDryRun)
@@ -138,22 +179,22 @@ struct Trees: Sendable {
         }
         try node.checkServing()
         let path = request.path
-        return past.lookBack(
-            to: request.to, call,
-            past: { reader, moment throws(HistoryGone) in
-                let tree = try reader.tree(
-                    path, at: moment.zxid, now: moment.present, through: moment.now)
-                return TreeChange(
-                    call: call, lane: lane, path: path, target: tree, moment: moment.zxid,
-                    changesACL: request.restoresACL,
-                    isAtomic: request.isAtomic, isDryRun: request.isDryRun, approved: approved,
-                    limit: request.limit)
-            },
-            answer: { change in
-                .task { () throws(Problem) in
-                    try await change.run()
-                }
-            })
+        try OwnerAccess.require(path, call.credentials)
+        let slot = try slot(for: call)
+        return past.lookBack(to: request.to, call) { reader, moment throws(HistoryGone) in
+            (try reader.tree(path, at: moment, mostBytes: call.pastBytes), moment.zxid)
+        } answer: { tree, zxid throws(Problem) in
+            guard let tree else { throw OwnerAccess.tooLarge }
+            try OwnerAccess.requireWhole(path, in: tree, call.credentials)
+            let change = TreeChange(
+                call: call, lane: lane, path: path, target: tree, moment: zxid,
+                changesACL: request.restoresACL, isAtomic: request.isAtomic,
+                isDryRun: request.isDryRun, approved: approved, limit: request.limit)
+            return .task { () throws(Problem) in
+                defer { withExtendedLifetime(slot) {} }
+                return try await change.run()
+            }
+        }
     }
 
     // MARK: Work that takes several steps
@@ -164,6 +205,11 @@ struct Trees: Sendable {
 }
 
 extension Call {
+    /// The memory for an earlier state of a subtree.
+    fileprivate var pastBytes: Int {
+        credentials.role == .admin ? .max : 2 * OwnerAccess.limits.bytes
+    }
+
     /// The entity tags in `If-Match`. Nil if the header is missing. The answer to a dry run shows
     /// the differences between two trees, and has an `ETag`. To approve the differences, the client
     /// sends this tag in `If-Match`.
@@ -175,75 +221,6 @@ extension Call {
         case .tags(let tags): return tags
         case .any:
             throw Problem(.badRequest, "If-Match must be the ETag of a dry run, not *.")
-        }
-    }
-}
-
-/// Writes a subtree as JSON lines, parents before their children. The next piece of text is made
-/// only when the client has received the previous one.
-///
-/// An export keeps one piece of text and a copy of the tree in memory. The copy shares its memory
-/// with the served tree, except for the parts that have changed since the export began.
-struct TreeExport: Sendable {
-    let tree: DataTree
-    /// The top of the subtree.
-    let path: ZnodePath
-    /// How many levels below the top are written.
-    let depth: Int
-    /// The znodes that are not written yet. The next one is at the end.
-    var pending: [(znode: ZnodeID, depth: Int)]
-
-    /// The next piece of text; empty at the end.
-    mutating func next() -> [UInt8] {
-        var piece: [UInt8] = []
-        while piece.count < HTTPBodyStream.pieceBytes, let next = pending.popLast() {
-            // The first line, for the top, also contains the number of lines.
-            piece += line(next.znode, count: next.depth == 0 ? count(from: next) : nil)
-            piece.append(UInt8(ascii: "\n"))
-            pending += children(of: next)
-        }
-        return piece
-    }
-
-    private func count(from top: (znode: ZnodeID, depth: Int)) -> Int {
-        var (pending, count) = ([top], 0)
-        while let next = pending.popLast() {
-            count += 1
-            pending += children(of: next)
-        }
-        return count
-    }
-
-    /// The children of a znode, in reverse order, because `pending` is read from its end.
-    private func children(
-        of parent: (znode: ZnodeID, depth: Int)
-    ) -> [(znode: ZnodeID, depth: Int)] {
-        guard parent.depth < depth else { return [] }
-        var children: [(znode: ZnodeID, depth: Int)] = []
-        tree.forEachChild(of: parent.znode) { child in
-            let isHidden =
-                parent.depth == 0 && path.isRoot
-                && SystemPath.isHidden(tree.path(of: child), from: path)
-            if !isHidden { children.append((child, parent.depth + 1)) }
-            return true
-        }
-        return children.reversed()
-    }
-
-    private func line(_ znode: ZnodeID, count: Int?) -> [UInt8] {
-        JSONWriter.object { json in
-            let below = tree.path(of: znode).bytes.dropFirst(path.isRoot ? 0 : path.bytes.count)
-            json.member("path", utf8: below.isEmpty ? ZnodePath.root.bytes : Array(below))
-            if let data = tree.data(of: znode) {
-                json.data(data)
-            } else {
-                json.member("text", String?.none)
-            }
-            let state = ZnodeState(znode, in: tree)
-            json.member("mode", state.modeName)
-            json.member("ttlMs", ifPresent: state.ttl)
-            json.member("acl", tree.acl(of: znode))
-            json.member("znodes", ifPresent: count)
         }
     }
 }

@@ -49,7 +49,7 @@ struct MultiReads: Sendable {
         }
         try object.checkNames(["operations"])
         let operations = try values.map { value throws(Problem) in try ReadOperation(value) }
-        for operation in operations { try call.credentials.requireWithinSubtree(operation.path) }
+        for operation in operations { try call.credentials.require(.read, at: operation.path) }
         return try freshness.whenFresh(call, isShort: { self.areShort(operations) }) {
             () throws(Problem) in
             .now(self.perform(operations, call))

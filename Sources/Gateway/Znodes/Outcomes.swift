@@ -117,7 +117,9 @@ struct Outcomes: Sendable {
     private func steps(ofCopy call: Call, _ record: IdempotencyKey.Use) throws(Problem)
         -> [TransactionStep]?
     {
-        guard record.content.kind == .transaction else { return nil }
+        guard record.content.kind == .transaction, !call.match.traits.contains(.planned) else {
+            return nil
+        }
         do throws(Problem) {
             return try TransactionRequest(call).steps
         } catch {

@@ -22,6 +22,8 @@ struct Receipt: Sendable {
     private let changes: [Effect]
     /// The operations of a transaction. Without them, the answer has no results for checks.
     var steps: [TransactionStep]?
+    /// Whether results have no status and stat. For transactions that the node has planned.
+    private var isBrief = false
 
     init(_ kind: KeyRecord.Kind, zxid: Zxid, usedVersionCheck: Bool, changes: [Change]) {
         self.kind = kind
@@ -57,7 +59,7 @@ struct Receipt: Sendable {
     /// The size of the body, roughly.
     var bodyBytes: Int {
         written.map { 448 + $0.path.bytes.count }
-            ?? Self.resultBytes * (steps?.count ?? changes.count)
+            ?? (isBrief ? 64 : Self.resultBytes) * (steps?.count ?? changes.count)
     }
 
     /// Writes the members of the body.
@@ -67,10 +69,22 @@ struct Receipt: Sendable {
         json.member("zxid", zxid)
         if let written { json.member("stat", written.state) }
         guard kind == .transaction else { return }
-        // Each operation has made one change, unless it is a check.
+        if isBrief {
+            return json.objects("results", changes) { json, change in
+                let names: [Change.Kind: String] = [
+                    .created: "create", .deleted: "delete", .aclChanged: "acl",
+                ]
+                json.member("op", names[change.kind] ?? "set")
+                json.member("path", change.path)
+            }
+        }
+        // Each operation has made one change besides its parents, unless it is a check.
         var remaining = changes[...]
         json.array("results") { json in
             for step in steps ?? [] {
+                if step.createsParents, let parent = step.operation.path?.parent {
+                    remaining = remaining.drop { parent.isAtOrBelow($0.path) }
+                }
                 if case .check(let path, _) = step.operation {
                     Self.write(.check, path, nil, to: &json)
                 } else if let change = remaining.popFirst() {
@@ -106,6 +120,11 @@ extension Receipt {
     /// The answer to a committed write of znodes.
     func response(to call: Call) -> HTTPResponse {
         if kind == .deletion { return call.done(zxid: zxid) }
+        if !isBrief, call.match.traits.contains(.planned) {
+            var brief = self
+            brief.isBrief = true
+            return brief.response(to: call)
+        }
         let tag = written.map {
             $0.kind == .aclChanged ? $0.state.aclTag : .raw(mzxid: zxid)
         }

@@ -122,18 +122,3 @@ extension JSONWriter {
         }
     }
 }
-
-/// Whether the bytes are valid UTF-8. For ASCII, this is faster than `String(validating:as:)`,
-/// because it does not make a `String`.
-func isValidUTF8(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-    // Check eight bytes at a time, as long as all of them are ASCII.
-    let raw = UnsafeRawBufferPointer(bytes)
-    var index = 0
-    while index + 8 <= raw.count,
-        raw.loadUnaligned(fromByteOffset: index, as: UInt64.self) & 0x8080_8080_8080_8080 == 0
-    {
-        index += 8
-    }
-    let rest = UnsafeBufferPointer(rebasing: bytes[index...])
-    return rest.allSatisfy { $0 < 0x80 } || String(validating: rest, as: UTF8.self) != nil
-}

@@ -3,7 +3,6 @@ import JSON
 import Jute
 import Node
 import Replica
-import Synchronization
 import ZnodeTree
 
 /// `/v1/transactions`.
@@ -67,11 +66,11 @@ private struct FailedOperation: JSONWritable {
 /// The body of `POST /v1/transactions`.
 struct TransactionRequest: Sendable {
     enum Kind: String, Sendable {
-        case check, create, set, delete
+        case check, create, set, put, delete
 
         var successStatus: Int {
             switch self {
-            case .check, .set: 200
+            case .check, .set, .put: 200
             case .create: 201
             case .delete: 204
             }
@@ -117,12 +116,7 @@ struct TransactionRequest: Sendable {
         let size = steps.reduce(0) {
             $0 + Receipt.resultBytes + ($1.operation.path?.bytes.count ?? 0)
         }
-        // A request whose key turns out to be used is read a second time.
-        call.answerMemory.withLock { $0 = .nothing }
-        guard let memory = call.client.reserveAnswer(bytes: size) else {
-            throw Problem(.overloaded, "The node has no memory for the answer to this transaction.")
-        }
-        call.answerMemory.withLock { $0 = memory }
+        try call.reserveAnswer(bytes: size)
     }
 
     private mutating func append(_ value: JSONValue) throws(Problem) {
@@ -131,20 +125,20 @@ struct TransactionRequest: Sendable {
         else {
             throw Problem(
                 .badRequest,
-                #"An operation must be {"op":"check"|"create"|"set"|"delete","path",…}."#)
+                #"An operation must be {"op":"check"|"create"|"set"|"put"|"delete","path",…}."#)
         }
         // In ZooKeeper, a last slash before a sequence number would name a child.
         let isNumbered = object["sequential"] == .bool(true)
         let path = try isNumbered ? ZnodePath.checked(pathBytes) : ZnodePath.typed(pathBytes)
         try SystemPath.checkWritable(path, by: call)
-        try call.credentials.requireWithinSubtree(path)
+        try call.credentials.require(kind == .check ? .read : .write, at: path)
         switch kind {
         case .create:
             try object.checkNames(
-                ["op", "path", "text", "base64", "mode", "sequential", "acl", "ttl"])
+                ["op", "path", "text", "base64", "mode", "sequential", "acl", "ttl", "parents"])
             let sequential = try object.flag("sequential")
             // A number is appended to the name, so the new znode is beside `path`.
-            if sequential { try call.credentials.requireWithinSubtree(path.parent ?? .root) }
+            if sequential { try call.credentials.require(.write, at: path.parent ?? .root) }
             let mode = try call.mode(
                 object.mode(), ttl: object.duration("ttl"), sequential: sequential)
             let data = try object.data() ?? []
@@ -155,8 +149,11 @@ struct TransactionRequest: Sendable {
                 path: path, data: data, acl: acl ?? ACL.open,
                 mode: mode ?? .persistent(sequential: sequential))
             steps.append(TransactionStep(.create(create)))
-        case .set:
-            try object.checkNames(["op", "path", "text", "base64", "version", "ifMatch"])
+        case .set, .put:
+            try object.checkNames(
+                Set(
+                    ["op", "path", "text", "base64"]
+                        + (kind == .set ? ["version", "ifMatch"] : ["parents"])))
             let data = try object.data() ?? []
             try ZnodeBody.checkSize(path, data, nil, extra: call.site.options.extraBytes)
             bytes += data.count
@@ -166,9 +163,12 @@ struct TransactionRequest: Sendable {
             guard !path.isRoot else { throw Problem(.badRequest, "The root cannot be deleted.") }
             try append(object) { .delete(path: path, version: $0) }
         case .check:
-            try object.checkNames(["op", "path", "version", "ifMatch"])
+            try object.checkNames(["op", "path", "version", "ifMatch", "text", "base64"])
             try append(object) { .check(path: path, version: $0) }
+            steps[steps.count - 1].value = try object.data()
         }
+        steps[steps.count - 1].isUpsert = kind == .put
+        steps[steps.count - 1].createsParents = try object.flag("parents")
         bytes += path.bytes.count + 13
         kinds.append(kind)
     }

@@ -6,17 +6,27 @@ package struct TxnRecord: Equatable, Sendable {
     package let txn: Txn
     /// Nil for error transactions, and for transactions of ZooKeeper before 3.6.
     package let digest: TxnDigest?
+    /// The verified name of the client. It follows the digest, where ZooKeeper and version 0.2 stop
+    /// reading.
+    package let author: String?
     /// The bytes of the transaction, as in a log record and in a PROPOSAL.
     package let payload: [UInt8]
 
-    package init(header: TxnHeader, txn: Txn, digest: TxnDigest?) {
+    package init(header: TxnHeader, txn: Txn, digest: TxnDigest?, author: String? = nil) {
+        self.author = digest == nil ? nil : author
         self.header = header
         self.txn = txn
         self.digest = digest
-        var writer = JuteWriter(reserving: TxnHeader.size + txn.likelyBytes + TxnDigest.size)
+        var writer = JuteWriter(
+            reserving: TxnHeader.size + txn.likelyBytes + TxnDigest.size
+                + (author.map { $0.utf8.count + 8 } ?? 0))
         header.write(to: &writer)
         txn.writeBody(to: &writer)
         digest?.write(to: &writer)
+        if let author = self.author {
+            writer.write(int: Self.authorMark)
+            writer.write(string: author)
+        }
         payload = writer.bytes
     }
 
@@ -26,7 +36,12 @@ package struct TxnRecord: Equatable, Sendable {
         header = try TxnHeader(from: &reader)
         txn = try Txn(type: header.type, from: &reader)
         digest = reader.remaining >= TxnDigest.size ? try TxnDigest(from: &reader) : nil
+        let mark = digest != nil && reader.remaining >= 8 ? try reader.readInt() : 0
+        author = mark == Self.authorMark ? try reader.readString() : nil
     }
+
+    /// `AVau` in ASCII.
+    private static var authorMark: Int32 { 0x4156_6175 }
 
     /// Whether this is a multi that has failed. ZooKeeper servers have two forms of such a
     /// transaction, so its bytes cannot be compared.

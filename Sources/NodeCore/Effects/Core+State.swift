@@ -46,6 +46,7 @@ extension Core: ReplicaEnvironment {
             // connections.
             if case .otherEnsemble = hold { links.dropElectionConnections() }
             if let history = replica?.peer.state.history {
+                desk.keep(served.view(), tail: history.tail)
                 desk.report(hold, of: settings.id, through: history.knownCommitted)
             }
         }

@@ -34,8 +34,8 @@ package struct MemoryPlan: Sendable {
     /// The parts of `http.memory.max`. A body counts as arriving, and then as a request; events
     /// count as answers too.
     package static func http(of bytes: Int) -> (
-        bodies: Int, requests: Int, answers: Int, events: Int
+        bodies: Int, requests: Int, answers: Int, events: Int, renderings: Int
     ) {
-        (bytes / 2, bytes / 2, bytes / 2, bytes / 2)
+        (bytes / 2, bytes / 2, bytes / 2, bytes / 2, bytes / 4)
     }
 }

@@ -103,6 +103,11 @@ final class Leadership {
 
     private func prepare(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {
         guard let zxid = consensus.peer.zxidOfNextProposal(now: now) else { return false }
+        // The first transaction of an epoch cannot have an author.
+        if zxid.counter == 1, input.identities.author != nil {
+            proposeInternally(.multi([]), now)
+            return prepare(input, now)
+        }
         var input = input
         if case .success(let operation) = input.operation, operation.concernsMembers {
             input.operation = Result { [identities = input.identities] () throws(ErrorCode) in

@@ -239,32 +239,11 @@ package struct RequestCompiler: Sendable {
             CreateOperation(
                 path: path, data: data, acl: creation.acl ?? ACL.open,
                 mode: creation.mode ?? .persistent(sequential: false)))
-        let missing = creation.parents ? try missingAncestors(of: path) : []
-        guard !missing.isEmpty else { return Compiled(operation: operation) }
-        let ancestors = missing.map { Operation.create(CreateOperation(path: $0)) }
+        guard creation.parents else { return Compiled(operation: operation) }
+        var resolver = StepResolver(tree, for: caller)
+        let ancestors = try resolver.createAncestors(of: path)
+        guard !ancestors.isEmpty else { return Compiled(operation: operation) }
         return Compiled(operation: .multi(ancestors + [operation]), indices: [ancestors.count])
-    }
-
-    /// The ancestors that do not exist, top down.
-    private func missingAncestors(of path: ZnodePath) throws(Refusal) -> [ZnodePath] {
-        var missing: [ZnodePath] = []
-        var bytes = 0
-        var next = path.parent
-        while let ancestor = next, tree.find(ancestor) == nil {
-            // This ancestor would be an entry of a lock. An entry is ephemeral, so it cannot have
-            // children. This check applies even to requests for locks.
-            if EntryName.isShared(ancestor.name) != nil { throw Refusal(.lockEntry) }
-            guard ancestor.isAtOrBelow(caller.subtree ?? .root) else {
-                throw Refusal(.missingParent)
-            }
-            missing.append(ancestor)
-            bytes += ancestor.bytes.count
-            if bytes > juteMaximumLength {
-                throw Refusal(.tooLarge(bytes: bytes, operations: missing.count))
-            }
-            next = ancestor.parent
-        }
-        return missing.reversed()
     }
 
     private func delete(
@@ -391,7 +370,14 @@ package struct RequestCompiler: Sendable {
     private func transaction(_ steps: [TransactionStep]) throws(Refusal) -> Compiled {
         var all: [Operation] = []
         var compiled = Compiled(operation: .multi([]), indices: [])
-        for (index, step) in steps.enumerated() {
+        var resolver =
+            steps.contains(where: StepResolver.isNeeded) ? StepResolver(tree, for: caller) : nil
+        for (index, var step) in steps.enumerated() {
+            do throws(Refusal) {
+                if let ancestors = try resolver?.resolve(&step) { all += ancestors }
+            } catch {
+                throw Refusal(error.reason, operationIndex: index)
+            }
             guard step.condition != .none, let path = step.operation.path else {
                 compiled.indices?.append(all.count)
                 all.append(step.operation)

@@ -11,8 +11,8 @@ package struct Caller: Sendable {
     /// A write is applied only if this znode exists. The check is a part of the write's
     /// transaction.
     package var fence: ZnodePath?
-    /// The only subtree that the client may use. No missing parent is created outside of it.
-    package var subtree: ZnodePath?
+    /// Where the client may write; nil for everywhere. No missing parent is created elsewhere.
+    package var subtrees: [ZnodePath]?
     /// The write is applied only if its key is unused. The fingerprint is for the key's record.
     package var key: (name: IdempotencyKey, fingerprint: [UInt8])?
     /// Whether the write may create or change entries of locks. Other writes may only delete
@@ -198,6 +198,12 @@ package struct TransactionStep: Equatable, Sendable {
     package var operation: Operation
     /// What must be true of the znode, in addition to the version in the operation itself.
     package var condition: Condition
+    /// For a `setData`: whether a missing znode is created instead.
+    package var isUpsert = false
+    /// Whether a creation also creates the missing ancestors.
+    package var createsParents = false
+    /// For a `check`: the value that the znode must have.
+    package var value: [UInt8]?
 
     package init(_ operation: Operation, _ condition: Condition = .none) {
         self.operation = operation

@@ -148,7 +148,11 @@ struct WritesInFlight {
         -> Bool
     {
         write.expandedBytes = 0
-        guard write.write.path != nil, case .multi(let operations) = compiled.operation else {
+        var mayExpand = write.write.path != nil
+        if case .transaction(let steps) = write.write {
+            mayExpand = steps.contains(where: \.createsParents)
+        }
+        guard mayExpand, case .multi(let operations) = compiled.operation else {
             return true
         }
         let bytes = operations.reduce(0) { $0 + ($1.path?.bytes.count ?? 0) + 64 }

@@ -11,21 +11,24 @@ extension ChangeHistory {
     ///   - place: The piece begins directly after this place.
     ///   - limit: The last transaction to export. It must not be after the last transaction of the
     ///     served tree.
+    ///   - withAuthors: Whether the records keep their authors.
     ///   - complete: Called on a background thread, with the piece, or with nil if the piece cannot
     ///     be read from the files.
     package func export(
-        after place: HistoryPlace, through limit: Zxid,
+        after place: HistoryPlace, through limit: Zxid, withAuthors: Bool = true,
         complete: @escaping @Sendable ([UInt8]?) -> Void
     ) {
         // The piece is copied from the files, record by record, because a single transaction may be
         // too large for the memory. So all transactions must first be written to the files.
         writer.async {
             self.write()
-            self.reader.async { complete(self.piece(after: place, through: limit)) }
+            self.reader.async { complete(self.piece(after: place, through: limit, withAuthors)) }
         }
     }
 
-    private func piece(after place: HistoryPlace, through limit: Zxid) -> [UInt8]? {
+    private func piece(after place: HistoryPlace, through limit: Zxid, _ withAuthors: Bool)
+        -> [UInt8]?
+    {
         let isWritten = state.withLock { state in
             let next = state.window.firstIndex(after: state.written)
             return state.restartsAt == nil
@@ -36,7 +39,8 @@ extension ChangeHistory {
         do throws(StorageError) {
             let file = try disk.open(segment.path, .read)
             let end = next == nil ? listing.size : try file.size()
-            return try piece(of: file, segment, to: end, after: place, through: limit, next == nil)
+            return try piece(
+                of: file, segment, to: end, after: place, through: limit, next == nil, withAuthors)
         } catch {
             lose(segment, next: next, error)
             return nil
@@ -49,7 +53,7 @@ extension ChangeHistory {
 
     private func piece(
         of file: any DiskFile, _ segment: HistorySegment, to end: Int, after place: HistoryPlace,
-        through limit: Zxid, _ isNewest: Bool
+        through limit: Zxid, _ isNewest: Bool, _ withAuthors: Bool
     ) throws(StorageError) -> [UInt8] {
         // A member requests one piece after the other. So a piece often begins where the last
         // exported piece ended. If so, reading starts there.
@@ -90,7 +94,9 @@ extension ChangeHistory {
                 complete = open ?? complete
                 open = head.zxid
             }
-            HistoryRecord.append(payload: record.rest(), to: &bytes)
+            HistoryRecord.append(
+                payload: withAuthors ? record.rest() : head.withoutAuthor(record.rest()), to: &bytes
+            )
         }
         guard records.offset == end else {
             throw .damagedFile(path: segment.path, problem: "a record is damaged")

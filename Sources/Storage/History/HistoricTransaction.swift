@@ -12,6 +12,8 @@ package struct HistoricTransaction: Equatable, Sendable {
     package var operation: OperationCode
     /// The changes in the order in which they happened; never empty.
     package var changes: [Change]
+    /// See `TxnRecord.author`.
+    package var author: String?
 }
 
 extension HistoricTransaction {
@@ -22,7 +24,7 @@ extension HistoricTransaction {
     package init(_ result: TxnResult) {
         self.init(
             zxid: result.zxid, time: result.header.time, session: result.header.session,
-            operation: result.header.type, changes: result.changes)
+            operation: result.header.type, changes: result.changes, author: result.author)
     }
 
     /// The approximate size in memory.

@@ -17,7 +17,9 @@ extension HistoricTransaction {
             HistoryRecord.append(to: &records) { payload in
                 let end = payload.bytes.count + HistoryRecord.partBytes
                 payload.write(sizeBytes: 33) { fields in
-                    fields.put(bigEndian: HistoryRecord.Tag.part.rawValue)
+                    fields.put(
+                        bigEndian: (author == nil ? HistoryRecord.Tag.part : .authoredPart).rawValue
+                    )
                     fields.put(bigEndian: zxid.rawValue)
                     fields.put(bigEndian: time)
                     fields.put(bigEndian: session.rawValue)
@@ -25,6 +27,7 @@ extension HistoricTransaction {
                     // The number of changes fits into an Int32, because a transaction has at most 32 MiB.
                     fields.put(bigEndian: Int32(changes.count - written))
                 }
+                if let author { payload.write(string: author) }
                 let all = changes.span
                 while written < all.count, payload.bytes.count < end {
                     all[written].write(to: &payload, &lists)
@@ -58,8 +61,11 @@ struct HistoryPartReader {
             session: try reader.readSessionID(),
             operation: OperationCode(rawValue: try reader.readInt()), changes: [])
         let left = Int(try reader.readInt())
+        if tag == .authoredPart { part.author = try reader.readString() }
         if remaining > 0 {
-            guard tag == .part, part.zxid == zxid, left == remaining else { throw .badValue }
+            guard tag != .transactionWithCopies, part.zxid == zxid, left == remaining else {
+                throw .badValue
+            }
         } else {
             lists = ACLsRead(areCopies: tag == .transactionWithCopies)
         }
@@ -67,7 +73,7 @@ struct HistoryPartReader {
             part.changes.append(try Change(from: &reader, &lists))
         }
         guard !part.changes.isEmpty, part.changes.count <= left,
-            part.changes.count == left || tag == .part
+            part.changes.count == left || tag != .transactionWithCopies
         else { throw .badValue }
         zxid = part.zxid
         remaining = left - part.changes.count

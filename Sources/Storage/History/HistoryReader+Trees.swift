@@ -9,11 +9,14 @@ extension HistoryReader {
     ///   - zxid: The last transaction of the earlier state.
     ///   - tree: The state after the transaction `now`.
     ///   - now: The last transaction in `tree`. It must not be before `zxid`.
-    /// - Returns: The copy. It shares unchanged znodes with `tree`.
+    ///   - mostBytes: The memory for the znodes that differ.
+    /// - Returns: The copy, which shares unchanged znodes with `tree`; nil if it needs more memory.
     /// - Throws: An error if the history does not reach back to `zxid`.
     package func tree(
-        _ path: ZnodePath, at zxid: Zxid, now tree: DataTree, through now: Zxid
-    ) throws(HistoryGone) -> DataTree {
+        _ path: ZnodePath, at zxid: Zxid, now tree: DataTree, through now: Zxid,
+        mostBytes: Int = .max
+    ) throws(HistoryGone) -> DataTree? {
+        var bytes = 0
         let subject = HistorySubject(path, .subtree)
         /// The state at `zxid` of each znode that was changed later. The first later change of the
         /// znode contains this state.
@@ -22,21 +25,33 @@ extension HistoryReader {
         try forEachChange(
             subject, after: zxid, through: now,
             where: { key in
+                if bytes > mostBytes { return false }
                 guard let known = earlier[key.path] else { return true }
                 // A znode that was created later is followed until it is deleted.
                 return known == nil || data[key.path] == nil
             }
         ) { change in
             let path = change.path.isRoot ? .root : change.path
-            if earlier[path] == nil { earlier[path] = .some(change.znodeBefore) }
+            if bytes > mostBytes { return }
+            if earlier[path] == nil {
+                earlier[path] = .some(change.znodeBefore)
+                bytes += path.bytes.count + 192
+            }
             guard case .some(.some) = earlier[path] else {
                 // Forget a znode that came and went. Clients could make the paths and values of such
                 // znodes as large as the whole history.
-                if change.kind == .deleted { earlier.removeValue(forKey: path) }
+                if change.kind == .deleted {
+                    earlier.removeValue(forKey: path)
+                    bytes -= path.bytes.count + 192
+                }
                 return
             }
-            if change.replacesData, data[path] == nil { data[path] = .some(change.replaced.data) }
+            if change.replacesData, data[path] == nil {
+                data[path] = .some(change.replaced.data)
+                bytes += change.replaced.data?.count ?? 0
+            }
         }
+        if bytes > mostBytes { return nil }
         var past = tree
         let changed = earlier.sorted { $0.key < $1.key }
         // In reverse order, so that children are removed before their parents.

@@ -201,6 +201,29 @@ package struct HistoryReader {
         }
     }
 
+    /// One transaction, with the data that it has replaced. If these exceed `mostReplacedBytes`, it is
+    /// not whole. Nil if it has changed no znode.
+    package func transaction(_ zxid: Zxid, mostReplacedBytes: Int) throws(HistoryGone) -> (
+        HistoricTransaction, isWhole: Bool
+    )? {
+        var found: HistoricTransaction?
+        let everything = HistorySubject(.root, .subtree)
+        try forEachBackward(everything, after: zxid.previous, through: zxid) { transaction in
+            found = transaction
+            return false
+        }
+        guard var found else { return nil }
+        let sizes = found.changes.filter(\.replacesData).map {
+            Int($0.znodeBefore?.stat.dataLength ?? 0)
+        }
+        guard sizes.reduce(0, +) <= mostReplacedBytes else { return (found, false) }
+        found.changes = []
+        try forEachChange(everything, after: zxid.previous, through: zxid, where: { _ in true }) {
+            found.changes.append($0)
+        }
+        return (found, true)
+    }
+
     /// All changes of one transaction, perhaps without the data that they have replaced.
     ///
     /// - Parameters:

@@ -126,7 +126,9 @@ package struct RequestPreparer: Sendable {
         let header = TxnHeader(
             session: request.input.session, cxid: request.input.cxid, zxid: request.zxid,
             time: request.time, type: txn.type)
-        return TxnRecord(header: header, txn: txn, digest: digest)
+        // Members compare the bytes of each epoch's first transaction, and ZooKeeper passes on no author.
+        let author = request.zxid.counter > 1 ? request.input.identities.author : nil
+        return TxnRecord(header: header, txn: txn, digest: digest, author: author)
     }
 
     private mutating func txn(

@@ -19,6 +19,8 @@ package struct SubtreeTable<Value: Sendable>: Sendable {
     package init() {}
 
     package var isEmpty: Bool { count == 0 }
+    /// In any order.
+    package var values: [Value] { entries.values.joined().map(\.value) }
 
     /// The value of the subtree with this top.
     package subscript(top: ArraySlice<UInt8>) -> Value? {

@@ -180,6 +180,7 @@ extension GatewayOptions {
         budget.perAddress = 2 * min(http.maximumConnections, http.connectionLimitPerAddress)
         budget.bytes = MemoryPlan.http(of: http.memoryBytes).requests
         unreadEventBytes = MemoryPlan.http(of: http.memoryBytes).events
+        renderingBytes = MemoryPlan.http(of: http.memoryBytes).renderings
         // With `http.hosts`, a proxy probably forwards the requests of other machines.
         let isPrivate = http.address.isLoopback && http.tokensFile == nil && hosts.isEmpty
         access.anonymous = http.anonymous ?? (isPrivate ? .write : Role.none)

@@ -4,6 +4,7 @@ import os
 import shutil
 
 import pytest
+from harness.access import bearer
 from harness.aviary import AviaryMember, binary
 from harness.client import znode
 from harness.earlier import EPHEMERAL, SOMEBODY, TOP, read, runs, unpack
@@ -102,3 +103,28 @@ def test_members_are_replaced_one_by_one_under_load(make_ensemble):
         assert "SNAP" not in member.synchronizations()
         assert "held: " not in member.process.output()
     ensemble.wait_equal()
+
+
+@pytest.mark.old_binary
+def test_an_old_member_takes_part_in_writes_with_authors(make_ensemble):
+    token = "the-token-of-the-administrator-0123"
+    ensemble = make_ensemble(settings={"cluster.silenceLimit": None, "http.token": token}, start=False)
+    old = ensemble[1]
+    runs(old, os.environ["AVIARY_OLD_BINARY"])
+    ensemble.start().wait_ready()
+    if ensemble.leader() is old:
+        old.stop()
+        ensemble.leader()
+        old.start().wait_ready()
+    first = ensemble.leader().http.put(znode("/a"), "1", **bearer(token)).expect(201).json["zxid"]
+    ensemble.leader().http.put(znode("/a"), "2", **bearer(token)).expect(200)
+    lines = ensemble.leader().http.get("/v1/history?path=/a", **bearer(token)).json["transactions"]
+    assert [line["author"] for line in lines] == ["admin-token"] * 2
+    # It reads them from its log, and then gets their history from the others.
+    for lost in ([], ["version-2", "aviary-history"]):
+        ensemble.wait_equal()
+        old.kill()
+        for name in lost:
+            shutil.rmtree(old.data / name)
+        old.start().wait_ready()
+        eventually(lambda: old.http.get(znode("/a", at=first, raw=True)).text == "1", "it has the history")

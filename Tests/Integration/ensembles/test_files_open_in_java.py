@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 from harness import aviary, zookeeper
+from harness.access import bearer, token_of, write_tokens
 from harness.client import znode
 from harness.ensemble import Seat
 from harness.load import Load
@@ -194,3 +195,17 @@ def test_data_goes_from_aviary_to_java_and_back(make_ensemble, open_in_java):
     assert client.get(znode("/written-by-java")).expect(200).json["text"] == "yes"
     for path, data in expected.items():
         assert client.get(znode(path, raw=True)).expect(200).body == data
+
+
+def test_the_original_reads_transactions_with_authors(make_ensemble, open_in_java, tmp_path):
+    settings = {"http.tokens": write_tokens(tmp_path / "tokens", ann="write"), "http.anonymous": "read"}
+    member = make_ensemble(["aviary"], settings)[1]
+    with member.client(headers=bearer(token_of("ann"))) as http:
+        http.put("/v1/documents/app", {"a": "1", "b": "2"}).expect(200)
+        http.put(znode("/app/a"), "3").expect(200)
+        http.delete(znode("/app/b")).expect(204)
+    member.kill()
+    assert b"".join(file.read_bytes() for file in member.log_files()).count(b"AVau\0\0\0\3ann") == 3
+    client = open_in_java(member.data).kazoo()
+    assert (client.get_children("/app"), client.get("/app/a")[0]) == (["a"], b"3")
+    client.stop()

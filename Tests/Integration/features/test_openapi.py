@@ -442,3 +442,15 @@ def contract_headers(contract, path, answer):
     for name, header in listed.items():
         contract.check_value(contract.resolve(header)["schema"], answer.headers[name])
     return answer
+
+
+def test_documents_and_their_neighbours(contract, http):
+    address, target = "/v1/documents/{path}", "/v1/documents/shapes"
+    body = {"a": {"b": "host:1"}, "c": {"/base64": "/w=="}}
+    contract.check(address, "patch", http.patch(target + "?dryRun", body)).expect(200)
+    zxid = contract.check(address, "put", http.put(target, body)).expect(200).json["zxid"]
+    contract.check(address, "put", http.put(target, {})).expect(428)
+    for name, query in (("documents", ""), ("search", "?name=b"), ("sizes", ""), ("targets", "")):
+        contract.check(f"/v1/{name}/{{path}}", "get", http.get(f"/v1/{name}/shapes{query}")).expect(200)
+    for status in (200, 409):
+        contract.check("/v1/undo", "post", http.post("/v1/undo", {"zxid": zxid})).expect(status)

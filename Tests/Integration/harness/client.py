@@ -102,6 +102,9 @@ class Client:
     def post(self, target, body=b"", **headers):
         return self.request("POST", target, _bytes(body), _named(headers))
 
+    def patch(self, target, body=b"", **headers):
+        return self.request("PATCH", target, _bytes(body), _named(headers))
+
     def delete(self, target, **headers):
         return self.request("DELETE", target, headers=_named(headers))
 
@@ -126,6 +129,10 @@ def children(path, **query):
 
 def acl(path, **query):
     return _target("/v1/acl", path, query)
+
+
+def document(path, **query):
+    return _target("/v1/documents", path, query)
 
 
 def tree(path, **query):

@@ -55,9 +55,7 @@ def test_the_commands_of_a_page(page, tmp_path):
         f"--quorum-port {quorum} --election-port {election}",
         "127.0.0.1:718$1/": f"127.0.0.1:$(({http} + $1 - 1))/",
     }
-    if page == "docs/operations/recovery.md":
-        replaced["7184"] = str(http + 3)
-    elif page == "docs/operations/members.md":
+    if page == "docs/operations/members.md":
         replaced |= {
             "127.0.0.1:2891:3891": f"127.0.0.1:{quorum + 3}:{election + 3}",
             "--http-port 7184": f"--http-port {http + 3}",

@@ -166,26 +166,6 @@ def test_the_clients_with_tls_and_a_token(make_ensemble, use, tmp_path, monkeypa
     assert subprocess.check_output(python, cwd=tmp_path, text=True, timeout=60) == "blue\n"
 
 
-def test_the_file_for_prometheus(make_ensemble, use, start, tmp_path):
-    http = use(make_ensemble(("aviary",)))[1].http
-    (shown,) = documents.blocks(CLIENTS, "Integrations")
-    start("watch", ["sh", "-c", f"exec {shown.text}"])
-    file = tmp_path / "web.json"
-
-    def lists(targets):
-        eventually(
-            lambda: file.exists() and json.loads(file.read_text()) == [{"targets": targets}],
-            f"the file lists {targets}",
-        )
-
-    servers = ["web1:80", "web2:80"]
-    for server in servers:
-        http.put(f"/v1/znodes/services/web/{server}?parents", "up").expect(201)
-    lists(servers)
-    http.delete("/v1/znodes/services/web?recursive").expect(204)
-    lists([])
-
-
 def test_the_page_about_waiting(make_ensemble, tmp_path):
     ensemble = make_ensemble().wait_sessions()
     documents.run(ensemble, documents.blocks(WAITING, language="console"), tmp_path)

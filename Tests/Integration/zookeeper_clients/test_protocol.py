@@ -283,6 +283,8 @@ class TestAuthentication:
         options = {"mechanism": "DIGEST-MD5", "username": "ann", "password": "secret"}
         client = node.kazoo(sasl_options=options)
         client.set("/zookeeper/config", b"only the super user may do this")
+        client.create("/written")
+        assert node.http.get("/v1/history?path=/written").json["transactions"][0]["author"] == "ann"
         client.stop()
 
     def test_tls_gives_the_subject_of_a_certificate(self, make_served, tmp_path):

@@ -119,6 +119,7 @@ import ZnodeTree
             for top in ["/", "/a", "/a/b"] as [ZnodePath] {
                 let past = try await life.lookBack { reader throws(HistoryGone) in
                     try reader.tree(top, at: copy.lastApplied, now: tree, through: now)
+                        ?? DataTree()
                 }
                 for path in tree.paths.union(copy.paths).union(past.paths) {
                     let expected = path.isAtOrBelow(top) ? copy : tree
@@ -274,7 +275,7 @@ import ZnodeTree
                 try reader.deletedChildren(of: "/p", at: then, now: now),
                 try reader.children(
                     [Array("a".utf8)], of: "/p", at: then, now: tree, through: now, dataLimit: .max),
-                try reader.tree("/p", at: then, now: tree, through: now)
+                try reader.tree("/p", at: then, now: tree, through: now) ?? DataTree()
             )
         }
         #expect(deleted.isEmpty)

@@ -1,0 +1,124 @@
+import ArgumentParser
+import Foundation
+import JSON
+import Jute
+import NIOHTTP1
+import Text
+
+/// What `diff` and `apply` compare.
+struct SourceOptions: ParsableArguments {
+    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Argument(
+        help: "A JSON, YAML or .env file, a folder, or - for standard input.", completion: .file())
+    var source: String
+    @Flag(help: "Also delete the znodes that the source does not have.") var prune: Bool = false
+    @Option(help: "The format, if the name of the file does not tell it.") var format:
+        DocumentFormat?
+
+    /// What would change, and the write that fails if the subtree changes from now on.
+    func compare(_ client: EnsembleClient) async throws(ClientFailure) -> (
+        preview: Preview, write: Request
+    ) {
+        let document = try await read(client)
+        func request(dryRun: String?) -> Request {
+            Request(prune ? .PUT : .PATCH, "/v1/documents", path.path, ["dryRun": dryRun]).with(
+                body: document.additive.json())
+        }
+        let answer = try await withProgress("comparing") { () throws(ClientFailure) in
+            try await client.send(request(dryRun: "true").repeatable())
+        }
+        guard let tag = answer.tag else {
+            throw ClientFailure(.other, "a proxy has removed the ETag of the preview")
+        }
+        return (
+            Preview(answer: try answer.json()), request(dryRun: nil).with(header: "If-Match", tag)
+        )
+    }
+
+    private func read(_ client: EnsembleClient) async throws(ClientFailure) -> Document {
+        // An empty source usually comes from a step that has failed, and --prune would delete everything.
+        let empty = ClientFailure(.usage, "\(source) is empty; an empty document is a file with {}")
+        if FolderSource.isFolder(source) {
+            let document = try FolderSource.read(source)
+            if document.children.isEmpty { throw empty }
+            return document
+        }
+        let text = try readText(source)
+        if text.trimmed.isEmpty { throw empty }
+        switch format ?? DocumentFormat(ofFile: source)
+            ?? (text.trimmed.hasPrefix("{") ? .json : nil)
+        {
+        case nil:
+            throw ClientFailure(
+                .usage, "the format of \(source) is unknown; add --format json, yaml or env")
+        case .json: return try naming { try Document(json: Array(text.utf8)) }
+        case .yaml: return try naming { try YAMLFile.read(text) }
+        case .env:
+            let variables = try naming { try EnvFile.read(text) }
+            if variables.isEmpty { throw empty }
+            return try Variables.document(of: variables, like: await present(client))
+        }
+    }
+
+    private func naming<Content>(_ parse: () throws -> Content) throws(ClientFailure) -> Content {
+        do {
+            return try parse()
+        } catch {
+            throw ClientFailure(.usage, "\(source): \(error)")
+        }
+    }
+
+    private func present(_ client: EnsembleClient) async throws(ClientFailure) -> Document {
+        do {
+            return try Document(
+                await client.send(
+                    Request(.GET, "/v1/documents", path.path, ["consistency": "linearizable"])))
+        } catch  where error.code == "no-node" {
+            return Document(children: [])
+        }
+    }
+}
+
+struct DiffCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "diff", abstract: "Show what `apply` would change.",
+        discussion: """
+            The exit status is 1 if anything differs. Znodes that the source does not have count only \
+            with --prune. This needs the same rights as `apply`.
+
+              aviary diff /app app.yaml --prune
+            """)
+
+    @OptionGroup var source: SourceOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let preview = try await source.compare(client).preview
+        if format.json { output(json: preview.answer) } else { preview.show() }
+        if !preview.isEmpty { Foundation.exit(1) }
+    }
+}
+
+struct ApplyCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "apply",
+        abstract: "Write a file or a folder into a subtree, in one transaction.",
+        discussion: """
+            Shows what differs, and asks. If the subtree changes in between, nothing is written, and the \
+            exit status is 65. Without --prune, nothing is deleted.
+
+              aviary apply /app app.yaml
+              aviary apply /app config/ --prune -y
+            """)
+
+    @OptionGroup var source: SourceOptions
+    @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let (preview, write) = try await source.compare(client)
+        try await preview.carryOut(write, isAgreed: yes, asJSON: format.json, client)
+    }
+}

@@ -1,0 +1,108 @@
+import ArgumentParser
+import Foundation
+import JSON
+import Text
+
+/// The kinds of text that a document can be read from, and printed as.
+enum DocumentFormat: String, CaseIterable, ExpressibleByArgument {
+    case json, yaml, env
+
+    /// The format that the name of a file suggests. Notepad adds `.txt`.
+    init?(ofFile path: String) {
+        let endings = (path.split(separator: "/").last ?? "").lowercased().split(separator: ".")
+            .reversed()
+        guard
+            let known = endings.compactMap({ $0 == "yml" ? Self.yaml : Self(rawValue: String($0)) })
+                .first
+        else { return nil }
+        self = known
+    }
+
+    /// The text, without a newline at its end.
+    func text(of document: Document, isCompact: Bool = false) throws(ClientFailure) -> [UInt8] {
+        switch self {
+        case .json: document.json(indent: isCompact ? nil : 0)
+        case .yaml: Array(YAMLFile.text(of: document).utf8.dropLast())
+        case .env: Array(EnvFile.text(of: try Variables(document).all).utf8)
+        }
+    }
+}
+
+struct DocumentOptions: ParsableArguments {
+    @Flag(name: .shortAndLong, help: "Print the whole subtree as one document.") var recursive:
+        Bool = false
+    @Option(help: "The format of that document (default: json).") var format: DocumentFormat?
+
+    var isWanted: Bool { recursive || format != nil }
+}
+
+extension Document {
+    init(_ answer: Answer) throws(ClientFailure) {
+        do {
+            try self.init(json: answer.body)
+        } catch {
+            throw ClientFailure(.other, "the answer is no document: \(error)")
+        }
+    }
+
+    /// The children that are not `null`.
+    var entries: [(name: String, content: Document)] {
+        children.compactMap { child in
+            child.content.map { (String(decoding: child.name, as: UTF8.self), $0) }
+        }
+    }
+
+    /// As a merge patch, this form deletes nothing: it has no plain values, which replace children.
+    var additive: Document {
+        Document(value: value, children: children.map { Child($0.name, $0.content?.additive) })
+    }
+
+    /// Without `indent`, on one line. `null` is left out.
+    func json(indent: Int? = nil) -> [UInt8] {
+        guard isObject else {
+            var json = JSONWriter(reserving: 0)
+            (value ?? []).withUnsafeBufferPointer { json.documentValue($0) }
+            return json.bytes
+        }
+        func newline(_ level: Int) -> [UInt8] {
+            indent.map { [0x0A] + Array(repeating: 0x20, count: 2 * ($0 + level)) } ?? []
+        }
+        let members = (value.map { [(name: ".", content: Document($0))] } ?? []) + entries
+        var text = Array("{".utf8)
+        for (name, content) in members {
+            if text.count > 1 { text += ",".utf8 }
+            text += newline(1) + JSONValue.text(name).encoded
+            text += (indent == nil ? ":" : ": ").utf8
+            text += content.json(indent: indent.map { $0 + 1 })
+        }
+        return text + (members.isEmpty ? [] : newline(0)) + Array("}".utf8)
+    }
+}
+
+/// Counts what a source has, so that a huge one is refused before it is read completely.
+struct DocumentBudget {
+    private var (znodes, bytes): (Int, Int) = (0, 0)
+
+    mutating func count(znodes: Int = 1, bytes: Int, level: Int) throws(ClientFailure) {
+        (self.znodes, self.bytes) = (self.znodes + znodes, self.bytes + bytes)
+        if self.znodes <= Document.mostZnodes, self.bytes <= Document.mostBytes,
+            level <= Document.mostLevels
+        {
+            return
+        }
+        throw ClientFailure(
+            .usage,
+            "a document has at most 20,000 znodes, 30 levels and 16 MiB; see `aviary import`")
+    }
+}
+
+/// The text of a file that a person has saved, with LF at the ends of its lines.
+func readText(_ name: String) throws(ClientFailure) -> String {
+    let content = SavedText.utf8(of: try readInput(name == "-" ? name : "@" + name))
+    var text = Array(SavedText.lines(of: content).joined(separator: [0x0A]))
+    if content.last == 0x0A || content.last == 0x0D { text.append(0x0A) }
+    guard !text.contains(0), let valid = String(validating: text, as: UTF8.self) else {
+        throw ClientFailure(.usage, "\(name) is not text in UTF-8 or UTF-16; save it as UTF-8")
+    }
+    return valid
+}

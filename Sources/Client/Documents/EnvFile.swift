@@ -1,0 +1,93 @@
+import Text
+
+/// Lines such as `NAME=value`, with `export`, comments and quotes. Nothing is expanded.
+struct EnvFile {
+    private var rest: ArraySlice<UInt8>
+    private var line: Int = 1
+
+    static func read(_ text: String) throws(ClientFailure) -> [String: [UInt8]] {
+        var file = EnvFile(rest: ArraySlice(text.utf8))
+        var (found, budget): ([String: [UInt8]], DocumentBudget) = ([:], DocumentBudget())
+        while let (name, value) = try file.next() {
+            try budget.count(bytes: value.count, level: 1)
+            guard found.updateValue(value, forKey: name) == nil else {
+                throw file.mistake("\(name) is there twice")
+            }
+        }
+        return found
+    }
+
+    private mutating func next() throws(ClientFailure) -> (String, [UInt8])? {
+        take { $0 <= 0x20 }
+        while rest.first == UInt8(ascii: "#") {
+            take { $0 != 0x0A }
+            take { $0 <= 0x20 }
+        }
+        if rest.isEmpty { return nil }
+        var words = take { $0 != UInt8(ascii: "=") && $0 != 0x0A }.split { $0 <= 0x20 }
+        if words.count == 2, words[0].elementsEqual("export".utf8) { words.removeFirst() }
+        guard words.count == 1, rest.popFirst() == UInt8(ascii: "="),
+            words[0].allSatisfy({ Variables.isNameByte($0) || "-.".utf8.contains($0) })
+        else { throw mistake("a line must be NAME=value") }
+        return (String(decoding: words[0], as: UTF8.self), try value())
+    }
+
+    private mutating func value() throws(ClientFailure) -> [UInt8] {
+        let blanks = take { $0 == 0x20 || $0 == 0x09 }
+        guard let quote = rest.first, "\"'".utf8.contains(quote) else {
+            let text = Array(blanks + take { $0 != 0x0A })
+            let comment = text.indices.dropFirst().first {
+                text[$0] == UInt8(ascii: "#") && text[$0 - 1] <= 0x20
+            }
+            return Array(
+                String(decoding: text[..<(comment ?? text.count)], as: UTF8.self).trimmed.utf8)
+        }
+        rest.removeFirst()
+        let unclosed = mistake("a closing quote is missing")
+        var value: [UInt8] = []
+        while true {
+            value += take { $0 != quote && ($0 != 0x5C || quote == 0x27) }
+            guard let stop = rest.popFirst() else { throw unclosed }
+            if stop == quote { break }
+            // Any other backslash stays, as in a path of Windows.
+            let meaning = rest.first.flatMap { Self.escapes[$0] }
+            value.append(meaning ?? stop)
+            if meaning != nil { rest.removeFirst() }
+        }
+        guard [nil, UInt8(ascii: "#")].contains(take { $0 != 0x0A }.first { $0 > 0x20 }) else {
+            throw mistake("there is text after the closing quote")
+        }
+        return value
+    }
+
+    /// `\n`, `\r`, `\"`, `\\`, `\$` and the backtick.
+    private static let escapes: [UInt8: UInt8] = [
+        0x6E: 0x0A, 0x72: 0x0D, 0x22: 0x22, 0x5C: 0x5C, 0x24: 0x24, 0x60: 0x60,
+    ]
+
+    @discardableResult
+    private mutating func take(while belongs: (UInt8) -> Bool) -> ArraySlice<UInt8> {
+        let taken = rest.prefix(while: belongs)
+        rest = rest[taken.endIndex...]
+        line += taken.count { $0 == 0x0A }
+        return taken
+    }
+
+    private func mistake(_ text: String) -> ClientFailure {
+        ClientFailure(.usage, "line \(line): \(text)")
+    }
+
+    /// A shell that reads this text runs no part of a value.
+    static func text(of variables: [String: String]) -> String {
+        variables.sorted { $0.key < $1.key }.map { name, value in
+            if value.utf8.allSatisfy({ Variables.isNameByte($0) || "-./:,@%+".utf8.contains($0) }) {
+                return "\(name)=\(value)"
+            }
+            if !value.utf8.contains(where: "'\r".utf8.contains) { return "\(name)='\(value)'" }
+            let escaped = value.unicodeScalars.map {
+                $0 == "\r" ? "\\r" : "\"\\$`".unicodeScalars.contains($0) ? "\\\($0)" : "\($0)"
+            }
+            return "\(name)=\"\(escaped.joined())\""
+        }.joined(separator: "\n")
+    }
+}

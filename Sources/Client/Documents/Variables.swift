@@ -1,0 +1,102 @@
+import JSON
+
+/// A document as environment variables: `db/host` is `DB_HOST`.
+struct Variables: Equatable {
+    private(set) var all: [String: String] = [:]
+
+    init(_ document: Document, prefix: String = "") throws(ClientFailure) {
+        for (name, places) in Self.places(in: document, prefix: prefix).sorted(by: {
+            $0.key < $1.key
+        }) {
+            let place = try Self.only(places, name)
+            guard !place.value.contains(0),
+                let value = String(validating: place.value, as: UTF8.self)
+            else {
+                throw ClientFailure(
+                    .conflict,
+                    "\(place.names.joined(separator: "/")) is not text, so it cannot be a variable")
+            }
+            all[name] = value
+        }
+    }
+
+    /// The document for the lines of a `.env` file. A name means the znode that `present` has for it, or
+    /// else a new child of this name.
+    static func document(of variables: [String: [UInt8]], like present: Document)
+        throws(ClientFailure) -> Document
+    {
+        let known = places(in: present, prefix: "")
+        var all: [Place] = []
+        for (name, value) in variables {
+            all.append(
+                (
+                    try known[name].map { places throws(ClientFailure) in
+                        try only(places, name).names
+                    } ?? [name], value
+                ))
+        }
+        func document(of places: [Place], level: Int) -> Document {
+            let below = Dictionary(grouping: places.filter { $0.names.count > level }) {
+                Array($0.names[level].utf8)
+            }
+            return Document(
+                value: level == 0 ? present.value : places.first { $0.names.count == level }?.value,
+                children: below.map { .init($0, document(of: $1, level: level + 1)) })
+        }
+        return document(of: all, level: 0)
+    }
+
+    /// Removes the variables with which a writer of the subtree could run code on this machine.
+    ///
+    /// - Returns: Their names.
+    mutating func removeDangerous(except allowed: [String]) -> [String] {
+        let names = all.keys.filter { Self.isDangerous($0) && !allowed.contains($0) }.sorted()
+        for name in names { all[name] = nil }
+        return names
+    }
+
+    private static func isDangerous(_ name: String) -> Bool {
+        let beginnings = [
+            "LD_", "DYLD_", "BASH_", "PYTHON", "PERL5", "LUA_", "GIT_CONFIG", "GIT_SSH",
+            "NPM_CONFIG_", "OPENSSL_", "CORECLR_", "GEM_", "AVIARY_",
+        ]
+        let names = """
+            PATH HOME SHELL ENV IFS PS4 CDPATH SHELLOPTS BASHOPTS PROMPT_COMMAND ZDOTDIR TMPDIR EDITOR \
+            VISUAL PAGER BROWSER XDG_CONFIG_HOME GCONV_PATH GLIBC_TUNABLES LOCPATH NLSPATH HOSTALIASES \
+            NODE_OPTIONS NODE_PATH NODE_EXTRA_CA_CERTS CLASSPATH JAVA_HOME JAVA_OPTS JAVA_TOOL_OPTIONS \
+            JDK_JAVA_OPTIONS _JAVA_OPTIONS PERLLIB RUBYLIB RUBYOPT PHPRC PHP_INI_SCAN_DIR ERL_FLAGS \
+            DOTNET_STARTUP_HOOKS GIT_EXEC_PATH GIT_ASKPASS SSH_ASKPASS SSL_CERT_FILE SSL_CERT_DIR
+            """
+        return beginnings.contains(where: name.hasPrefix)
+            || names.utf8.split(separator: 0x20).contains { $0.elementsEqual(name.utf8) }
+    }
+
+    static func isNameByte(_ byte: UInt8) -> Bool {
+        0x61...0x7A ~= byte | 0x20 || 0x30...0x39 ~= byte || byte == 0x5F
+    }
+
+    private typealias Place = (names: [String], value: [UInt8])
+
+    private static func only(_ places: [Place], _ name: String) throws(ClientFailure) -> Place {
+        if places.count == 1 { return places[0] }
+        let paths = places.prefix(2).map { $0.names.joined(separator: "/") }
+        throw ClientFailure(
+            .conflict, "\(paths.joined(separator: " and ")) would both be the variable \(name)")
+    }
+
+    private static func places(in document: Document, prefix: String) -> [String: [Place]] {
+        func below(_ document: Document, _ names: [String]) -> [Place] {
+            document.entries.flatMap { name, content -> [Place] in
+                (content.value.map { [(names + [name], $0)] } ?? [])
+                    + below(content, names + [name])
+            }
+        }
+        return Dictionary(grouping: below(document, [])) { place in
+            let scalars = (prefix + place.names.joined(separator: "_")).unicodeScalars
+            let name = scalars.map {
+                $0.isASCII && isNameByte(UInt8($0.value)) ? String($0).uppercased() : "_"
+            }.joined()
+            return name.first?.isNumber == true ? "_" + name : name
+        }
+    }
+}

@@ -1,0 +1,78 @@
+import ArgumentParser
+import JSON
+import Jute
+import NIOHTTP1
+
+struct FindCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "find", abstract: "Search a subtree for names.",
+        discussion: """
+            aviary find /app host       # names that contain host, in any case
+            aviary find / '*.pem'
+            """)
+
+    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Argument(help: "A part of a name, or a whole name in which * stands for anything.") var name:
+        String = "*"
+    @Flag(help: "Accept a state that is a moment old. This also works without a quorum.") var local:
+        Bool = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        var (cursor, hidden): (String?, Int64) = (nil, 0)
+        repeat {
+            let request = Request(
+                .GET, "/v1/search", path.path,
+                ["name": name, "cursor": cursor, "consistency": local ? nil : "linearizable"])
+            let page = try await client.send(request).json()
+            for found in page[all: "paths"].compactMap(\.string) {
+                if format.json {
+                    output(JSONWriter.line { $0.member("path", found) })
+                } else {
+                    output(line: found)
+                }
+            }
+            (cursor, hidden) = (page["next"]?.string, hidden + (page["hidden"]?.integer ?? 0))
+        } while cursor != nil
+        warn(hidden: hidden)
+    }
+}
+
+struct SizeCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "du", abstract: "Show the size of a subtree, and its largest children.",
+        discussion: """
+            The size is that of the values, as for a quota.
+
+              aviary du /app -n 5
+            """)
+
+    @Argument(help: "The top of the subtree.") var path: PathArgument = .root
+    @Option(name: [.customShort("n"), .long], help: "How many children to list.") var limit: Int =
+        20
+    @Flag(help: "Accept a state that is a moment old. This also works without a quorum.") var local:
+        Bool = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let request = Request(
+            .GET, "/v1/sizes", path.path,
+            ["limit": "\(limit)", "consistency": local ? nil : "linearizable"])
+        let total = try await withProgress("counting") { () throws(ClientFailure) in
+            try await client.send(request.slow()).json()
+        }
+        if format.json { return output(json: total) }
+        let rows = ([total] + total[all: "children"]).map { part in
+            let place = part["name"]?.string.map { path.path.appending($0.utf8) } ?? path.path
+            return [sizeText(part["bytes"]?.integer ?? 0), part[cell: "znodes"], "\(place)"]
+        }
+        output(table: [["SIZE", "ZNODES", "PATH"]] + rows)
+        warn(hidden: total["hidden"]?.integer ?? 0)
+    }
+}
+
+private func warn(hidden: Int64) {
+    if hidden > 0 { note("ACLs hide the children of \(hidden) of the znodes") }
+}

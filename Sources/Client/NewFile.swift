@@ -1,0 +1,57 @@
+import Foundation
+
+/// A file that replaces another one in one step when it is complete. Otherwise it is removed.
+final class NewFile: Sendable {
+    /// In the same folder, and hidden, so that patterns such as `*.conf` do not find it.
+    let temporaryPath: String
+    private let path: String
+    private let descriptor: Int32
+
+    /// The file gets the permissions and, if possible, the owner of the one that it replaces.
+    init(replacing name: String, permissions: mode_t) throws(ClientFailure) {
+        let url = URL(fileURLWithPath: name).resolvingSymlinksInPath()
+        var old = stat()
+        let exists = stat(url.path, &old) == 0
+        guard !name.hasSuffix("/"), !exists || old.st_mode & S_IFMT == S_IFREG else {
+            throw ClientFailure(.usage, "\(name) is a folder or a device, not a file")
+        }
+        let temporary =
+            url.deletingLastPathComponent().path
+            + "/.\(UInt32.random(in: 0 ... .max)).\(url.lastPathComponent)"
+        let descriptor = open(
+            temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? 0o600 : permissions)
+        guard descriptor >= 0 else {
+            throw ClientFailure(.usage, "cannot write in the folder of \(name): \(systemError)")
+        }
+        (path, temporaryPath, self.descriptor) = (url.path, temporary, descriptor)
+        guard exists else { return }
+        // Only root can give a file away. Others can at least try to keep its group.
+        if fchown(descriptor, old.st_uid, old.st_gid) != 0 {
+            _ = fchown(descriptor, .max, old.st_gid)
+        }
+        try require(fchmod(descriptor, old.st_mode & 0o777) == 0)
+    }
+
+    deinit {
+        close(descriptor)
+        unlink(temporaryPath)
+    }
+
+    func append(_ bytes: [UInt8]) throws(ClientFailure) {
+        try require(writeAll(bytes, to: descriptor))
+    }
+
+    /// Durable on return.
+    func finish() throws(ClientFailure) {
+        try require(fsync(descriptor) == 0 && rename(temporaryPath, path) == 0)
+        let folder = open(
+            URL(fileURLWithPath: path).deletingLastPathComponent().path, O_RDONLY | O_CLOEXEC)
+        defer { close(folder) }
+        // Some network file systems cannot sync a folder.
+        try require(folder < 0 || fsync(folder) == 0 || errno == EINVAL)
+    }
+
+    private func require(_ hasSucceeded: Bool) throws(ClientFailure) {
+        if !hasSucceeded { throw ClientFailure(.other, "\(path): \(systemError)") }
+    }
+}

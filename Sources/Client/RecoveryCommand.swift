@@ -1,0 +1,155 @@
+import ArgumentParser
+import JSON
+import Jute
+import NIOHTTP1
+
+struct RecoveryCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "recovery",
+        abstract: "Show why a node is held, save its writes, let it rejoin (administrators).",
+        discussion: """
+            Name the held node and a healthy one in --endpoints.
+
+              aviary recovery            # why it is held, and what it would lose
+              aviary recovery rescue     # create the znodes that only it has
+              aviary recovery approve    # let it discard its data, and take the quorum's
+            """)
+
+    enum Action: String, CaseIterable, ExpressibleByArgument { case show, rescue, approve }
+
+    @Argument(help: "What to do.") var action: Action = .show
+    @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
+    @Flag(help: "Only show what would happen.") var dryRun: Bool = false
+    @Option(help: .init("For approve: a reason for the audit log.", valueName: "text")) var reason:
+        String = ""
+    @Option(
+        help: .init("The held node's token, or @FILE, if it has another one.", valueName: "token"))
+    var heldToken: String?
+    @OptionGroup var size: SizeOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let nodes = try await states(client)
+        let held = nodes.filter { $0.state == "held" }.map(\.client)
+        if action == .show {
+            if !format.json {
+                output(
+                    table: [["NODE", "STATE"]]
+                        + nodes.map { ["\($0.client.endpoints[0])", $0.state] })
+            }
+            for node in held { _ = try await showReport(of: node) }
+            return
+        }
+        guard held.count == 1 else {
+            throw ClientFailure(
+                .usage,
+                (held.isEmpty ? "none of these nodes is held" : "several nodes are held")
+                    + "; name one with --endpoints")
+        }
+        if action == .approve { return try await approve(held[0]) }
+        // The members that a held node knows may be those of another ensemble.
+        guard let healthy = nodes.first(where: { $0.state == "healthy" }) else {
+            throw ClientFailure(
+                .usage, "add a healthy node to --endpoints; it gets the rescued znodes")
+        }
+        try await rescue(from: held[0], to: healthy.client)
+    }
+
+    private func states(_ client: EnsembleClient) async throws(ClientFailure) -> [(
+        client: EnsembleClient, state: String
+    )] {
+        let tokens: [String?] = [nil] + (try heldToken.map(readToken).map { [$0] } ?? [])
+        var found: [(client: EnsembleClient, state: String)] = []
+        for endpoint in client.endpoints {
+            for token in tokens {
+                let node = client.only(endpoint, token: token)
+                do {
+                    found.append(
+                        (
+                            node,
+                            try await node.send(Request(.GET, "/v1/recovery"), within: .seconds(1))
+                                .json()[cell: "state"]
+                        ))
+                    break
+                } catch {
+                    guard token == tokens.last else { continue }
+                    if found.isEmpty, endpoint == client.endpoints.last { throw error }
+                    note(
+                        "\(endpoint): " + (error.status == .unavailable ? "no answer" : "\(error)"))
+                }
+            }
+        }
+        return found
+    }
+
+    /// - Returns: The report's digest.
+    private func showReport(of node: EnsembleClient) async throws(ClientFailure) -> String {
+        let report = try await node.send(Request(.GET, "/v1/recovery/report")).json()
+        if format.json {
+            output(json: report)
+        } else {
+            output(
+                line:
+                    "\nNode \(report[cell: "node"]) is held (\(report[cell: "cause"])): \(report[cell: "detail"])"
+            )
+            let rows = report[all: "transactions"].filter { !$0[all: "paths"].isEmpty }.suffix(20)
+                .map {
+                    [
+                        $0[cell: "zxid"], TimeText.exact($0["time"]?.integer ?? 0),
+                        $0[all: "paths"].compactMap(\.string).joined(separator: " "),
+                    ]
+                }
+            output(line: "The newest writes that it would lose:")
+            output(table: rows)
+            if action == .show {
+                output(line: "Next: `aviary recovery rescue`, then `aviary recovery approve`.")
+            }
+        }
+        return report[cell: "digest"]
+    }
+
+    private func approve(_ node: EnsembleClient) async throws(ClientFailure) {
+        let digest = try await showReport(of: node)
+        if dryRun { return }
+        if !yes {
+            try confirm("the decision", question: "Discard this node's data?", mayAsk: !format.json)
+        }
+        _ = try await node.send(
+            Request(.PUT, "/v1/recovery/flag").with(header: "If-Match", "\"\(digest)\"").with {
+                $0.member("reason", reason)
+            })
+        if !format.json { output(line: "The node now takes the quorum's state.") }
+    }
+
+    private func rescue(from held: EnsembleClient, to healthy: EnsembleClient)
+        async throws(ClientFailure)
+    {
+        let lines = try await withProgress("reading") { () throws(ClientFailure) in
+            try await held.send(Request(.GET, "/v1/recovery/tree").slow()).body
+        }
+        func send(approving tag: String?) async throws(ClientFailure) -> Answer {
+            let request = Request(
+                .PUT, "/v1/tree", .root,
+                ["onConflict": "skip", "dryRun": "\(tag == nil)", "atomic": "\(!size.inSteps)"])
+            return try await withProgress(tag == nil ? "comparing" : "rescuing") {
+                () throws(ClientFailure) in
+                try await healthy.send(
+                    request.with(body: lines).with(header: "If-Match", tag).slow())
+            }
+        }
+        let preview = try await send(approving: nil)
+        let difference = try preview.json()
+        if difference["counts"]?["kept"] != .integer(0) {
+            note(
+                "conflicts keep the quorum's values; the held node's are at \(held.endpoints[0])/v1/recovery/tree"
+            )
+        }
+        if format.json { output(json: difference) }
+        guard format.json || show(difference: difference, changesACLs: false), !dryRun else {
+            return
+        }
+        if !yes { try confirm("the rescue", mayAsk: !format.json) }
+        show(change: try await send(approving: preview.tag ?? "").json(), asJSON: format.json)
+    }
+}

@@ -1,0 +1,116 @@
+import ArgumentParser
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import PeerTransport
+import TLS
+
+/// Finds out whether a service works.
+struct HealthCheck: ParsableArguments, Sendable {
+    @Option(
+        help: .init(
+            "List it only while this http(s):// URL answers below 400, or tcp://host:port accepts.",
+            valueName: "url"))
+    var check: String?
+    @Option(help: .init("List it only while this shell command succeeds.", valueName: "line"))
+    var checkCommand: String?
+    @Option(help: .init("The time between two checks.", valueName: "duration"))
+    var checkInterval: DurationArgument = DurationArgument(.seconds(2))
+    @Option(help: .init("The time that a check may take.", valueName: "duration"))
+    var checkTimeout: DurationArgument = DurationArgument(.seconds(2))
+    @Option(help: .init("How many checks in a row must fail.", valueName: "n")) var checkFailures:
+        Int = 2
+    @Option(
+        help: .init("The authority of an https service.", valueName: "file"), completion: .file())
+    var checkCacert: String = "/etc/ssl/certs/ca-certificates.crt"
+
+    var isWanted: Bool { check != nil || checkCommand != nil }
+
+    func validate() throws {
+        if check != nil, address == nil {
+            throw ValidationError("--check needs http://…, https://… or tcp://host:port.")
+        }
+        guard checkFailures > 0, min(checkInterval.value, checkTimeout.value) >= .milliseconds(10)
+        else {
+            throw ValidationError("A check needs at least 10ms and one failure.")
+        }
+    }
+
+    /// The target is nil for TCP.
+    private var address: (endpoint: Endpoint, target: String?)? {
+        guard
+            let (_, scheme, host, rest) = check?.wholeMatch(
+                of: /(https?|tcp):\/\/([^\/?@]+)([\/?][!-~]*)?/)?.output
+        else { return nil }
+        guard scheme != "tcp" || PeerAddress(parsing: host) != nil,
+            let endpoint = Endpoint("\(scheme == "https" ? "https" : "http")://\(host)")
+        else { return nil }
+        return (endpoint, scheme == "tcp" ? nil : (rest?.first == "/" ? "" : "/") + (rest ?? ""))
+    }
+
+    /// - Returns: False if the task is cancelled first.
+    func waitUntilHealthy() async -> Bool {
+        for count in 1... {
+            guard let failure = await failure() else { break }
+            // A service that has just been started needs a moment.
+            if count == 5 { note("waiting for the service to pass its check: \(failure)") }
+            guard
+                await pause(
+                    min(checkInterval.value, .milliseconds(100) * min(count * count, 10_000)))
+            else { break }
+        }
+        return !Task.isCancelled
+    }
+
+    /// - Returns: The reason; nil if the task is cancelled first.
+    func waitUntilSick() async -> String? {
+        var failures = 0
+        while await pause(checkInterval.value) {
+            let failure = await failure()
+            failures = failure == nil ? 0 : failures + 1
+            if failures >= checkFailures, !Task.isCancelled { return failure }
+        }
+        return nil
+    }
+
+    private func failure() async -> String? {
+        if let checkCommand,
+            let failure = await ShellCommand.failure(
+                of: "exec >/dev/null\n" + checkCommand, within: checkTimeout.value)
+        {
+            return failure
+        }
+        guard let (endpoint, target) = address else { return nil }
+        return await withTaskGroup(of: String?.self) { group in
+            group.addTask { await failure(of: endpoint, target) }
+            group.addTask { await pause(checkTimeout.value) ? "no answer in time" : "cancelled" }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+    }
+
+    /// The service gets none of the ensemble's credentials.
+    private func failure(of endpoint: Endpoint, _ target: String?) async -> String? {
+        do {
+            guard let target else {
+                try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+                    .connectTimeout(TimeAmount(checkTimeout.value))
+                    .connect(host: endpoint.address.host, port: endpoint.address.port).get().close(
+                        promise: nil)
+                return nil
+            }
+            let tls =
+                endpoint.hasTLS
+                ? try TLSContext(
+                    .init(certificate: nil, key: nil, authorities: KeyFile(checkCacert))) : nil
+            switch await Exchange.send(
+                Request(.GET, target), to: endpoint, tls: tls, patience: checkTimeout.value)
+            {
+            case .success(let answer): return answer.status < 400 ? nil : "status \(answer.status)"
+            case .failure(let error): return String(error.reason.prefix { $0 != "(" })
+            }
+        } catch {
+            return describe(connectionError: error)
+        }
+    }
+}

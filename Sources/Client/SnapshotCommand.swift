@@ -1,0 +1,96 @@
+import ArgumentParser
+import JSON
+import Jute
+import NIOHTTP1
+import Storage
+import Synchronization
+
+struct SnapshotCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "snapshot",
+        abstract: "Save a verified backup of the whole tree (administrators).",
+        discussion: """
+            It has every write that was acknowledged before. FILE is replaced only after the download \
+            has been loaded and checked. `aviary import` and `aviary data restore` read it.
+
+              aviary snapshot backup-$(date +%F).snap
+            """)
+
+    @Argument(help: "The file to write.", completion: .file()) var file: String
+    @Flag(help: "Accept the state of one node. This also works without a quorum.") var local: Bool =
+        false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func validate() throws {
+        if file == "-" {
+            throw ValidationError("A snapshot is checked after its download, so it needs a file.")
+        }
+    }
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let new = try NewFile(replacing: file, permissions: 0o600)
+        let least = local ? "" : try await client.presentCursor(for: .root)
+        let taken = try await withProgress("taking a snapshot") { () throws(ClientFailure) in
+            try await take(client, through: least)
+        }
+        let entry = try taken.json()
+        try await download(entry, from: taken.endpoint.map { client.only($0) } ?? client, to: new)
+        try await withProgress("checking") { () throws(ClientFailure) in
+            do {
+                _ = try SnapshotStore.verifiedTree(new.temporaryPath, on: PosixDisk())
+            } catch {
+                throw ClientFailure(.other, "the snapshot is damaged: \(error)")
+            }
+        }
+        try new.finish()
+        if format.json { return output(json: entry) }
+        output(
+            line:
+                "Saved \(file): \(sizeText(entry["bytes"]?.integer ?? 0)), zxid \(entry[cell: "zxid"])."
+        )
+    }
+
+    private func take(_ client: EnsembleClient, through least: String) async throws(ClientFailure)
+        -> Answer
+    {
+        for _ in 0..<120 {
+            do {
+                let taken = try await client.send(
+                    Request(.POST, "/v1/snapshots").repeatable().slow())
+                // Behind a balancer, this node may be another one, and behind.
+                if taken.zxid ?? "" >= least { return taken }
+            } catch  where error.code == "snapshot-running" {}
+            _ = await pause(.seconds(1))
+        }
+        throw ClientFailure(.unavailable, "the node is behind, or busy with other snapshots")
+    }
+
+    private func download(_ entry: JSONValue, from node: EnsembleClient, to new: NewFile)
+        async throws(ClientFailure)
+    {
+        let progress = ProgressBar("downloading", total: entry["bytes"]?.integer.map { Int($0) })
+        defer { progress.end() }
+        let state: Mutex<(hash: SHA256, failure: ClientFailure?)> = Mutex((SHA256(), nil))
+        var request = Request(.GET, "/v1/snapshots/" + entry[cell: "zxid"])
+        request.patience = .seconds(60)
+        request.sink = { piece in
+            state.withLock { state in
+                state.hash.update(piece)
+                do throws(ClientFailure) { try new.append(piece) } catch { state.failure = error }
+            }
+            progress.advance(by: piece.count)
+        }
+        var answer: Answer?
+        for attempt in 1...30 where answer == nil {
+            // A balancer may need some attempts to find the node that has the file.
+            do { answer = try await node.send(request) } catch
+                where error.code == "no-snapshot" && attempt < 30
+            {}
+        }
+        if let failure = state.withLock({ $0.failure }) { throw failure }
+        guard answer?.tag?.contains(state.withLock { $0.hash.finish().hexadecimal }) == true else {
+            throw ClientFailure(.other, "the download does not have the node's checksum")
+        }
+    }
+}

@@ -1,0 +1,36 @@
+import ArgumentParser
+import JSON
+import NIOHTTP1
+
+struct UndoCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "undo", abstract: "Revert one transaction, and keep the later ones (owners).",
+        discussion: """
+            Shows what would change, and asks. If one of the znodes has changed since, the exit status \
+            is 65; `rollback` can then help.
+
+              aviary history /app
+              aviary undo 0000000100000025
+            """)
+
+    @Argument(help: "The transaction, as `history` shows it.") var zxid: String
+    @Flag(help: "Only show what would change.") var dryRun: Bool = false
+    @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        let preview = Preview(
+            answer: try await client.send(request(dryRun: true).repeatable()).json())
+        if dryRun { return format.json ? output(json: preview.answer) : preview.show() }
+        try await preview.carryOut(
+            request(dryRun: false), isAgreed: yes, asJSON: format.json, client)
+    }
+
+    private func request(dryRun: Bool) -> Request {
+        Request(.POST, "/v1/undo").with { json in
+            json.member("zxid", zxid)
+            json.member("dryRun", dryRun)
+        }
+    }
+}

@@ -1,0 +1,70 @@
+import JSON
+import Jute
+import ZnodeTree
+
+extension DataTree {
+    /// Like `forEachChild`, without the system's znodes below the root.
+    func forEachOwnChild(of znode: ZnodeID, after name: [UInt8]? = nil, _ body: (ZnodeID) -> Bool) {
+        let hidden = parent(of: znode) == nil ? SystemPath.roots.compactMap(find) : []
+        forEachChild(of: znode, after: name) { hidden.contains($0) || body($0) }
+    }
+}
+
+/// The size and the ACLs of a subtree, as far as it is within limits.
+struct SubtreeSurvey: Sendable {
+    struct Limits: Sendable {
+        var znodes: Int
+        var bytes: Int
+        var levels: Int = .max
+
+        static let document = Limits(
+            znodes: Document.mostZnodes, bytes: Document.mostBytes, levels: Document.mostLevels)
+        static let short = Limits(znodes: ShortWork.znodes, bytes: ShortWork.bytes / 2)
+    }
+
+    let path: ZnodePath
+    /// Each different ACL once.
+    private(set) var acls: [[ACL]] = []
+    /// The size of the names and values, and of the ACLs besides the first.
+    private(set) var bytes: Int = 0
+    private(set) var znodes: Int = 0
+    private(set) var isWithinLimits: Bool = true
+
+    init(_ path: ZnodePath, in tree: borrowing DataTree, _ limits: Limits) {
+        self.path = path
+        // A tree stores equal ACLs once.
+        var seen: Set<UnsafePointer<ACL>?> = []
+        var last: UnsafePointer<ACL>?
+        var open = tree.find(path).map { [(znode: $0, level: 0)] } ?? []
+        while isWithinLimits, let (znode, level) = open.popLast() {
+            let (acl, stat) = (tree.acl(of: znode), tree.stat(of: znode))
+            let address = acl.withUnsafeBufferPointer(\.baseAddress)
+            if exchange(&last, with: address) != address, seen.insert(address).inserted {
+                bytes += acls.isEmpty ? 0 : acl.sizeBytes
+                acls.append(acl)
+            }
+            bytes += Int(stat.dataLength) + tree.withName(of: znode) { $0.count }
+            znodes += Int(stat.numChildren)
+            isWithinLimits =
+                znodes <= limits.znodes && bytes <= limits.bytes && level <= limits.levels
+            guard isWithinLimits, stat.numChildren > 0 else { continue }
+            tree.forEachOwnChild(of: znode) { child in
+                open.append((child, level + 1))
+                return true
+            }
+        }
+    }
+
+    /// The answer does not name the hidden znode, because its parent may be hidden too.
+    func requireReadable(by credentials: Credentials) throws(Problem) {
+        guard acls.allSatisfy(credentials.mayRead) else {
+            throw Problem(
+                .forbidden, "An ACL hides this subtree, or a part of it, from you.", path: path)
+        }
+    }
+
+    func requireDocument(for credentials: Credentials) throws(Problem) {
+        try requireReadable(by: credentials)
+        guard isWithinLimits else { throw Problem(.documentTooLarge, path: path) }
+    }
+}

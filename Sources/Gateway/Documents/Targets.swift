@@ -1,0 +1,94 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import Replica
+import Text
+import ZnodeTree
+
+/// `GET /v1/targets/{path}`: the registrations in a folder, for Prometheus' `http_sd_configs`.
+struct Targets: Sendable {
+    let node: any NodeInterface
+    let freshness: Freshness
+
+    func readTargets(_ call: Call) throws(Problem) -> Reply {
+        try SystemPath.requireOrdinary(call.path)
+        return try freshness.whenFresh(call) { () throws(Problem) in
+            let tree = node.served.view()
+            try SubtreeSurvey(call.path, in: tree, .document).requireDocument(for: call.credentials)
+            var json = JSONWriter()
+            // After an error, Prometheus would keep the targets of a folder that is gone.
+            json.array { json in
+                if let top = tree.find(call.path) { write(below: top, in: tree, to: &json) }
+            }
+            guard json.bytes.count <= Document.mostBytes else {
+                throw Problem(.documentTooLarge, path: call.path)
+            }
+            return .now(call.response(zxid: tree.lastApplied, json.bytes + [0x0A]))
+        }
+    }
+
+    private func write(below folder: ZnodeID, in tree: DataTree, to json: inout JSONWriter) {
+        tree.forEachOwnChild(of: folder) { child in
+            if tree.stat(of: child).numChildren > 0 {
+                write(below: child, in: tree, to: &json)
+            } else if let target = Registration(tree.data(of: child) ?? []) {
+                json.object { json in
+                    json.member("targets", [target.address])
+                    json.object("labels") { json in
+                        json.member("__scheme__", ifPresent: target.scheme)
+                        json.member("__meta_aviary_path", tree.path(of: child))
+                        json.member("__meta_aviary_service", utf8: tree.name(of: folder))
+                        json.member("__meta_aviary_name", utf8: tree.name(of: child))
+                        for (name, value) in target.labels {
+                            json.key(text: "__meta_aviary_label_" + name)
+                            json.string(utf8: value)
+                        }
+                    }
+                }
+            }
+            return json.bytes.count <= Document.mostBytes
+        }
+    }
+}
+
+/// The value of a registration: `host:port`, a URL, or JSON as Curator and Nerve write it.
+private struct Registration {
+    private(set) var address: String
+    private(set) var scheme: String?
+    private(set) var labels: [(name: String, value: [UInt8])] = []
+
+    init?(_ value: [UInt8]) {
+        guard value.count <= ShortWork.bytes else { return nil }
+        // A value that is not JSON is an address.
+        if case .object(let object)? = try? JSONParser.parse(value) {
+            guard let host = (object["address"] ?? object["host"])?.text else { return nil }
+            let port = object["port"].flatMap { $0.text ?? $0.integer.map(String.init) }
+            address =
+                port.map {
+                    host.contains(":") && !host.hasPrefix("[") ? "[\(host)]:\($0)" : "\(host):\($0)"
+                } ?? host
+            if case .object(let stated)? = object["labels"] {
+                labels = stated.members.compactMap(Self.label)
+            }
+        } else {
+            address = String(ascii: value)?.trimmed ?? ""
+        }
+        for (name, port) in [("http", 80), ("https", 443)] where address.hasPrefix(name + "://") {
+            (scheme, address) = (
+                name, String(address.dropFirst(name.count + 3).prefix { $0 != "/" })
+            )
+            if HostPort(parsing: address) == nil { address += ":\(port)" }
+        }
+        guard HostPort(parsing: address) != nil else { return nil }
+    }
+
+    /// One invalid name would make Prometheus refuse the whole list.
+    private static func label(_ member: JSONObject.Member) -> (String, [UInt8])? {
+        guard case .string(let value) = member.value else { return nil }
+        let name = member.key.map {
+            isDigit($0) || 0x61...0x7A ~= lowercased($0) ? $0 : UInt8(ascii: "_")
+        }
+        return (String(decoding: name, as: UTF8.self), value)
+    }
+}

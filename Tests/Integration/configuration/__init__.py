@@ -1,0 +1,1 @@
+"""Files, values and networks as people really have them."""

@@ -1,0 +1,101 @@
+import itertools
+import os
+
+import pytest
+from harness import aviary
+from harness.access import bearer, token_of, write_tokens
+from harness.processes import Process
+
+RIGHTS = {
+    "root": "admin",
+    "olga": "owner /teams",
+    "will": "none write:/teams read:/shared",
+    "rita": "read",
+}
+_numbers = itertools.count()
+
+
+def as_user(member, name, **headers):
+    return member.client(headers=bearer(token_of(name)) | headers)
+
+
+def endpoints(ensemble):
+    return ",".join(f"127.0.0.1:{member.seat.http}" for member in ensemble)
+
+
+def settings_in(folder):
+    return {"http.tokens": write_tokens(folder / "tokens", **RIGHTS), "http.anonymous": "write"}
+
+
+@pytest.fixture(scope="module")
+def ensemble(make_shared_ensemble, tmp_path_factory):
+    ensemble = make_shared_ensemble(settings=settings_in(tmp_path_factory.mktemp("tokens")))
+    for path in ("teams", "shared"):
+        ensemble[1].http.put(f"/v1/znodes/{path}").expect(201)
+    return ensemble
+
+
+@pytest.fixture
+def node(ensemble):
+    return ensemble.followers()[0]
+
+
+@pytest.fixture
+def http(node):
+    """An owner of /teams."""
+    with as_user(node, "olga") as client:
+        yield client
+
+
+@pytest.fixture
+def root(node):
+    with as_user(node, "root") as client:
+        yield client
+
+
+@pytest.fixture
+def top():
+    """A path that no other test uses."""
+    return f"/teams/t{next(_numbers)}"
+
+
+class Shell:
+    """Runs `aviary` and other programs in one folder."""
+
+    def __init__(self, folder):
+        self.folder, self.processes = folder, []
+        self.variables = {"PATH": f"{aviary.binary().parent}:{os.environ['PATH']}:/usr/sbin"}
+
+    def use(self, members, name):
+        self.variables |= {"AVIARY_ENDPOINTS": endpoints(members), "AVIARY_TOKEN": token_of(name)}
+        return self
+
+    def run(self, *arguments, status=0):
+        ended = aviary.run(*arguments, cwd=self.folder, env=self.variables)
+        assert ended.returncode == status, ended.stdout + ended.stderr
+        return ended
+
+    def start(self, *command, **variables):
+        name = f"process{len(self.processes)}"
+        env = aviary.environment() | self.variables | variables
+        self.processes.append(Process(name, list(command), self.folder / name, env, self.folder))
+        return self.processes[-1].start()
+
+    def text(self, name):
+        file = self.folder / name
+        return file.read_text() if file.exists() else ""
+
+
+@pytest.fixture
+def shell(tmp_path):
+    shell = Shell(tmp_path)
+    yield shell
+    for process in shell.processes:
+        if process.alive:
+            process.terminate()
+        print(process.tail())
+
+
+@pytest.fixture
+def cli(shell, node):
+    return shell.use([node], "olga")
