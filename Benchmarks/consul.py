@@ -49,7 +49,11 @@ class Consul(System):
         return self.peers.index(json.loads(answer))
 
     def read(self, *, linearizable: bool = False) -> list[str]:
-        return ["http", "--target", "/v1/kv/bench/{}?" + ("consistent" if linearizable else "stale")]
+        return [
+            "http",
+            "--target",
+            "/v1/kv/bench/{}?" + ("consistent" if linearizable else "stale"),
+        ]
 
     def write(self) -> list[str]:
         return ["http", "--method", "PUT", "--target", "/v1/kv/bench/{}", "--body", VALUE]

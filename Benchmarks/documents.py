@@ -23,7 +23,13 @@ def writing(system: str, folder: str, values: dict[str, str]) -> Request:
         return "PATCH", f"/v1/documents/{folder}", json.dumps(values)
     pairs = [(f"{folder}/{name}", encoded(value)) for name, value in values.items()]
     if system == "Consul":
-        return "PUT", "/v1/txn", json.dumps([{"KV": {"Verb": "set", "Key": key, "Value": value}} for key, value in pairs])
+        return (
+            "PUT",
+            "/v1/txn",
+            json.dumps(
+                [{"KV": {"Verb": "set", "Key": key, "Value": value}} for key, value in pairs]
+            ),
+        )
     puts = [{"requestPut": {"key": encoded(key), "value": value}} for key, value in pairs]
     return "POST", "/v3/kv/txn", json.dumps({"success": puts})
 

@@ -60,7 +60,9 @@ WORKS = {
     "poll": Work("unchanged conditional GET, 64", get(ZNODE), polls=True),
     "linear": Work("linearizable GET, 64", get(ZNODE + "?consistency=linearizable")),
     "put64": Work("PUT, 64 connections", put, writes=True),
-    "author": Work("PUT with a token and its author, 64", lambda key: put(key, BEARER), writes=True),
+    "author": Work(
+        "PUT with a token and its author, 64", lambda key: put(key, BEARER), writes=True
+    ),
     "put1": Work("PUT, 1 connection", put, connections=1, batches=192, writes=True),
     "getdata": Work("getData, 64 connections", get_data, zookeeper=True),
     "setdata": Work("setData, 64 connections", set_data, writes=True, zookeeper=True),

@@ -30,18 +30,6 @@ package final class ProblemCode: Equatable, Sendable {
     package static let badRequest = ProblemCode(
         "bad-request", 400, "Bad request",
         "The request cannot be understood, or its parts contradict each other.")
-    package static let documentTooLarge = ProblemCode(
-        "document-too-large", 413, "Document too large",
-        """
-        A document has at most 20,000 znodes, 30 levels, and 16 MiB of names and values. Use a part \
-        of it, or /v1/tree.
-        """)
-    package static let cannotUndo = ProblemCode(
-        "cannot-undo", 409, "Cannot be undone",
-        """
-        A znode of the transaction has changed, has new children or has lost its parent; or the \
-        transaction is about ephemerals, sessions or members.
-        """)
     package static let badParameter = ProblemCode(
         "bad-parameter", 400, "Bad query parameter",
         "A query parameter is unknown here, repeated, or has a bad value.")
@@ -301,6 +289,18 @@ package final class ProblemCode: Equatable, Sendable {
         served.
         """, isRetryable: true)
 }
+    package static let documentTooLarge = ProblemCode(
+        "document-too-large", 413, "Document too large",
+        """
+        A document has at most 20,000 znodes, 30 levels, and 16 MiB of names and values. Use a part \
+        of it, or /v1/tree.
+        """)
+    package static let cannotUndo = ProblemCode(
+        "cannot-undo", 409, "Cannot be undone",
+        """
+        A znode of the transaction has changed, has new children or has lost its parent; or the \
+        transaction is about ephemerals, sessions or members.
+        """)
 
 extension ProblemCode: CaseIterable {
     package static let allCases: [ProblemCode] = [

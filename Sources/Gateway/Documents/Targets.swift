@@ -78,9 +78,14 @@ private struct Registration {
             (scheme, address) = (
                 name, String(address.dropFirst(name.count + 3).prefix { $0 != "/" })
             )
-            if HostPort(parsing: address) == nil { address += ":\(port)" }
+            if !Self.isHostAndPort(address) { address += ":\(port)" }
         }
-        guard HostPort(parsing: address) != nil else { return nil }
+        guard Self.isHostAndPort(address) else { return nil }
+    }
+
+    private static func isHostAndPort(_ text: String) -> Bool {
+        guard let (_, ports) = HostPort.split(text[...]) else { return false }
+        return ports.count == 1 && UInt16(ports[0]) != nil
     }
 
     /// One invalid name would make Prometheus refuse the whole list.

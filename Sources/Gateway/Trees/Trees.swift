@@ -81,7 +81,8 @@ struct Trees: Sendable {
         let lines = Mutex(
             TreeExport(tree: tree, path: path, depth: depth, only: only, pending: [(top, 0)]))
         let stream = HTTPBodyStream()
-        stream.send(in: try slot(for: call) ?? downloads.take()) { lines.withLock { $0.next() } }
+        let slot = if let own = try slot(for: call) { own } else { try downloads.take() }
+        stream.send(in: slot) { lines.withLock { $0.next() } }
         return HTTPResponse(status: 200, headers: headers, stream: stream)
     }
 

@@ -118,9 +118,9 @@ private final class PeerResponseHandler: ChannelInboundHandler {
 
     func handlerAdded(context: ChannelHandlerContext) {
         var head = HTTPRequestHead(version: .http1_1, method: .GET, uri: request.target)
+        head.headers = ["Host": host, "Connection": "close"]
         // Says that this member reads the authors in a history. Older members refuse unknown parameters.
         head.headers.add(name: "Aviary-Authors", value: "true")
-        head.headers = ["Host": host, "Connection": "close"]
         if let proof = request.proof {
             head.headers.add(name: "\(PeerProof.header)", value: proof)
         }

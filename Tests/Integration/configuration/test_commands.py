@@ -21,7 +21,13 @@ SOURCES = {
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @pytest.mark.parametrize("name", [*SOURCES, "folder"])
 def test_each_source_as_windows_saves_it(cli, http, top, name, encoding):
-    files = {"db/host": "bücher\n", "db/tls": "no", "mask": "010\n", "version": "1.10\n", ".git/HEAD": "x"}
+    files = {
+        "db/host": "bücher\n",
+        "db/tls": "no",
+        "mask": "010\n",
+        "version": "1.10\n",
+        ".git/HEAD": "x",
+    }
     for path, text in (SOURCES | {f"folder/{path}": text for path, text in files.items()}).items():
         (cli.folder / path).parent.mkdir(parents=True, exist_ok=True)
         (cli.folder / path).write_bytes(text.replace("\n", "\r\n").encode(encoding))
@@ -36,7 +42,17 @@ def test_each_source_as_windows_saves_it(cli, http, top, name, encoding):
 
 @pytest.mark.parametrize("form", ["json", "yaml", "env"])
 def test_what_get_prints_is_no_difference(cli, http, top, form):
-    texts = ["", " a ", "a: b #c", "it's `x` $(touch ran) \\n \"", "1\r\n2\n", "null", "[1]", "\x85\ufeff\x1b", "😀"]
+    texts = [
+        "",
+        " a ",
+        "a: b #c",
+        "it's `x` $(touch ran) \\n \"",
+        "1\r\n2\n",
+        "null",
+        "[1]",
+        "\x85\ufeff\x1b",
+        "😀",
+    ]
     content = {f"v{number}": text for number, text in enumerate(texts)}
     content |= {".": "top", "<<": "x", "in": {".": "own", "a": "-"}}
     content |= {} if form == "env" else {"bytes": {"/base64": "/wA="}}
@@ -77,7 +93,9 @@ def test_apply_fails_if_the_subtree_changes_while_it_asks(cli, http, top):
     (cli.folder / "a.yaml").write_text("a: 2")
     keyboard, terminal = pty.openpty()
     command = [aviary.binary(), "apply", top, cli.folder / "a.yaml"]
-    with subprocess.Popen(command, stdin=terminal, stdout=subprocess.PIPE, env=cli.variables) as asking:
+    with subprocess.Popen(
+        command, stdin=terminal, stdout=subprocess.PIPE, env=cli.variables
+    ) as asking:
         assert asking.stdout.readline().startswith(b"~")
         http.put(znode(top + "/c")).expect(201)
         os.write(keyboard, b"y\n")
@@ -89,7 +107,9 @@ def test_apply_fails_if_the_subtree_changes_while_it_asks(cli, http, top):
 
 
 def test_exec_restarts_and_keeps_the_last_good_state(cli, http, top):
-    http.put(document(top), {"db": {"host": "a"}, "ld": {"preload": "x.so"}, "path": "/x"}).expect(200)
+    http.put(document(top), {"db": {"host": "a"}, "ld": {"preload": "x.so"}, "path": "/x"}).expect(
+        200
+    )
     script = 'echo "$DB_HOST$LD_PRELOAD" >>seen; exec sleep 600'
     running = cli.start("aviary", "exec", top, "--", "sh", "-c", script)
     eventually(lambda: cli.text("seen") == "a\n", "it runs")
@@ -100,7 +120,9 @@ def test_exec_restarts_and_keeps_the_last_good_state(cli, http, top):
     eventually(lambda: "no-node" in running.output(), "the deletion is reported")
     http.put(document(top), {"db_host": "c", "path": "/x"}).expect(200)
     eventually(lambda: cli.text("seen") == "a\nc\n", "it has restarted once")
-    ended = cli.run("exec", top, "--allow", "PATH", "--", "/bin/sh", "-c", "echo $PATH; exit 3", status=3)
+    ended = cli.run(
+        "exec", top, "--allow", "PATH", "--", "/bin/sh", "-c", "echo $PATH; exit 3", status=3
+    )
     assert ended.stdout == "/x\n"
 
 
@@ -116,13 +138,21 @@ def test_exec_signals_and_watch_follows(cli, http, top):
 
 
 def test_templates(cli, http, top):
-    content = {"a": "<&{{b}}>", "b": False, "list": ["x", 2], "web": {"1": '{"port":8}', "2": {"port": 9}}}
+    content = {
+        "a": "<&{{b}}>",
+        "b": False,
+        "list": ["x", 2],
+        "web": {"1": '{"port":8}', "2": {"port": 9}},
+    }
     http.put(document(top), content).expect(200)
     (cli.folder / "t").write_text(
         "{{a}} {{^b}}off{{/b}} {{#list._children}}{{.}}{{^last()}},{{/last()}}{{/list._children}}\n"
         "{{#web._children}}\n{{_name}}:{{port}}\n{{/web._children}}\n{{json(web.2)}}{{none}}"
     )
-    assert cli.run("render", top, "t", "-", "--once").stdout == '<&{{b}}> off x,2\n1:8\n2:9\n{"port":"9"}'
+    assert (
+        cli.run("render", top, "t", "-", "--once").stdout
+        == '<&{{b}}> off x,2\n1:8\n2:9\n{"port":"9"}'
+    )
     (cli.folder / "t").write_text("\n{{#a}}")
     assert "line 2" in cli.run("render", top, "t", "out", status=64).stderr
 
@@ -131,7 +161,16 @@ def test_render_checks_joins_bursts_and_repeats_a_reload(cli, http, top):
     http.put(document(top), {"a": "first"}).expect(200)
     (cli.folder / "t").write_text("{{a}}\n")
     (cli.folder / "out").touch(0o640)
-    command = ["render", top, "t", "out", "--check", 'grep -qv bad "$AVIARY_FILE"', "--settle", "1s"]
+    command = [
+        "render",
+        top,
+        "t",
+        "out",
+        "--check",
+        'grep -qv bad "$AVIARY_FILE"',
+        "--settle",
+        "1s",
+    ]
     reload = ["--", "sh", "-c", "test -e ready && cat out >>loaded"]
     cli.run(*command, "--once", *reload, status=70)
     running = cli.start("aviary", *command, *reload)
@@ -151,20 +190,31 @@ def test_render_checks_joins_bursts_and_repeats_a_reload(cli, http, top):
 def test_register_lists_a_service_while_it_is_healthy(cli, node, http, top):
     checks = ["--check-command", "test -e well", "--check", f"tcp://127.0.0.1:{node.seat.http}"]
     cli.run("register", "/shared/a", *checks, status=77)
-    running = cli.start("aviary", "register", top, "a:1", *checks, "--check-interval", "50ms", "--", "sleep", "600")
+    running = cli.start(
+        "aviary", "register", top, "a:1", *checks, "--check-interval", "50ms", "--", "sleep", "600"
+    )
     eventually(lambda: "waiting for the service" in running.output(), "checks have failed")
     http.get(znode(top)).expect(404)
     file = cli.folder / "well"
-    for act, status in ((file.touch, 200), (file.unlink, 404), (file.touch, 200), (running.terminate, 404)):
+    for act, status in (
+        (file.touch, 200),
+        (file.unlink, 404),
+        (file.touch, 200),
+        (running.terminate, 404),
+    ):
         act()
-        eventually(lambda status=status: http.get(znode(top)).status == status, f"status {status}", 10)
+        eventually(
+            lambda status=status: http.get(znode(top)).status == status, f"status {status}", 10
+        )
 
 
 def test_a_snapshot_can_be_imported(cli, node, http, top):
     http.put(document(top), {"a": "1"}).expect(200)
     (cli.folder / "backup").write_text("earlier")
     cli.run("snapshot", "backup", status=77)
-    assert [(file.name, file.read_text()) for file in cli.folder.iterdir()] == [("backup", "earlier")]
+    assert [(file.name, file.read_text()) for file in cli.folder.iterdir()] == [
+        ("backup", "earlier")
+    ]
     cli.use([node], "root").run("snapshot", "backup")
     cli.run("rm", "-r", top)
     cli.run("import", top, "backup")
@@ -175,5 +225,11 @@ def test_token_refuses_lines_that_a_node_would_not_read(shell):
     made = json.loads(shell.run("token", "a b", "read", "write:/c d", "--json").stdout)
     assert made["line"].startswith('"a b" read ')
     assert made["line"].endswith(' "write:/c d"')
-    for rights in (["admin:/a"], ["write", "/a", "/b"], ["write:/a/"], ["read", "none:/a"], ["boss"]):
+    for rights in (
+        ["admin:/a"],
+        ["write", "/a", "/b"],
+        ["write:/a/"],
+        ["read", "none:/a"],
+        ["boss"],
+    ):
         shell.run("token", "a", *rights, status=64)

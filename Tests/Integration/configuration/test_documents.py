@@ -16,11 +16,13 @@ from .conftest import as_user
 
 
 def changes(answer):
-    return [(each["op"], each["path"].split("/", 3)[-1]) for each in answer.expect(200).json["results"]]
+    return [
+        (each["op"], each["path"].split("/", 3)[-1]) for each in answer.expect(200).json["results"]
+    ]
 
 
 def hide(root, path):
-    root.put(acl(path), {"acl": only_for("ann", "secret")}).expect(200)
+    root.put(acl(path), only_for("ann", "secret")).expect(200)
 
 
 VALUES = [
@@ -46,7 +48,9 @@ def test_writing_back_changes_nothing(http, top, values, method):
 def test_literals_keep_their_text(http, top):
     http.put(document(top), '{"a": 1.10, "b": [1,  2], "c": {}, "d": null, ".": false}').expect(200)
     assert http.get(document(top)).text == '{".":"false","a":"1.10","b":"[1,  2]","c":""}\n'
-    assert http.get(document(top, values="json")).text == '{".":false,"a":1.10,"b":[1,  2],"c":""}\n'
+    assert (
+        http.get(document(top, values="json")).text == '{".":false,"a":1.10,"b":[1,  2],"c":""}\n'
+    )
     assert http.get(document(top + "/a")).json == {".": "1.10"}
 
 
@@ -65,7 +69,10 @@ def test_a_put_that_deletes_needs_a_condition(http, top):
     assert len(changes(http.put(document(top), {"a": "1"}, If_Match="*"))) == 2
 
 
-@pytest.mark.parametrize("body", ["", "[]", "null", '"a"', '{"a/b":1}', '{"":1}', '{".":{"a":1}}', '{"a":{"/base64":"!"}}'])
+@pytest.mark.parametrize(
+    "body",
+    ["", "[]", "null", '"a"', '{"a/b":1}', '{"":1}', '{".":{"a":1}}', '{"a":{"/base64":"!"}}'],
+)
 def test_a_bad_body_changes_nothing(http, top, body):
     http.patch(document(top), body).problem(400, "bad-request", "bad-path")
     http.get(document(top)).problem(404, "no-node")
@@ -104,7 +111,7 @@ def test_an_acl_hides_the_whole_document(node, http, root, top):
         answer.problem(403, "forbidden")
     with node.client(headers=basic("ann", "secret")) as ann:
         ann.patch(document(top), {"keys": {"new": {"er": "3"}}}).expect(200)
-    assert root.get(acl(top + "/keys/new/er")).json["acl"] == only_for("ann", "secret")
+    assert root.get(acl(top + "/keys/new/er")).json == only_for("ann", "secret")
 
 
 def test_ephemerals_stay(http, top):
@@ -112,7 +119,9 @@ def test_ephemerals_stay(http, top):
     http.put(document(top), {"web": {"old": "1"}, "other": "2"}).expect(200)
     http.put(znode(top + "/web/one", mode="ephemeral"), "up", Aviary_Session=session).expect(201)
     http.patch(document(top), {"web": {"one": "down"}}).problem(409, "owned")
-    http.patch(document(top), {"web": {"one": {".": "up", "a": ""}}}).problem(409, "ephemeral-parent")
+    http.patch(document(top), {"web": {"one": {".": "up", "a": ""}}}).problem(
+        409, "ephemeral-parent"
+    )
     http.put(document(top), {}, If_Match="*").expect(200)
     assert http.get(document(top)).json == {"web": {"one": "up"}}
 
@@ -125,7 +134,8 @@ def test_keys_and_fences(http, top):
         assert (again.body, again.headers["Idempotency-Replayed"]) == (first.body, "true")
     assert http.get(document(top)).json == {"a": "3"}
     session = http.post("/v1/sessions", {}).expect(201).json
-    fence = http.post(f"/v1/locks{top}-lock", {}, Aviary_Session=session["token"]).json["fence"]
+    held = http.post(f"/v1/locks{top}-lock", {}, Aviary_Session=session["token"]).json
+    fence = f"{top}-lock;{held['token']}"
     http.patch(document(top), {"a": "4"}, Aviary_Fence=fence).expect(200)
     http.delete(f"/v1/sessions/{session['id']}", Aviary_Session=session["token"]).expect(204)
     assert http.patch(document(top), {"a": "5"}, Aviary_Fence=fence).json["code"] == "fence-lost"
@@ -220,7 +230,12 @@ def test_upserts_parents_and_values_in_a_transaction(http, root, top):
         ("check", "/a/b", {"text": "1"}),
         ("put", "/a/b", {"text": "2", "parents": True}),
     )
-    assert changes(done) == [("create", "a/b"), ("create", "a/c/d"), ("check", "a/b"), ("set", "a/b")]
+    assert changes(done) == [
+        ("create", "a/b"),
+        ("create", "a/c/d"),
+        ("check", "a/b"),
+        ("set", "a/b"),
+    ]
     failed = transact(("put", "/x/y", {"parents": True}), ("check", "/a/b", {"text": "1"}))
     assert failed.expect(412).json["operationIndex"] == 1
     transact(("put", "/x/y", {})).problem(404, "no-parent")
@@ -256,7 +271,9 @@ def test_search_and_sizes(http, root, top):
         page = http.get(f"/v1/search{top}?name=key&limit=7&cursor={cursor}").expect(200).json
         found, cursor = found + page["paths"], page["next"]
     assert found == [*(f"{top}/a/{name}" for name in many), f"{top}/key", f"{top}/z/key"]
-    assert http.get(f"/v1/search{top}?name=k*y&cursor={top}/key/a").json["paths"] == [f"{top}/z/key"]
+    assert http.get(f"/v1/search{top}?name=k*y&cursor={top}/key/a").json["paths"] == [
+        f"{top}/z/key"
+    ]
     sizes = http.get(f"/v1/sizes{top}?limit=1").expect(200).json
     assert (sizes["znodes"], sizes["bytes"], sizes["hidden"]) == (605, 1203, 1)
     assert sizes["children"] == [{"name": "a", "znodes": 601, "bytes": 1200}]

@@ -23,31 +23,44 @@ def _leader_other_than_first(ensemble):
 
 
 def test_configuration(make_ensemble, shell, tmp_path, monkeypatch):
-    ensemble = make_ensemble(settings={"http.tokens": write_tokens(tmp_path / "tokens"), "http.anonymous": "read"})
+    ensemble = make_ensemble(
+        settings={"http.tokens": write_tokens(tmp_path / "tokens"), "http.anonymous": "read"}
+    )
     monkeypatch.setenv("PATH", shell.variables["PATH"])
     shown = documents.blocks("docs/guides/configuration.md", language="console")
     leader = _leader_other_than_first(ensemble)
     known = "until api -f http://127.0.0.1:7182/v1/whoami && api -f http://127.0.0.1:7183/v1/whoami"
     # The shell stops here until the harness has killed the leader.
-    shown[3].text = f"$ {known}; do sleep 0.1; done >/dev/null; touch midway; while [ -e midway ]; do sleep 0.05; done\n" + shown[3].text
+    shown[3].text = (
+        f"$ {known}; do sleep 0.1; done >/dev/null; touch midway; while [ -e midway ]; do sleep 0.05; done\n"
+        + shown[3].text
+    )
     with ThreadPoolExecutor(1) as pool:
         running = pool.submit(documents.run, ensemble, shown, tmp_path)
-        eventually(lambda: (tmp_path / "midway").exists() or running.done(), "the guide is half done", 60)
+        eventually(
+            lambda: (tmp_path / "midway").exists() or running.done(), "the guide is half done", 60
+        )
         leader.kill()
         (tmp_path / "midway").unlink()
         running.result()
 
 
 def _last_descendant(pid):
-    children = "".join(file.read_text() for file in Path(f"/proc/{pid}/task").glob("*/children")).split()
+    children = "".join(
+        file.read_text() for file in Path(f"/proc/{pid}/task").glob("*/children")
+    ).split()
     return _last_descendant(int(children[0])) if children else pid
 
 
 def test_service_discovery(make_ensemble, shell, tmp_path):
-    tokens = write_tokens(tmp_path / "tokens", server="none write:/services", reader="read /services")
+    tokens = write_tokens(
+        tmp_path / "tokens", server="none write:/services", reader="read /services"
+    )
     ensemble = make_ensemble(settings={"http.tokens": tokens, "http.anonymous": "read"})
     leader = _leader_other_than_first(ensemble)
-    register, template, render, scrape = (documents.on(ensemble, each.text) for each in documents.blocks(DISCOVERY))
+    register, template, render, scrape = (
+        documents.on(ensemble, each.text) for each in documents.blocks(DISCOVERY)
+    )
     front, monitor = free_port(), free_port()
     ports = {name: free_port() for name in ("one", "two")}
     (tmp_path / "nginx.mustache").write_text(template.replace("8080", str(front)))
@@ -57,11 +70,16 @@ def test_service_discovery(make_ensemble, shell, tmp_path):
     def serve(name):
         (tmp_path / name).mkdir()
         (tmp_path / name / "index.html").write_text(name)
-        return shell.use(ensemble, "server").start("sh", "-c", f"cd {name}; exec {register}", NAME=name, PORT=str(ports[name]))
+        return shell.use(ensemble, "server").start(
+            "sh", "-c", f"cd {name}; exec {register}", NAME=name, PORT=str(ports[name])
+        )
 
     def answers():
         with Client(front, timeout=2) as client:
-            return {each.text if each.status == 200 else each.status for each in (client.get("/") for _ in range(4))}
+            return {
+                each.text if each.status == 200 else each.status
+                for each in (client.get("/") for _ in range(4))
+            }
 
     def targets():
         with Client(monitor) as client:
@@ -74,7 +92,12 @@ def test_service_discovery(make_ensemble, shell, tmp_path):
         wanted = {("web", f"127.0.0.1:{ports[name]}") for name in names}
         eventually(lambda: targets() == wanted, f"Prometheus has {names}", 60)
 
-    shell.start("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=metrics", f"--web.listen-address=127.0.0.1:{monitor}")
+    shell.start(
+        "prometheus",
+        "--config.file=prometheus.yml",
+        "--storage.tsdb.path=metrics",
+        f"--web.listen-address=127.0.0.1:{monitor}",
+    )
     rendering = shell.use(ensemble, "reader").start("sh", "-c", f"exec {render}")
     one = serve("one")
     eventually(lambda: shell.text("nginx.conf"), "the file exists")

@@ -42,16 +42,18 @@ def test_each_subtree_has_its_own_role(node, top):
 def test_undo_keeps_later_changes(http, top):
     http.put(document(top), {"a": "1", "gone": {"b": "2"}}).expect(200)
     entries = [{"scheme": "world", "id": "anyone", "perms": ["read", "admin"]}]
-    http.put(acl(top + "/gone/b"), {"acl": entries}).expect(200)
-    mistake = http.patch(document(top), {"a": "9", "gone": None, "new": {"c": ""}}, Idempotency_Key=top)
+    http.put(acl(top + "/gone/b"), entries).expect(200)
+    mistake = http.patch(
+        document(top), {"a": "9", "gone": None, "new": {"c": ""}}, Idempotency_Key=top
+    )
     http.put(znode(top + "/later"), "3").expect(201)
     assert len(undo(http, mistake, dryRun=True).expect(200).json["results"]) == 5
     undone = undo(http, mistake).expect(200)
     assert http.get(document(top)).json == {"a": "1", "gone": {"b": "2"}, "later": "3"}
-    assert http.get(acl(top + "/gone/b")).json["acl"] == entries
+    assert http.get(acl(top + "/gone/b")).json == entries
     undo(http, mistake).problem(409, "cannot-undo")
     undo(http, undone).expect(200)
-    undo(http, http.put(acl(top), {"acl": entries}).expect(200)).expect(200)
+    undo(http, http.put(acl(top), entries).expect(200)).expect(200)
     http.put(znode(top), "writable again").expect(200)
 
 
@@ -121,7 +123,9 @@ def test_the_bounds_of_an_owner(http, root, top):
     ):
         answer.problem(403, "forbidden")
         assert "foreign" not in answer.text
-    root.put(acl(top), {"acl": [{"scheme": "world", "id": "anyone", "perms": ["read"]}]}).expect(200)
+    root.put(acl(top), [{"scheme": "world", "id": "anyone", "perms": ["read"]}]).expect(
+        200
+    )
     http.put(tree(top), line + '{"path":"/a"}').problem(403, "forbidden")
 
 
@@ -139,7 +143,10 @@ def test_authors_outlive_their_node_a_restart_and_a_lost_disk(make_ensemble, tmp
     receiver.start().wait_ready()
     for member in ensemble:
         olga = as_user(member, "olga")
-        eventually(lambda olga=olga: history(olga, "/teams") == ["olga", "will", None], "all have the authors")
+        eventually(
+            lambda olga=olga: history(olga, "/teams") == ["olga", "will", None],
+            "all have the authors",
+        )
     # This node has the transaction only in a file.
     undo(as_user(receiver, "olga"), mistake).expect(200)
     assert receiver.http.get(znode("/teams")).json["text"] == "good"
@@ -147,7 +154,8 @@ def test_authors_outlive_their_node_a_restart_and_a_lost_disk(make_ensemble, tmp
 
 @pytest.mark.usefixtures("java")
 def test_zookeeper_follows_and_leads_transactions_with_authors(make_ensemble, tmp_path):
-    ensemble = make_ensemble(["aviary", "java", "aviary"], settings_in(tmp_path), start=False)
+    ensemble = make_ensemble(["aviary", "java", "aviary"], settings_in(tmp_path))
+    ensemble.stop()
     ensemble.start(1, 3)
     for number in (1, 3):
         ensemble[number].wait_ready()
@@ -155,7 +163,9 @@ def test_zookeeper_follows_and_leads_transactions_with_authors(make_ensemble, tm
     ensemble.start(2).wait_ready()
     ensemble[1].stop()
     ensemble.leader()
-    eventually(lambda: as_user(ensemble[3], "olga").put(znode("/teams/a"), "2").status == 200, "a write")
+    eventually(
+        lambda: as_user(ensemble[3], "olga").put(znode("/teams/a"), "2").status == 200, "a write"
+    )
     ensemble[3].kill()
     ensemble[1].start().wait_ready()
     assert ensemble.leader() is ensemble[2]
