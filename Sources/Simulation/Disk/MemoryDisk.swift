@@ -185,6 +185,9 @@ private final class MemoryFile: DiskFile {
         self.path = path
     }
 
+    /// A file in memory delays nobody.
+    func freeGradually() {}
+
     func size() throws(StorageError) -> Int {
         try with(.examine) { volume throws(StorageError) in volume.files[inode].size }
     }

@@ -1,3 +1,4 @@
+import Dispatch
 package import Jute
 
 /// Removes the files of a data directory that it no longer needs.
@@ -47,18 +48,22 @@ package struct Purger: Sendable {
             let folder = folder(of: file.kind)
             // A file that cannot be opened, such as one of another owner, is freed at once.
             let large =
-                file.sizeBytes > 8 << 20
+                file.sizeBytes > 8 << 20 && directory.room?.isLow != true
                 ? try? disk.open(folder + "/" + file.fileName, .update) : nil
             guard try remove(file.fileName, in: folder) else { break }
             removed.append(file.fileName)
             try disk.syncDirectory(folder)
             if file.kind == .log { _ = try remove(FileNames.sidecar(file.zxid), in: folder) }
             // Only now: after a crash, no shortened file may have its name.
-            try large?.freeGradually()
+            // If this fails, closing the file frees the rest.
+            if let large { Self.freeing.async { try? large.freeGradually() } }
         }
         try disk.syncDirectory(folders.logs)
         return removed
     }
+
+    /// Nothing waits for this queue, whereas writes and a stop can wait for a purge.
+    private static let freeing: DispatchQueue = DispatchQueue(label: "aviary-freeing")
 
     /// These snapshots, and all logs that a purge may consider.
     private func files(with snapshots: [SnapshotName]) throws(StorageError) -> [Purge.File] {

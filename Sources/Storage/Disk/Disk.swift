@@ -102,9 +102,6 @@ package protocol DiskFile: AnyObject, Sendable {
 package protocol DiskLock: AnyObject, Sendable {}
 
 extension DiskFile {
-    /// A file in memory delays nobody.
-    package func freeGradually() throws(StorageError) {}
-
     package func write(_ bytes: [UInt8], at offset: Int) throws(StorageError) {
         try bytes.withUnsafeBufferPointer { buffer throws(StorageError) in
             try write(UnsafeRawBufferPointer(buffer), at: offset)

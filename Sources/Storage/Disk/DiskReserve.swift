@@ -229,6 +229,8 @@ private final class ReservedFile: DiskFile {
 
     func size() throws(StorageError) -> Int { try file.size() }
 
+    func freeGradually() throws(StorageError) { try file.freeGradually() }
+
     func read(
         into buffer: UnsafeMutableRawBufferPointer, at offset: Int
     ) throws(StorageError) -> Int {

@@ -8,11 +8,10 @@ package struct PastZnode: Equatable, Sendable {
 }
 
 extension PastZnode {
-    /// Nil if the znode does not exist, or if its value has more than `limit` bytes.
-    package init?(_ path: ZnodePath, in tree: borrowing DataTree, upTo limit: Int = .max) {
+    /// Nil if the znode does not exist.
+    package init?(_ path: ZnodePath, in tree: borrowing DataTree) {
         guard let znode = tree.find(path) else { return nil }
         let attributes = tree.attributes(of: znode)
-        guard attributes.stat.dataLength <= limit else { return nil }
         self.init(attributes: attributes, data: tree.data(of: znode))
     }
 }
