@@ -199,6 +199,8 @@ struct PathArgument: ExpressibleByArgument {
     static let root = PathArgument(path: .root)
 
     let path: ZnodePath
+    /// As in `/apps/$name`, if the variable is not set.
+    var hasLastSlash: Bool = false
 
     var defaultValueDescription: String { "\(path)" }
 
@@ -223,7 +225,8 @@ struct PathArgument: ExpressibleByArgument {
 extension PathArgument {
     init?(argument: String) {
         var text = argument.hasPrefix("/") ? argument : "/" + argument
-        if text.utf8.count > 1, text.hasSuffix("/") { text.removeLast() }
+        hasLastSlash = text.hasSuffix("/")
+        if text.utf8.count > 1, hasLastSlash { text.removeLast() }
         path = ZnodePath(text)
         // An empty argument usually comes from a variable that is not set. It must not mean `/`.
         guard !argument.isEmpty, path.isValid else {

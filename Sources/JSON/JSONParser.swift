@@ -38,7 +38,9 @@ package struct JSONParser {
 
     /// Whether `document` makes exactly this text of a number, a boolean or an array.
     package static func isLiteral(_ text: [UInt8]) -> Bool {
-        guard let first = text.first, beginsLiteral(first) else { return false }
+        guard let first = text.first, beginsLiteral(first), text[text.count - 1] > 0x20 else {
+            return false
+        }
         var parser = JSONParser(bytes: text, isSkipping: true)
         return (try? parser.value(level: 0)) != nil && parser.index == text.count
     }
@@ -58,7 +60,21 @@ package struct JSONParser {
     }
 
     private func fault(_ what: String, isLimit: Bool = false) -> JSONError {
-        JSONError(description: "\(what), at byte \(index)", isLimit: isLimit)
+        guard membersLeft != nil, !isLimit else {
+            return JSONError(description: "\(what), at byte \(index)", isLimit: isLimit)
+        }
+        // People write documents by hand.
+        let before = bytes.prefix(index)
+        var cause = what
+        if next == UInt8(ascii: "/") || next == UInt8(ascii: "#") {
+            cause = "JSON has no comments"
+        } else if next.map("]}".utf8.contains) == true,
+            before.last(where: { $0 > 0x20 }) == UInt8(ascii: ",")
+        {
+            cause = "JSON allows no comma after the last item"
+        }
+        return JSONError(
+            description: "\(cause), in line \(before.count { $0 == 0x0A } + 1), at byte \(index)")
     }
 
     private var next: UInt8? { index < bytes.count ? bytes[index] : nil }
@@ -81,7 +97,9 @@ package struct JSONParser {
                 isSkipping = true
                 _ = try value(level: 0)
                 isSkipping = false
-                return .string(Array(bytes[start..<index]))
+                // An array is read with the blanks behind it.
+                let last = bytes[start..<index].lastIndex { $0 > 0x20 } ?? start
+                return .string(Array(bytes[start...last]))
             }
         }
         switch next {

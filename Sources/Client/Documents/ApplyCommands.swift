@@ -106,7 +106,7 @@ struct ApplyCommand: ClientCommand {
         abstract: "Write a file or a folder into a subtree, in one transaction.",
         discussion: """
             Shows what differs, and asks. If the subtree changes in between, nothing is written, and the \
-            exit status is 65. Without --prune, nothing is deleted.
+            exit status is 65. Without --prune, no znode is deleted.
 
               aviary apply /app app.yaml
               aviary apply /app config/ --prune -y
@@ -116,6 +116,13 @@ struct ApplyCommand: ClientCommand {
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func validate() throws {
+        if yes, source.prune, source.path.hasLastSlash, source.path.path != .root {
+            throw ValidationError(
+                "The path ends with a slash, as if a variable were not set. Remove it to prune.")
+        }
+    }
 
     func run(_ client: EnsembleClient) async throws(ClientFailure) {
         let (preview, write) = try await source.compare(client)

@@ -39,8 +39,14 @@ struct FolderSource {
 
     private mutating func entry(_ path: String, level: Int) throws(ClientFailure) -> Document {
         // A link in a repository must not upload the secrets of the machine that applies it.
-        guard URL(fileURLWithPath: path).resolvingSymlinksInPath().path.hasPrefix(top + "/") else {
+        let target = URL(fileURLWithPath: path).resolvingSymlinksInPath().path
+        guard target.hasPrefix(top + "/") else {
             throw ClientFailure(.usage, "\(path) is a link that leaves the folder")
+        }
+        // Kubernetes links the files of a volume through `..data`.
+        for name in target.dropFirst(top.count).split(separator: "/")
+        where name.hasPrefix(".") && !name.hasPrefix("..") {
+            throw ClientFailure(.usage, "\(path) is a link to a hidden file")
         }
         if Self.isFolder(path) { return try folder(path, level: level + 1) }
         guard Self.kind(of: path) == S_IFREG else {

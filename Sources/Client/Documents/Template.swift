@@ -7,6 +7,7 @@ struct Template: Sendable {
 
     init(file: String) throws(ClientFailure) {
         let text = try readText(file)
+        if text.allSatisfy(\.isWhitespace) { throw ClientFailure(.usage, "\(file) is empty") }
         // The parser is recursive, and has no limit of its own.
         var depth = 0
         for tag in text.split(separator: "{{", omittingEmptySubsequences: false).dropFirst() {

@@ -27,13 +27,12 @@ struct Variables: Equatable {
     {
         let known = places(in: present, prefix: "")
         var all: [Place] = []
-        for (name, value) in variables {
-            all.append(
-                (
-                    try known[name].map { places throws(ClientFailure) in
-                        try only(places, name).names
-                    } ?? [name], value
-                ))
+        let lines = Dictionary(grouping: variables.map { (names: [$0], value: $1) }) {
+            name(for: $0.names[0])
+        }
+        for (name, same) in lines {
+            let line = try only(same, name)
+            all.append((try only(known[name] ?? [line], name).names, line.value))
         }
         func document(of places: [Place], level: Int) -> Document {
             let below = Dictionary(grouping: places.filter { $0.names.count > level }) {
@@ -91,12 +90,15 @@ struct Variables: Equatable {
                     + below(content, names + [name])
             }
         }
-        return Dictionary(grouping: below(document, [])) { place in
-            let scalars = (prefix + place.names.joined(separator: "_")).unicodeScalars
-            let name = scalars.map {
-                $0.isASCII && isNameByte(UInt8($0.value)) ? String($0).uppercased() : "_"
-            }.joined()
-            return name.first?.isNumber == true ? "_" + name : name
+        return Dictionary(grouping: below(document, [])) {
+            name(for: prefix + $0.names.joined(separator: "_"))
         }
+    }
+
+    private static func name(for text: String) -> String {
+        let name = text.unicodeScalars.map {
+            $0.isASCII && isNameByte(UInt8($0.value)) ? String($0).uppercased() : "_"
+        }.joined()
+        return name.first?.isNumber == true ? "_" + name : name
     }
 }

@@ -79,12 +79,9 @@ struct YAMLFile {
     private mutating func value(_ node: Node) throws(ClientFailure) -> [UInt8] {
         guard case .scalar(let scalar) = node else { return try json(node, level: 0).encoded }
         try budget.count(znodes: 0, bytes: scalar.string.utf8.count, level: 0)
-        let tag = scalar.tag.description
-        // Such as `!include` and `!vault`, which mean something only to other programs.
-        if tag.hasPrefix("!"), tag != "!" {
-            throw Self.mistake("the tag \(tag) is unknown; put the value in quotes", at: node)
+        guard try Self.tag(of: node) == Tag.Name.binary.rawValue else {
+            return Array(scalar.string.utf8)
         }
-        guard tag == Tag.Name.binary.rawValue else { return Array(scalar.string.utf8) }
         guard let bytes = Base64.decode(scalar.string.utf8.filter { $0 > 0x20 }) else {
             throw Self.mistake("!!binary needs Base64", at: node)
         }
@@ -106,11 +103,21 @@ struct YAMLFile {
             }
             return .object(object)
         }
+        _ = try Self.tag(of: node)
         let text = node.scalar?.string ?? ""
         let isLiteral =
             node.scalar?.style == .plain
             && (text == "null" || JSONParser.isLiteral(Array(text.utf8)))
         return isLiteral ? .number(text) : .text(text)
+    }
+
+    private static func tag(of node: Node) throws(ClientFailure) -> String {
+        let tag = node.scalar?.tag.description ?? ""
+        // Such as `!include` and `!vault`, which mean something only to other programs.
+        if tag.hasPrefix("!"), tag != "!" {
+            throw mistake("the tag \(tag) is unknown; put the value in quotes", at: node)
+        }
+        return tag
     }
 
     private static func mistake(_ text: String, at node: Node) -> ClientFailure {

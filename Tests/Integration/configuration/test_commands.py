@@ -233,3 +233,28 @@ def test_token_refuses_lines_that_a_node_would_not_read(shell):
         ["boss"],
     ):
         shell.run("token", "a", *rights, status=64)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "cause"),
+    [
+        ("a.json", '{"a": 1,\n}', "no comma after the last item, in line 2"),
+        ("a.json", '{ // note\n"a": 1}', "no comments, in line 1"),
+        ("a.yaml", "a: [!vault x]", "the tag !vault"),
+    ],
+)
+def test_a_mistake_in_a_file_is_named(cli, top, name, text, cause):
+    (cli.folder / name).write_text(text)
+    assert cause in cli.run("apply", top, name, "-y", status=64).stderr
+
+
+def test_slips_lose_nothing(cli, http, top):
+    http.put(document(top), '{"db": {"host": "a"}, "list": [1]\n}').expect(200)
+    (cli.folder / ".env").write_text("db_host=b")
+    assert "slash" in cli.run("apply", top + "/", ".env", "--prune", "-y", status=64).stderr
+    cli.run("apply", top, ".env", "-y")
+    (cli.folder / "link").symlink_to(".env")
+    assert "hidden" in cli.run("apply", top, ".", "-y", status=64).stderr
+    (cli.folder / "blank").touch()
+    assert "is empty" in cli.run("render", top, "blank", ".env", "--once", status=64).stderr
+    assert http.get(document(top)).json == {"db": {"host": "b"}, "list": "[1]"}
