@@ -32,16 +32,16 @@ final class Call: Sendable {
     private let timeout: Duration
     /// When the time is over that the client has allowed. Nil if the client has stated no limit, or
     /// if the request may wait. Each step of the request then has the whole `timeout`.
-    private let deadline: ContinuousClock.Instant?
+    private let deadline: Uptime?
     /// For reads: the age of the served state just before it was read; see `StateAge`.
     let age = Mutex<Duration?>(nil)
     let client: any Client
     /// Whether an administrator uses another client's session or lock; see `requireAdministrator`.
     let actsForOwner = Atomic(false)
     /// When the body was complete.
-    let receivedAt: ContinuousClock.Instant
+    let receivedAt: Uptime
     /// When the request began to wait for other members; nil if it has not.
-    let askedAt = Mutex<ContinuousClock.Instant?>(nil)
+    let askedAt = Mutex<Uptime?>(nil)
     /// The memory for the answer to a transaction.
     let answerMemory = Mutex(AnswerReservation.nothing)
     /// Keeps the session alive until the request is over.
@@ -103,8 +103,8 @@ final class Call: Sendable {
 
     /// Notes that the request now waits for other members, and returns the time.
     @discardableResult
-    func asksEnsemble() -> ContinuousClock.Instant {
-        let now = ContinuousClock.now
+    func asksEnsemble() -> Uptime {
+        let now = Uptime.now
         askedAt.withLock { $0 = $0 ?? now }
         return now
     }
@@ -120,7 +120,7 @@ final class Call: Sendable {
             hasLeft: { [client] in client.hasLeft })
         if request.wasJustConnected {
             caller.wasJustConnected =
-                ContinuousClock.now < request.head.receivedAt + .milliseconds(1)
+                Uptime.now < request.head.receivedAt + .milliseconds(1)
         }
         if let principal = credentials.principal {
             caller.subtrees = credentials.subtrees(with: .write)

@@ -148,7 +148,7 @@ package final class Gateway: HTTPHandler {
         // The query is long. So begin the request on another queue, because this thread also serves
         // other connections. A long query can have a thousand paths. It takes long to parse them
         // and to begin a wait for each of them.
-        let latest = ContinuousClock.now + site.options.requestTimeout
+        let latest = Uptime.now + site.options.requestTimeout
         return postpone(request, Credentials(), requestIDs.id(for: request.head.headers)) {
             reservation in
             self.responder.lanes.queries.async {
@@ -190,14 +190,14 @@ package final class Gateway: HTTPHandler {
     ///     secret.
     /// - Returns: The answer, or nil if it comes later.
     private func begin(
-        _ request: HTTPRequest, _ client: any Client, latest: ContinuousClock.Instant? = nil,
+        _ request: HTTPRequest, _ client: any Client, latest: Uptime? = nil,
         hasNewestSecret: Bool = false
     ) -> HTTPResponse? {
         let requestID = requestIDs.id(for: request.head.headers)
         var credentials = Credentials()
         let call: Call
         do throws(Problem) {
-            if let latest, ContinuousClock.now > latest { throw Problem.queuedTooLong }
+            if let latest, Uptime.now > latest { throw Problem.queuedTooLong }
             let match = try keeper.admit(request.head, &credentials, countsIfAdmitted: true)
             call = try Call(request, match, credentials, requestID, client, site, keeper.budget)
         } catch  where error.code == .sessionExpired && !hasNewestSecret {

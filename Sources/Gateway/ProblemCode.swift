@@ -288,7 +288,6 @@ package final class ProblemCode: Equatable, Sendable {
         A disk or the memory is nearly full. Until there is room, only reads and deletes are \
         served.
         """, isRetryable: true)
-}
     package static let documentTooLarge = ProblemCode(
         "document-too-large", 413, "Document too large",
         """
@@ -301,6 +300,7 @@ package final class ProblemCode: Equatable, Sendable {
         A znode of the transaction has changed, has new children or has lost its parent; or the \
         transaction is about ephemerals, sessions or members.
         """)
+}
 
 extension ProblemCode: CaseIterable {
     package static let allCases: [ProblemCode] = [

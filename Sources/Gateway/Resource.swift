@@ -276,11 +276,12 @@ struct AddressPattern: Sendable {
             memcmp(start, head, head.count) == 0
         else { return nil }
         let rest = address.dropFirst(head.count)
+        let whole = head.count..<address.count
         let slash = UInt8(ascii: "/")
         switch parameter {
-        case nil: return rest.isEmpty ? rest.indices : nil
-        case .path: return rest.first ?? slash == slash ? rest.indices : nil
-        case .key: return rest.isEmpty ? nil : rest.indices
+        case nil: return rest.isEmpty ? whole : nil
+        case .path: return rest.first ?? slash == slash ? whole : nil
+        case .key: return rest.isEmpty ? nil : whole
         default:
             let end = rest.firstIndex(of: slash) ?? rest.endIndex
             return end > rest.startIndex && rest[end...].elementsEqual(tail)

@@ -51,7 +51,7 @@ final class EventLoop: @unchecked Sendable {
     private var closedSessions: [TLSSession] = []
     let hangups = HangupPoller()
     /// When the loop last asked which clients have disconnected.
-    private(set) var hangupsSeenAt = ContinuousClock.now
+    private(set) var hangupsSeenAt = Uptime.now
     /// The memory for the fields of the next `RawHead`.
     var spareFields: [RawHead.Field] = []
     let replies = ReplyPool()

@@ -7,7 +7,7 @@ package final class HTTPRequestHead: Sendable {
     package let method: HTTPMethod
     package let context: RequestContext
     /// When the head was complete.
-    package let receivedAt: ContinuousClock.Instant
+    package let receivedAt: Uptime
 
     private let target: [UInt8]
     /// The position of the question mark in the target; its length if there is none.

@@ -16,7 +16,8 @@ _PART = re.compile(r"^<!-- generated: (.+) -->\n(?:(?!<!-- ).*\n)*(<!-- end -->)
 
 def resource_pages() -> list[Path]:
     """The pages that describe resources, the most used first."""
-    names = ["znodes", "transactions", "events", "sessions", "backup", "cluster", "deprecated"]
+    names = ["znodes", "documents", "transactions", "events", "sessions"]
+    names += ["backup", "cluster", "deprecated"]
     return [FOLDER / f"http/{name}.md" for name in names]
 
 

@@ -1,6 +1,6 @@
 // The connection to the ensemble: requests, the user's rights, and the change to another node.
 
-const roles = ['none', 'read', 'write', 'admin']
+const roles = ['none', 'read', 'write', 'owner', 'admin']
 const home = new URL('.', location.href).href.slice(0, -1)
 
 export const state = {

@@ -17,7 +17,7 @@ export function historyView(path, signal) {
     answer => answer.json, error => error.code === 'no-node' ? null : Promise.reject(error))
 
   async function load() {
-    if (!hasRole('admin')) return render(list, empty('Sign in as an administrator to see the history.'))
+    if (!hasRole('owner')) return render(list, empty('Sign in as an administrator to see the history.'))
     const { json } = await request('history', { signal, query: { path, limit } })
     changes = json.transactions
     hasMore = json.next != null && limit < 10_000

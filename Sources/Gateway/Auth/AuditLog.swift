@@ -1,5 +1,6 @@
 import Dispatch
 import Glibc
+import HTTPServer
 import JSON
 import Logging
 import Node

@@ -10,7 +10,7 @@ package final class Auditor: Sendable {
     let audit: AuditLog
     /// How often a changed file with certificates or tokens could not be used completely.
     let failedReloads = Atomic(0)
-    private let authenticator: Authenticator
+    let authenticator: Authenticator
     private let includesWrites: Bool
 
     init(_ audit: AuditLog, _ authenticator: Authenticator, includesWrites: Bool) {
@@ -89,6 +89,7 @@ package final class Auditor: Sendable {
         {
             // Other clients may change ACLs too, but must not be able to fill this log.
             if call.credentials.role == .admin { return .administration }
+            if operation.traits.contains(.forOwners) { return .writes }
         }
         return isChange && includesWrites ? .writes : nil
     }

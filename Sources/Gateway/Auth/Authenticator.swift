@@ -53,6 +53,14 @@ package final class Authenticator: Sendable {
         return find(principal.proof) == principal
     }
 
+    /// Refuses an answer if the rights with which its request began to wait no longer hold.
+    func requireCurrent(_ credentials: Credentials) throws(Problem) {
+        guard let principal = credentials.principal, !isCurrent(credentials) else { return }
+        throw find(principal.proof) == nil
+            ? Problem(.unauthenticated, "This node no longer knows the token.")
+            : Problem(.overloaded, "Your rights have changed. Send the request again.")
+    }
+
     /// Reads the credentials in the head of a request.
     ///
     /// - Throws: `unauthenticated` if the credentials are malformed, or if a token is unknown.

@@ -6,7 +6,7 @@ struct Allowance {
     private let perSecond: Double
     private let burst: Double
     private var left: Double
-    private var updatedAt: ContinuousClock.Instant?
+    private var updatedAt: Uptime?
 
     init(perSecond: Int, burst: Int) {
         self.perSecond = Double(perSecond)
@@ -14,7 +14,7 @@ struct Allowance {
         left = Double(burst)
     }
 
-    mutating func isUsedUp(at now: ContinuousClock.Instant) -> Bool {
+    mutating func isUsedUp(at now: Uptime) -> Bool {
         if let updatedAt, now > updatedAt {
             left = min(burst, left + perSecond * ((now - updatedAt) / .seconds(1)))
         }
@@ -23,7 +23,7 @@ struct Allowance {
     }
 
     /// Counts an event, and returns whether it is allowed.
-    mutating func take(at now: ContinuousClock.Instant) -> Bool {
+    mutating func take(at now: Uptime) -> Bool {
         if isUsedUp(at: now) { return false }
         left -= 1
         return true
@@ -31,7 +31,7 @@ struct Allowance {
 
     /// Counts an event that has already happened. Several threads may each have been allowed the
     /// last one. The next event then has to wait longer.
-    mutating func count(at now: ContinuousClock.Instant) {
+    mutating func count(at now: Uptime) {
         _ = isUsedUp(at: now)
         left -= 1
     }
@@ -94,7 +94,7 @@ final class GuessLimit: Sendable {
     struct Attempt {
         fileprivate let client: String
         fileprivate let hash: Int
-        fileprivate let time: ContinuousClock.Instant
+        fileprivate let time: Uptime
 
         /// - Parameters:
         ///   - head: The request.

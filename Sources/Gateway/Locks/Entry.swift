@@ -299,7 +299,7 @@ struct Entry: Sendable {
     private func confirm(
         _ response: HTTPResponse, _ own: Contention.Contender, mayRepeat: Bool = true
     ) -> Reply {
-        let (entry, askedAt) = (path.appending(own.name), ContinuousClock.now)
+        let (entry, askedAt) = (path.appending(own.name), Uptime.now)
         return node.linearizing(timeout: call.timeLeft) { outcome throws(Problem) in
             if outcome == .ready {
                 guard node.exists(entry) else { throw gone(entry) }
@@ -329,7 +329,7 @@ struct Entry: Sendable {
 
     /// Whether so much time has passed that the session may have expired meanwhile. This node would
     /// not know that yet, if it has lost its leader or is still catching up.
-    private func isSlow(since start: ContinuousClock.Instant) -> Bool {
+    private func isSlow(since start: Uptime) -> Bool {
         let timeoutMs = node.served.read { $0.timeout(of: session) } ?? 0
         return .now - start > .milliseconds(timeoutMs / 4)
     }

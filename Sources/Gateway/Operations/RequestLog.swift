@@ -47,7 +47,7 @@ package final class RequestLog: Sendable {
     /// `receive` is the upload of the body, and `quorum` the wait for the leader and the disks of a
     /// quorum. `work` is the rest, including the time in this node's queues.
     private static func slowestStage(of call: Call) -> (name: String, time: Duration) {
-        let end = ContinuousClock.now
+        let end = Uptime.now
         let asked = call.askedAt.withLock { $0 } ?? end
         let stages = [
             ("receive", call.receivedAt - call.request.head.receivedAt),

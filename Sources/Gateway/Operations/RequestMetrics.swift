@@ -16,7 +16,7 @@ final class RequestMetrics: Sendable {
         var committed = Histogram()
         /// The requests for data since `intervalStart`.
         var interval = (reads: Int64(0), writes: Int64(0), durations: Histogram())
-        var intervalStart = ContinuousClock.now
+        var intervalStart = Uptime.now
         var traffic = Traffic()
     }
 
@@ -91,8 +91,8 @@ final class RequestMetrics: Sendable {
     /// - Parameters:
     ///   - start: When the head of the request was complete.
     ///   - submitted: When the replica got the write.
-    func countWrite(received start: ContinuousClock.Instant, submitted: ContinuousClock.Instant) {
-        let ended = ContinuousClock.now
+    func countWrite(received start: Uptime, submitted: Uptime) {
+        let ended = Uptime.now
         state.withLock { state in
             state.received.add(submitted - start)
             state.committed.add(ended - submitted)

@@ -84,7 +84,7 @@ final class Freshness: Sendable {
     }
 
     func confirmState(within timeout: Duration, _ complete: @escaping ReadCompletion) {
-        let start = ContinuousClock.now
+        let start = Uptime.now
         return node.linearize(timeout: timeout) { [stateAge] outcome in
             if outcome == .ready { stateAge.confirm(start) }
             complete(outcome)
@@ -186,13 +186,13 @@ final class Freshness: Sendable {
 /// It is the time since the beginning of the last linearizable read that has succeeded. A packet of
 /// the leader would prove less: it may have waited in a buffer, or the leader may be replaced.
 final class StateAge: Sendable {
-    private let confirmed = Mutex<ContinuousClock.Instant?>(nil)
+    private let confirmed = Mutex<Uptime?>(nil)
 
     /// Nil if the state was never confirmed.
     var value: Duration? { confirmed.withLock { $0 }.map { .now - $0 } }
 
     /// Called when a linearizable read that began at `start` has succeeded.
-    func confirm(_ start: ContinuousClock.Instant) {
+    func confirm(_ start: Uptime) {
         confirmed.withLock { $0 = max($0 ?? start, start) }
     }
 }

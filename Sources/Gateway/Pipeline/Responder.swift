@@ -65,6 +65,9 @@ final class Responder: Sendable {
     func answer(_ call: Call, _ make: () throws(Problem) -> Reply) -> HTTPResponse? {
         do throws(Problem) {
             guard var response = try perform(make(), call) else { return nil }
+            if call.wait != nil, call.method == .get || call.method == .head {
+                try auditor.authenticator.requireCurrent(call.credentials)
+            }
             finish(&response, call)
             return response
         } catch {
@@ -113,7 +116,7 @@ final class Responder: Sendable {
         case .wait(let plan):
             if let found = try LongPoll.begin(plan, pending) { return try perform(found, call) }
         case .lane(let lane, let isBegun, let next):
-            let latest = isBegun ? nil : ContinuousClock.now + call.timeLeft
+            let latest = isBegun ? nil : Uptime.now + call.timeLeft
             pending.continueOn(lane) { [pending] in
                 latest.map { .now < $0 } ?? true
                     ? pending.resume(next) : pending.fail(.queuedTooLong)
@@ -138,7 +141,7 @@ final class Responder: Sendable {
     private func finish(_ response: inout HTTPResponse, _ call: Call, problem: ProblemCode? = nil) {
         // If a request can wait for a change, do not measure its duration. This duration does not
         // depend on the speed of the server.
-        let duration = call.wait == nil ? ContinuousClock.now - call.request.head.receivedAt : nil
+        let duration = call.wait == nil ? Uptime.now - call.request.head.receivedAt : nil
         metrics.count(call.match.place, call.method, status: response.status, duration: duration)
         requestLog.add(call, status: response.status, problem, duration: duration)
         if let wait = call.wait {

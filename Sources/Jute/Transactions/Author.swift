@@ -18,3 +18,8 @@ extension [Identity] {
             ? name : String(decoding: name.utf8.prefix(122), as: UTF8.self) + "…"
     }
 }
+
+extension TxnRecord {
+    /// The longest name, with its mark and its length.
+    package static var mostAuthorBytes: Int { 128 + 8 }
+}

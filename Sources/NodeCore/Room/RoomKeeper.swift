@@ -34,8 +34,7 @@ final class RoomKeeper {
     /// Whether this node refuses writes that make data grow. A leader also refuses them if they
     /// come from other servers.
     func refusesGrowth(leader: PeerID?) -> Bool {
-        policy.isDiskLow = watch?.room.isLow == true
-        return policy.refuses(leader: leader)
+        policy.refuses(leader: leader, isDiskLow: watch?.room.isLow == true)
     }
 
     func setQuorum(_ quorum: QuorumVerifier) { policy.quorum = quorum }

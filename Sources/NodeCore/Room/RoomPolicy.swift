@@ -164,3 +164,11 @@ package struct RoomPolicy {
         return !quorum.isQuorum(quorum.voters.subtracting(full))
     }
 }
+
+extension RoomPolicy {
+    /// Notes `isDiskLow`, and decides in the same step, so that no write copies the policy.
+    mutating func refuses(leader: PeerID?, isDiskLow: Bool) -> Bool {
+        self.isDiskLow = isDiskLow
+        return refuses(leader: leader)
+    }
+}

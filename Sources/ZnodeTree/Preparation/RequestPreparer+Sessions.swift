@@ -44,6 +44,7 @@ extension RequestPreparer {
         // A ZooKeeper leader lets a session create more paths than fit into a record. If the list
         // is empty, each server finds them itself.
         let size = paths.reduce(TxnHeader.size + 4 + TxnDigest.size) { $0 + 4 + $1.bytes.count }
-        return .closeSession(paths: size <= juteMaximumLength ? paths : [])
+        return .closeSession(
+            paths: size + TxnRecord.mostAuthorBytes <= juteMaximumLength ? paths : [])
     }
 }

@@ -166,7 +166,7 @@ extension ConfigurationKey {
             "connections that may be open at the same time"),
         .init(
             "http.loops", .orNone(.number(0...16)), \.http.loops, default: "0",
-            "threads that serve HTTP; 0: one for every two cores, at most four"),
+            "threads that serve HTTP; 0: half the cores, from two to four; one on a single core"),
     ]
 
     private static let history: [ConfigurationKey] = [

@@ -115,7 +115,7 @@ extension HTTPServerConfiguration {
         memberTLS = security.members?.anyMember
         // All loops read the tree under one lock, and send their writes to one thread. So more
         // loops than a few would mainly wait for each other.
-        loops = http.loops ?? min(4, max(1, Node.coreCount / 2))
+        loops = http.loops ?? min(4, Node.coreCount, max(2, Node.coreCount / 2))
         connectionLimit = http.maximumConnections
         connectionsPerAddress = http.connectionLimitPerAddress
         bodyMemoryBytes = MemoryPlan.http(of: http.memoryBytes).bodies

@@ -32,8 +32,8 @@ def test_configuration(make_ensemble, shell, tmp_path, monkeypatch):
     known = "until api -f http://127.0.0.1:7182/v1/whoami && api -f http://127.0.0.1:7183/v1/whoami"
     # The shell stops here until the harness has killed the leader.
     shown[3].text = (
-        f"$ {known}; do sleep 0.1; done >/dev/null; touch midway; while [ -e midway ]; do sleep 0.05; done\n"
-        + shown[3].text
+        f"$ {known}; do sleep 0.1; done >/dev/null; touch midway; "
+        "while [ -e midway ]; do sleep 0.05; done\n" + shown[3].text
     )
     with ThreadPoolExecutor(1) as pool:
         running = pool.submit(documents.run, ensemble, shown, tmp_path)

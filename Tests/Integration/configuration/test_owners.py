@@ -1,9 +1,11 @@
 """Authors, undo, the role `owner`, and tokens with several subtrees."""
 
+import hashlib
 import json
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from harness.access import only_for
+from harness.access import bearer, only_for, replace_file
 from harness.client import acl, document, tree, znode
 from harness.waiting import eventually
 
@@ -123,9 +125,7 @@ def test_the_bounds_of_an_owner(http, root, top):
     ):
         answer.problem(403, "forbidden")
         assert "foreign" not in answer.text
-    root.put(acl(top), [{"scheme": "world", "id": "anyone", "perms": ["read"]}]).expect(
-        200
-    )
+    root.put(acl(top), [{"scheme": "world", "id": "anyone", "perms": ["read"]}]).expect(200)
     http.put(tree(top), line + '{"path":"/a"}').problem(403, "forbidden")
 
 
@@ -174,3 +174,20 @@ def test_zookeeper_follows_and_leads_transactions_with_authors(make_ensemble, tm
     ensemble.wait_equal()
     authors = history(as_user(ensemble[3], "olga"), "/teams/a")
     assert (authors[0], authors[-1]) == (None, "olga")
+
+
+def test_a_revoked_token_loses_its_connection_and_its_wait(make_ensemble, tmp_path):
+    node = make_ensemble(["aviary"], settings_in(tmp_path))[1]
+    token = "t" * 40
+    replace_file(tmp_path / "tokens", f"bob read {hashlib.sha256(token.encode()).hexdigest()}\n")
+    node.http.put(znode("/password"), "old").expect(201)
+    kept, waiting = (node.client(headers=bearer(token)) for _ in range(2))
+    eventually(lambda: kept.get(znode("/password")).status == 200, "the token works")
+    tag = kept.get(znode("/password")).headers["ETag"]
+    with ThreadPoolExecutor(1) as pool:
+        answer = pool.submit(waiting.get, znode("/password") + "?wait=30s", If_None_Match=tag)
+        eventually(lambda: node.metric("aviary_http_waiting"), "the read waits")
+        replace_file(tmp_path / "tokens", f"ann read {'0' * 64}\n")
+        eventually(lambda: kept.get(znode("/password")).status == 401, "the token is revoked")
+        node.http.put(znode("/password"), "new").expect(200)
+        answer.result().problem(401, "unauthenticated")
