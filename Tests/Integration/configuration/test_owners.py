@@ -154,8 +154,9 @@ def test_authors_outlive_their_node_a_restart_and_a_lost_disk(make_ensemble, tmp
 
 @pytest.mark.usefixtures("java")
 def test_zookeeper_follows_and_leads_transactions_with_authors(make_ensemble, tmp_path):
-    ensemble = make_ensemble(["aviary", "java", "aviary"], settings_in(tmp_path))
-    ensemble.stop()
+    ensemble = make_ensemble(["aviary", "java", "aviary"], settings_in(tmp_path), start=False)
+    for member in ensemble.aviaries:
+        (member.data / "initialize").touch()
     ensemble.start(1, 3)
     for number in (1, 3):
         ensemble[number].wait_ready()
