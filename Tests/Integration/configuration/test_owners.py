@@ -172,7 +172,7 @@ def test_zookeeper_follows_and_leads_transactions_with_authors(make_ensemble, tm
     assert ensemble.leader() is ensemble[2]
     as_user(ensemble[1], "olga").put(znode("/teams/a"), "3").expect(200)
     ensemble[3].start().wait_ready()
-    ensemble.wait_equal()
+    eventually(lambda: ensemble[3].http.get(znode("/teams/a")).json["text"] == "3", "it is current")
     authors = history(as_user(ensemble[3], "olga"), "/teams/a")
     assert (authors[0], authors[-1]) == (None, "olga")
 
