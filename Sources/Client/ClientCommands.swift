@@ -22,10 +22,11 @@ package enum ClientCommands {
         CommandGroup(
             name: "Administration",
             subcommands: [
-                StatusCommand.self, MembersCommand.self, HistoryCommand.self, RollbackCommand.self, UndoCommand.self,
+                StatusCommand.self, MembersCommand.self, HistoryCommand.self, RollbackCommand.self,
+                UndoCommand.self,
                 ExportCommand.self,
                 ImportCommand.self, QuotaCommand.self,
-SnapshotCommand.self, RecoveryCommand.self,
+                SnapshotCommand.self, RecoveryCommand.self,
             ]),
     ]
 

@@ -94,7 +94,8 @@ import Testing
                 "/v1/whoami", token("tenant") + [("Aviary-Auth", "digest bob:secret")])
             #expect(
                 answer.text == """
-                    {"name":"tenant","role":"write","subtree":"/apps/a","identities":[\
+                    {"name":"tenant","role":"write","subtree":"/apps/a",\
+                    "subtrees":[{"path":"/apps/a","role":"write"}],"identities":[\
                     {"scheme":"ip","id":"127.0.0.1"},{"scheme":"digest","id":"bob"}]}
 
                     """)
