@@ -185,7 +185,7 @@ private final class MemoryFile: DiskFile {
         self.path = path
     }
 
-    /// A file in memory delays nobody.
+    /// Freeing memory delays no sync, so it needs no steps.
     func freeGradually() {}
 
     func size() throws(StorageError) -> Int {
