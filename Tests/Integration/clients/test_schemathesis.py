@@ -36,7 +36,10 @@ expected-statuses = ["2xx", "3xx", "4xx", "503"]
 """
 
 # These succeed only on a held node. recovery/test_held_nodes.py tests them.
-NEED_A_HELD_NODE = {"GET /v1/recovery/report", "PUT /v1/recovery/flag"}
+NEED_A_HELD_NODE = {"GET /v1/recovery/report", "GET /v1/recovery/tree", "PUT /v1/recovery/flag"}
+
+# This needs the zxid of a real change. The tests in configuration/ have one.
+NEED_A_CHANGE = {"POST /v1/undo"}
 
 # These need a real snapshot, or detached files. The tests of version 0.1's programs have them.
 NEED_FILES = {
@@ -102,7 +105,8 @@ def run(make_ensemble, tmp_path):
 def test_examples_limits_and_methods(run):
     """There is no time limit, so a slow machine checks as much as a fast one."""
     succeeded = run("--phases", "examples,coverage")
-    assert _operations() - succeeded <= NEED_A_HELD_NODE | NEED_FILES | CHANGE_THE_ENSEMBLE
+    others = NEED_A_HELD_NODE | NEED_A_CHANGE | NEED_FILES | CHANGE_THE_ENSEMBLE
+    assert _operations() - succeeded <= others
 
 
 @pytest.mark.long

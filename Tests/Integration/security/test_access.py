@@ -20,6 +20,7 @@ from harness.access import (
     token_of,
     write_tokens,
 )
+from harness.aviary import binary
 from harness.client import Client, acl, children, znode
 from harness.events import Held, Stream, events
 from harness.faults.disk import falsify
@@ -225,7 +226,7 @@ def test_the_example_file_and_the_recipe_of_the_page_make_a_token(make_ensemble,
     (recipe,) = documents.blocks(PAGE, "Tokens and certificates", "sh")
     (tmp_path / "tls").mkdir()
     (tmp_path / "tls/tokens").write_text(example.text)
-    script = ["sh", "-ec", recipe.text + 'printf %s "$token"']
+    script = ["sh", "-ec", f'PATH="{binary().parent}:$PATH"\n{recipe.text}printf %s "$token"']
     token = subprocess.run(script, cwd=tmp_path, capture_output=True, check=True, text=True).stdout
     http = make_ensemble(ALONE, {"http.tokens": tmp_path / "tls/tokens"})[1].http
     me = http.get("/v1/whoami", **bearer(token)).expect(200).json
