@@ -35,18 +35,21 @@ package final class RequestBudget: Sendable {
     /// One request's part of the budget. The part is returned when this value is destroyed.
     struct Share: ~Copyable {
         fileprivate let budget: RequestBudget
-        /// Nil if the request is small.
-        fileprivate var memory: (client: String, bytes: Int)?
+        fileprivate var client = ""
+        /// 0 if the request is small.
+        fileprivate var bytes = 0
         /// Nil if the request does not count for its address and its client.
-        fileprivate var sender: (network: String, client: String)?
+        fileprivate var network: String?
 
         deinit {
             budget.requests.subtract(1, ordering: .relaxed)
-            if let memory { budget.bytes.withLock { $0.add(-memory.bytes, for: memory.client) } }
-            guard let sender else { return }
-            budget.counts.withLock { counts in
-                counts.networks.add(-1, for: sender.network)
-                counts.clients.add(-1, for: sender.client)
+            if bytes > 0 {
+                budget.bytes.withLock { [bytes, client] in $0.add(-bytes, for: client) }
+            }
+            guard let network else { return }
+            budget.counts.withLock { [client] counts in
+                counts.networks.add(-1, for: network)
+                counts.clients.add(-1, for: client)
             }
         }
     }
@@ -93,13 +96,13 @@ package final class RequestBudget: Sendable {
             // The head is kept as it was sent, and also parsed.
             let size = 4 * request.head.byteCount + 150 * parameters + request.body.count
             let client = credentials.client(of: request.head)
-            share.memory = (client, size)
+            (share.client, share.bytes) = (client, size)
             if !add(size, for: client) { isAllowed = false }
         }
         var own = 0
         if count > uncounted {
             let (network, client) = (request.head.peerNetwork, credentials.client(of: request.head))
-            share.sender = (network, client)
+            (share.network, share.client) = (network, client)
             let fits = counts.withLock { counts in
                 counts.networks.add(1, for: network)
                 counts.clients.add(1, for: client)
@@ -125,7 +128,7 @@ package final class RequestBudget: Sendable {
         guard size > Self.smallBytes else { return nil }
         let client = call.credentials.client(of: call.request.head)
         requests.add(1, ordering: .relaxed)
-        let reservation = Reservation(Share(budget: self, memory: (client, size)))
+        let reservation = Reservation(Share(budget: self, client: client, bytes: size))
         guard add(size, for: client) else { throw Self.busy }
         return reservation
     }

@@ -42,7 +42,7 @@ extension HTTPResponse {
 }
 
 /// Appends the present time as in RFC 9110, section 5.6.7: `Sun, 06 Nov 1994 08:49:37 GMT`.
-private func appendDate(to bytes: inout [UInt8]) {
+func appendDate(to bytes: inout [UInt8]) {
     var now = time(nil)
     var parts = tm()
     gmtime_r(&now, &parts)

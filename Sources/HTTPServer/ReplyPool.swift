@@ -9,6 +9,9 @@ private import Glibc
 final class ReplyPool {
     private var buckets: [[PooledReply]] = Array(repeating: [], count: 256)
     private var count: Int = 0
+    /// The library would format the date for each answer.
+    private var date: [UInt8] = []
+    private var second: Int = 0
     private static let mostReplies: Int = 1_024
 
     /// Nil if the answer is not of a kind that is worth keeping.
@@ -19,9 +22,21 @@ final class ReplyPool {
         let bucket = (response.body.count + 37 * response.headers.block.count) & 255
         if let reply = buckets[bucket].popLast() {
             count -= 1
-            if reply.overwrite(with: response) { return reply }
+            if reply.overwrite(with: response) { return dated(reply) }
         }
-        return PooledReply(response, bucket: bucket)
+        return PooledReply(response, bucket: bucket).map(dated)
+    }
+
+    @inline(__always) private func dated(_ reply: PooledReply) -> PooledReply {
+        let now = time(nil)
+        guard reply.second != now else { return reply }
+        if second != now {
+            (second, date) = (now, [])
+            appendDate(to: &date)
+        }
+        reply.second = now
+        reply.date?.copyBytes(from: date.prefix(PooledReply.firstDate.utf8.count))
+        return reply
     }
 
     /// Called when the library has ended the request that the reply has answered.
@@ -44,6 +59,10 @@ final class PooledReply {
     private let body: UnsafeMutableRawBufferPointer
     private var fields: [Field] = []
     private var fieldBytes: Int = 0
+    /// The library's copy of the date, and the time that it shows.
+    fileprivate private(set) var date: UnsafeMutableRawBufferPointer?
+    fileprivate var second: Int = 0
+    fileprivate static let firstDate: String = "Thu, 01 Jan 1970 00:00:00 GMT"
 
     fileprivate init?(_ response: borrowing HTTPResponse, bucket: Int) {
         guard let memory = malloc(response.body.count + 1) else { return nil }
@@ -63,6 +82,10 @@ final class PooledReply {
         fields.reserveCapacity(12)
         withUnsafeMutablePointer(to: &fields) { _ = MHD_get_response_headers(handle, collect, $0) }
         fieldBytes = fields.reduce(0) { $0 + $1.nameBytes + $1.valueBytes }
+        MHD_add_response_header(handle, "Date", Self.firstDate)
+        date = MHD_get_response_header(handle, "Date").map {
+            UnsafeMutableRawBufferPointer(start: .init(mutating: $0), count: strlen($0))
+        }
     }
 
     deinit { MHD_destroy_response(handle) }
