@@ -164,7 +164,7 @@ let package = Package(
             swiftSettings: strict),
         // The commands that talk to an ensemble over HTTP.
         .target(
-            name: "Client",
+            name: "Commands",
             dependencies: [
                 "CProcess", "JSON", "Jute", "PeerTransport", "Storage", "TLS", "Text", "Yams",
                 arguments,
@@ -177,7 +177,7 @@ let package = Package(
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "NodeCore",
                 "HTTPServer",
-                "Gateway", "Client", "ClientPort", "ClientProtocol", "JSON", "TLS", "CDeflate",
+                "Gateway", "Commands", "ClientPort", "ClientProtocol", "JSON", "TLS", "CDeflate",
                 "CJemalloc", "CProcess", "Kerberos", "Text", arguments, logging, nioCore, nioPosix,
             ],
             swiftSettings: strict),
@@ -287,7 +287,7 @@ let package = Package(
             ],
             swiftSettings: strict),
         .testTarget(
-            name: "LocalEnsembleTests", dependencies: ["aviary", "Client", "Jute", "Zab"],
+            name: "LocalEnsembleTests", dependencies: ["aviary", "Commands", "Jute", "Zab"],
             swiftSettings: strict),
     ],
     swiftLanguageModes: [.v6]

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Client
+import Commands
 import Foundation
 import Jute
 import Logging

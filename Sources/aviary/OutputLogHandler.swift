@@ -1,4 +1,4 @@
-import Client
+import Commands
 import Foundation
 import JSON
 import Logging

@@ -1,6 +1,6 @@
 import ArgumentParser
 import CProcess
-import Client
+import Commands
 import Foundation
 import Logging
 import Node

@@ -1,4 +1,4 @@
-import Client
+import Commands
 import Jute
 import Zab
 

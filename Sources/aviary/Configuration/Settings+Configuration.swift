@@ -1,5 +1,5 @@
 private import CDeflate
-import Client
+import Commands
 import ClientPort
 import ClientProtocol
 import Gateway
