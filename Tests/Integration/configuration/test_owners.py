@@ -5,7 +5,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from harness.access import bearer, only_for, replace_file
+from harness.access import audit_line, bearer, only_for, replace_file
 from harness.client import acl, document, tree, znode
 from harness.waiting import eventually
 
@@ -57,6 +57,11 @@ def test_undo_keeps_later_changes(http, top):
     undo(http, undone).expect(200)
     undo(http, http.put(acl(top), entries).expect(200)).expect(200)
     http.put(znode(top), "writable again").expect(200)
+
+
+def test_the_undo_of_an_owner_is_audited(node, http, top):
+    undone = undo(http, http.put(znode(top))).expect(200)
+    assert "olga" in audit_line(node, "writes.log", undone).values()
 
 
 def test_what_cannot_be_undone(http, top):
