@@ -10,6 +10,9 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
 ]
 
+/// A newer compiler's warnings must not break the builds of other packages.
+let library = Array(strict.dropFirst())
+
 /// For targets with many small functions that each request calls. No milder option inlines `package`
 /// declarations in other targets. For all targets, it would make the build much longer.
 let inlined = strict + [.unsafeFlags(["-enable-cmo-everything"], .when(configuration: .release))]
@@ -28,6 +31,8 @@ let heap = Target.Dependency.product(name: "HeapModule", package: "swift-collect
 
 let package = Package(
     name: "aviary",
+    platforms: [.macOS(.v15)],
+    products: [.library(name: "AviaryClient", targets: ["AviaryClient"])],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
@@ -108,6 +113,15 @@ let package = Package(
         // HTTP, and nothing of znodes; the only target that touches libmicrohttpd's pointers.
         .target(name: "HTTPServer", dependencies: ["CMicroHTTPD", "TLS"], swiftSettings: inlined),
 
+        // MARK: The public client. It imports nothing of the node.
+
+        // Retries, sessions, locks and typed requests, over any transport.
+        .target(name: "AviaryKit", swiftSettings: library),
+        // The same with a transport. The executable has its own.
+        .target(
+            name: "AviaryClient", dependencies: ["AviaryKit", "CCurl"], swiftSettings: library),
+        .systemLibrary(name: "CCurl", providers: [.apt(["libcurl4-openssl-dev"])]),
+
         // MARK: The program.
 
         // What one member decides. Production and simulation give it threads, clocks and sockets.
@@ -166,7 +180,8 @@ let package = Package(
         .target(
             name: "Commands",
             dependencies: [
-                "CProcess", "JSON", "Jute", "PeerTransport", "Storage", "TLS", "Text", "Yams",
+                "AviaryKit", "CProcess", "JSON", "Jute", "PeerTransport", "Storage", "TLS", "Text",
+                "Yams",
                 arguments,
                 nioCore, nioHTTP1, nioPosix, .product(name: "Mustache", package: "swift-mustache"),
             ],
@@ -177,7 +192,8 @@ let package = Package(
             dependencies: [
                 "Jute", "Zab", "Replica", "Storage", "PeerTransport", "Node", "NodeCore",
                 "HTTPServer",
-                "Gateway", "Commands", "ClientPort", "ClientProtocol", "JSON", "TLS", "CDeflate",
+                "AviaryKit", "Gateway", "Commands", "ClientPort", "ClientProtocol", "JSON", "TLS",
+                "CDeflate",
                 "CJemalloc", "CProcess", "Kerberos", "Text", arguments, logging, nioCore, nioPosix,
             ],
             swiftSettings: strict),

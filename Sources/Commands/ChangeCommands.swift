@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryKit
 import JSON
 import Jute
-import NIOHTTP1
 import Text
 
 extension EnsembleClient {
@@ -9,7 +9,7 @@ extension EnsembleClient {
     func nextEvents(
         of path: ZnodePath, scope: String, types: String? = nil, include: String = "value",
         after cursor: inout String
-    ) async throws(ClientFailure) -> [JSONValue] {
+    ) async throws(AviaryError) -> [JSONValue] {
         let request = Request(
             .GET, "/v1/events", nil,
             [
@@ -22,7 +22,7 @@ extension EnsembleClient {
     }
 
     /// The cursor after all writes that were acknowledged so far.
-    func presentCursor(for path: ZnodePath) async throws(ClientFailure) -> String {
+    func presentCursor(for path: ZnodePath) async throws(AviaryError) -> String {
         let request = Request(.POST, "/v1/reads", nil, ["consistency": "linearizable"]).with {
             json in
             json.objects("operations", [path]) { json, path in
@@ -56,21 +56,20 @@ struct WatchCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
     @Argument(parsing: .postTerminator, help: "The command, after --.") var command: [String] = []
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         // At the start, an outage ends the command. Later, it does not.
         var cursor = try await client.presentCursor(for: path.path)
         if document.isWanted { return try await followDocument(client) }
         var mustRead = true
         while true {
-            do throws(ClientFailure) {
+            do throws(AviaryError) {
                 if mustRead { cursor = try await showPresent(client) }
                 let events = try await client.nextEvents(
                     of: path.path, scope: children ? "children" : "node",
                     types: "created,changed,deleted", after: &cursor)
                 mustRead = !events.isEmpty && (children || !command.isEmpty)
                 for event in events where !mustRead { try await show(event) }
-            } catch  where error.code?.hasPrefix("cursor-") == true || error.status == .unavailable
-            {
+            } catch  where error.code?.hasPrefix("cursor-") == true || error.kind == .unavailable {
                 mustRead = true
                 _ = await pause(.milliseconds(200))
             }
@@ -83,7 +82,7 @@ struct WatchCommand: ClientCommand {
         }
     }
 
-    private func followDocument(_ client: EnsembleClient) async throws(ClientFailure) {
+    private func followDocument(_ client: EnsembleClient) async throws(AviaryError) {
         var follower = DocumentFollower(client, path.path)
         var state: Document? = try await follower.first(isPatient: true)
         while let present = state {
@@ -95,11 +94,11 @@ struct WatchCommand: ClientCommand {
     }
 
     /// - Returns: The cursor after the state that was shown.
-    private func showPresent(_ client: EnsembleClient) async throws(ClientFailure) -> String {
+    private func showPresent(_ client: EnsembleClient) async throws(AviaryError) -> String {
         let before = try await client.presentCursor(for: path.path)
         var found: [JSONValue] = []
         var zxid: String?
-        do throws(ClientFailure) {
+        do throws(AviaryError) {
             if children {
                 zxid = try await client.forEachChild(
                     of: path.path, include: "data", consistency: "linearizable"
@@ -109,7 +108,7 @@ struct WatchCommand: ClientCommand {
                     Request(.GET, "/v1/znodes", path.path, ["consistency": "linearizable"]))
                 (found, zxid) = ([try answer.json()], answer.zxid)
             }
-        } catch  where error.status == .notFound {
+        } catch  where error.kind == .notFound {
             found = []
         }
         if !children {
@@ -124,7 +123,7 @@ struct WatchCommand: ClientCommand {
     }
 
     /// Shows a znode or an event.
-    private func show(_ znode: JSONValue) async throws(ClientFailure) {
+    private func show(_ znode: JSONValue) async throws(AviaryError) {
         guard znode["stat"] != nil else {
             if format.json { return try await deliver(JSONValue.null.encoded) }
             return note("\(path.path) does not exist; waiting for it")
@@ -132,7 +131,7 @@ struct WatchCommand: ClientCommand {
         try await deliver(format.json ? znode.encoded : znode.znodeValue ?? [])
     }
 
-    private func deliver(_ value: [UInt8]) async throws(ClientFailure) {
+    private func deliver(_ value: [UInt8]) async throws(AviaryError) {
         guard !command.isEmpty else { return output(value: value) }
         let variables = connection.childVariables.merging(["AVIARY_PATH": "\(path.path)"]) { $1 }
         let status = await (try Child(command, adding: variables, input: value)).wait()
@@ -170,7 +169,7 @@ struct EventsCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         var cursor = if let since { since } else { try await client.presentCursor(for: path.path) }
         while true {
             let events = try await client.nextEvents(
@@ -212,7 +211,7 @@ struct HistoryCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         var changes: [JSONValue] = []
         var cursor: String?
         repeat {

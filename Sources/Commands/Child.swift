@@ -1,3 +1,4 @@
+import AviaryKit
 import CProcess
 import Foundation
 import Synchronization
@@ -17,7 +18,7 @@ final class Child: Sendable {
     /// - Throws: If the keeper cannot be started.
     init(
         _ command: [String], adding variables: [String: String], input: [UInt8]? = nil
-    ) throws(ClientFailure) {
+    ) throws(AviaryError) {
         // If this signal is ignored, the exit status of a child is lost.
         signal(SIGCHLD, SIG_DFL)
         aviary_adopt_orphans()
@@ -37,8 +38,8 @@ final class Child: Sendable {
         do {
             keeper = try spawn.start(Array("/proc/self/exe".utf8)).get()
         } catch {
-            throw ClientFailure(
-                .cannotRun,
+            throw AviaryError(
+                .other, code: "cannot-run",
                 "cannot start a process: \(String(cString: strerror(error.code.rawValue)))")
         }
         orders = Mutex(pipe.writing)
@@ -78,7 +79,7 @@ final class Child: Sendable {
     }
 
     /// A descriptor from which these bytes can be read.
-    private static func reader(of bytes: [UInt8]) throws(ClientFailure) -> Int32 {
+    private static func reader(of bytes: [UInt8]) throws(AviaryError) -> Int32 {
         let pipe = try makePipe()
         Thread.detachNewThread {
             // The command need not read its input.
@@ -88,9 +89,9 @@ final class Child: Sendable {
         return pipe.reading
     }
 
-    private static func makePipe() throws(ClientFailure) -> (reading: Int32, writing: Int32) {
+    private static func makePipe() throws(AviaryError) -> (reading: Int32, writing: Int32) {
         var ends: [Int32] = [-1, -1]
-        guard pipe(&ends) == 0 else { throw ClientFailure(.other, "pipe: \(systemError)") }
+        guard pipe(&ends) == 0 else { throw AviaryError(.other, "pipe: \(systemError)") }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         return (ends[0], ends[1])
     }

@@ -1,32 +1,24 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
 package import Jute
-import NIOHTTP1
 import TLS
 import Text
 
 /// A command that talks to a running ensemble.
 protocol ClientCommand: AsyncParsableCommand, Sendable {
     var connection: ConnectionOptions { get }
-    func run(_ client: EnsembleClient) async throws(ClientFailure)
+    func run(_ client: EnsembleClient) async throws(AviaryError)
 }
 
 extension ClientCommand {
     func run() async {
-        do throws(ClientFailure) {
+        do throws(AviaryError) {
             try await run(connection.client())
         } catch {
             error.exit()
         }
-    }
-}
-
-extension ClientFailure {
-    /// Prints this failure, and ends the program.
-    package func exit() -> Never {
-        note(description)
-        Foundation.exit(status.rawValue)
     }
 }
 
@@ -65,21 +57,12 @@ package struct ConnectionOptions: ParsableArguments {
 
     package init() {}
 
-    func client() throws(ClientFailure) -> EnsembleClient {
+    func client() throws(AviaryError) -> EnsembleClient {
         let authorities = cacert ?? environment("AVIARY_CACERT")
         let certificate = cert ?? environment("AVIARY_CERT")
-        var nodes: [Endpoint] = []
-        for text in (endpoints ?? environment("AVIARY_ENDPOINTS") ?? "127.0.0.1").split(
-            separator: ",", omittingEmptySubsequences: false)
-        {
-            let text = String(text).trimmed
-            guard let node = Endpoint(text, prefersTLS: authorities != nil || certificate != nil)
-            else {
-                throw ClientFailure(
-                    .usage, "'\(text)' is neither host:port nor a URL without a path")
-            }
-            nodes.append(node)
-        }
+        let nodes = try Endpoint.list(
+            endpoints ?? environment("AVIARY_ENDPOINTS") ?? "127.0.0.1",
+            prefersTLS: authorities != nil || certificate != nil)
         let settings = TLSContext.Settings(
             certificate: certificate.map { KeyFile($0) },
             key: (key ?? environment("AVIARY_KEY")).map { KeyFile($0) },
@@ -88,21 +71,23 @@ package struct ConnectionOptions: ParsableArguments {
         do {
             tls = nodes.contains(where: \.hasTLS) ? try TLSContext(settings) : nil
         } catch {
-            throw ClientFailure(.usage, "\(error)")
+            throw AviaryError(.usage, "\(error)")
         }
-        return EnsembleClient(nodes, credentials: try headers(), tls: tls, timeout: timeout?.value)
+        return EnsembleClient(
+            nodes, credentials: try headers(), transport: SocketTransport(tls: tls),
+            timeout: timeout?.value, wording: CommandWording(), report: note)
     }
 
-    private func headers() throws(ClientFailure) -> HTTPHeaders {
-        var headers = HTTPHeaders()
+    private func headers() throws(AviaryError) -> [String: String] {
+        var headers: [String: String] = [:]
         if let token = token ?? environment("AVIARY_TOKEN") {
-            headers.add(name: "Authorization", value: "Bearer " + (try readToken(token)))
+            headers["Authorization"] = "Bearer " + (try readToken(token))
         }
         if let user = user ?? environment("AVIARY_USER") {
-            headers.add(name: "Aviary-Auth", value: "digest " + user)
+            headers["Aviary-Auth"] = "digest " + user
         }
         guard headers.allSatisfy({ $0.value.utf8.allSatisfy { $0 >= 0x20 } }) else {
-            throw ClientFailure(.usage, "a token or a user must be one line")
+            throw AviaryError(.usage, "a token or a user must be one line")
         }
         return headers
     }
@@ -121,7 +106,7 @@ package struct ConnectionOptions: ParsableArguments {
 }
 
 /// A token, or the one in `@FILE`.
-func readToken(_ argument: String) throws(ClientFailure) -> String {
+func readToken(_ argument: String) throws(AviaryError) -> String {
     argument.hasPrefix("@") ? SavedText.value(in: try readInput(argument)) : argument.trimmed
 }
 
@@ -132,7 +117,7 @@ func environment(_ name: String) -> String? {
 
 /// The bytes that an argument stands for: standard input for `-`, a file for `@FILE`, and otherwise
 /// the argument itself.
-func readInput(_ argument: String) throws(ClientFailure) -> [UInt8] {
+func readInput(_ argument: String) throws(AviaryError) -> [UInt8] {
     guard argument == "-" || argument.hasPrefix("@") else {
         // The string has lost the bytes that are not UTF-8.
         let original = cStrings(CommandLine.unsafeArgv).last {
@@ -146,21 +131,21 @@ func readInput(_ argument: String) throws(ClientFailure) -> [UInt8] {
     var (content, piece) = ([UInt8](), [UInt8](repeating: 0, count: 64 << 10))
     while content.count <= juteBufferBytes.upperBound {
         let count = read(descriptor, &piece, piece.count)
-        guard count >= 0 else { throw ClientFailure(.usage, "\(name): \(systemError)") }
+        guard count >= 0 else { throw AviaryError(.usage, "\(name): \(systemError)") }
         if count == 0 { return content }
         content += piece[..<count]
     }
-    throw ClientFailure(
+    throw AviaryError(
         .usage, "\(name): a value must be smaller than jute.maxbuffer, which is at most 16 MiB")
 }
 
 /// Opens a file for reading; `-` is standard input.
-func openInput(_ name: String) throws(ClientFailure) -> Int32 {
+func openInput(_ name: String) throws(AviaryError) -> Int32 {
     let descriptor = name == "-" ? STDIN_FILENO : open(name, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw ClientFailure(.usage, "\(name): \(systemError)") }
+    guard descriptor >= 0 else { throw AviaryError(.usage, "\(name): \(systemError)") }
     var status = stat()
     if fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
-        throw ClientFailure(.usage, "\(name) is a folder, not a file")
+        throw AviaryError(.usage, "\(name) is a folder, not a file")
     }
     return descriptor
 }
@@ -202,6 +187,7 @@ struct PathArgument: ExpressibleByArgument {
     /// As in `/apps/$name`, if the variable is not set.
     var hasLastSlash: Bool = false
 
+    var text: String { String(decoding: path.bytes, as: UTF8.self) }
     var defaultValueDescription: String { "\(path)" }
 
     /// Completes the names of children, with the connection that the environment describes.

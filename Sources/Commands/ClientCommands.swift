@@ -1,4 +1,5 @@
 package import ArgumentParser
+import AviaryKit
 import Foundation
 
 /// What the program needs to know about the commands that talk to an ensemble over HTTP.
@@ -31,7 +32,7 @@ package enum ClientCommands {
     ]
 
     /// The part of `--help` that lists the exit statuses.
-    package static let exitStatusHelp = ClientFailure.help
+    package static let exitStatusHelp = AviaryError.help
 
     /// The variables that client commands read or set. A node ignores them.
     package static let variables = [
@@ -45,7 +46,7 @@ package enum ClientCommands {
     /// Ends the program because its arguments are wrong.
     package static func refuseArguments(_ reason: String) -> Never {
         note(reason)
-        exit(ClientFailure.Status.usage.rawValue)
+        exit(AviaryError.Kind.usage.exitStatus)
     }
 }
 

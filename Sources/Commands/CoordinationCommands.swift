@@ -1,8 +1,8 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
 import Jute
-import NIOHTTP1
 
 /// What the commands that run another command have in common.
 struct SupervisionOptions: ParsableArguments {
@@ -56,14 +56,14 @@ struct LockCommand: ClientCommand {
 
     func validate() throws { try supervision.requireCommand() }
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let request = Request(.POST, "/v1/locks", path.path).with { json in
             json.member("mode", shared ? "shared" : "exclusive")
             json.member("queue", !noWait)
             json.member("names", ifPresent: entry.names?.rawValue)
             json.member("value", "\(machineName()), process \(getpid())")
         }
-        await Contender(client, path.path, request, wait: noWait ? .zero : wait?.value)
+        await Candidacy(client, path.text, request, wait: noWait ? .zero : wait?.value)
             .run(supervision, connection)
     }
 }
@@ -93,11 +93,11 @@ struct ElectCommand: ClientCommand {
 
     func validate() throws { try supervision.requireCommand() }
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let request = Request(.POST, "/v1/elections", path.path).with { json in
             json.member("names", ifPresent: entry.names?.rawValue)
             json.member("value", anyValue ?? value ?? machineName())
         }
-        await Contender(client, path.path, request, wait: nil).run(supervision, connection)
+        await Candidacy(client, path.text, request, wait: nil).run(supervision, connection)
     }
 }

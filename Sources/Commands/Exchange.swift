@@ -1,32 +1,34 @@
-import Glibc
+import AviaryKit
+import Foundation
 import NIOCore
 import NIOHTTP1
 import NIOPosix
 import PeerTransport
 import TLS
 
+/// The transport of the commands. It uses the node's own libraries, and can send and receive files.
+struct SocketTransport: AviaryTransport {
+    let tls: TLSContext?
+
+    func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
+        -> Exchange.Outcome
+    {
+        await Exchange.send(request, to: endpoint, tls: tls, patience: patience).mapError {
+            failure in
+            guard failure.stage == .refusedCertificate else { return failure }
+            let reason = failure.reason.trimmingCharacters(in: [" ", "."])
+            return TransportFailure(
+                stage: failure.stage, reason: reason + "; see --cacert and --cert")
+        }
+    }
+}
+
 /// Sends one request to one node, on a new connection. It is the last handler of this connection.
 final class Exchange: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
     typealias OutboundOut = HTTPClientRequestPart
 
-    /// Why there is no answer.
-    struct Failure: Error {
-        enum Stage {
-            /// The node has not received the request.
-            case connecting
-            /// The node has not received the request, because a certificate was refused.
-            case refusedCertificate
-            /// The node may have received the request.
-            case sent
-            /// A part of a file has been read or written, so the request cannot be repeated.
-            case transferring
-        }
-
-        var stage: Stage
-        var reason: String
-    }
-
+    typealias Failure = TransportFailure
     typealias Outcome = Result<Answer, Failure>
 
     static func send(
@@ -34,7 +36,7 @@ final class Exchange: ChannelInboundHandler {
     ) async -> Outcome {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let outcome = loop.makePromise(of: Outcome.self)
-        let (host, port) = (endpoint.address.host, endpoint.address.port)
+        let (host, port) = (endpoint.host, endpoint.port)
         @Sendable func fail(_ error: any Error) { outcome.succeed(.failure(Failure(error))) }
         let limit = TimeAmount(min(patience, .seconds(3)))
         ClientBootstrap(group: loop).connectTimeout(limit).connect(host: host, port: port)
@@ -85,17 +87,19 @@ final class Exchange: ChannelInboundHandler {
 
     func handlerAdded(context: ChannelHandlerContext) {
         var head = HTTPRequestHead(
-            version: .http1_1, method: request.method, uri: request.target,
-            headers: request.headers)
-        head.headers.add(name: "Host", value: endpoint.address.description)
-        switch request.body {
-        case .bytes(let bytes):
+            version: .http1_1, method: HTTPMethod(rawValue: request.method.rawValue),
+            uri: request.target,
+            headers: HTTPHeaders(request.headers.sorted(by: <).map { ($0, $1) }))
+        head.headers.add(name: "Host", value: endpoint.authority)
+        switch request.file {
+        case nil:
+            let bytes = request.body
             stage = .sent
             head.headers.add(name: "Content-Length", value: "\(bytes.count)")
             context.write(wrapOutboundOut(.head(head)), promise: nil)
             context.write(wrapOutboundOut(.body(.byteBuffer(.init(bytes: bytes)))), promise: nil)
             context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
-        case .file(_, let size, _):
+        case (_, let size, _)?:
             // The file is read only when the node accepts it. Until then, another node can be
             // asked.
             head.headers.add(name: "Expect", value: "100-continue")
@@ -105,7 +109,7 @@ final class Exchange: ChannelInboundHandler {
     }
 
     private func sendNextPiece(_ context: ChannelHandlerContext) {
-        guard case .file(let descriptor, _, let onSent) = request.body else { return }
+        guard let (descriptor, _, onSent) = request.file else { return }
         stage = .transferring
         var piece = [UInt8](repeating: 0, count: 256 << 10)
         let count = Glibc.read(descriptor, &piece, piece.count)
@@ -125,7 +129,7 @@ final class Exchange: ChannelInboundHandler {
             sendNextPiece(context)
         case .head(let head):
             answer = Answer(
-                status: Int(head.status.code), headers: head.headers, endpoint: endpoint)
+                status: Int(head.status.code), headers: Array(head.headers))
         case .body(let buffer):
             guard let sink = request.sink, answer.status == 200 else {
                 return answer.body += buffer.readableBytesView
@@ -161,8 +165,8 @@ final class Exchange: ChannelInboundHandler {
 
 extension Exchange.Failure {
     fileprivate init(_ error: any Error) {
-        reason = describe(connectionError: error)
+        let reason = describe(connectionError: error)
         let isAboutCertificate = error is TLSError && reason.lowercased().contains("certificate")
-        stage = isAboutCertificate ? .refusedCertificate : .connecting
+        self.init(stage: isAboutCertificate ? .refusedCertificate : .connecting, reason: reason)
     }
 }

@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryKit
 import JSON
 import Jute
-import NIOHTTP1
 
 struct FindCommand: ClientCommand {
     static let configuration = CommandConfiguration(
@@ -19,7 +19,7 @@ struct FindCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         var (cursor, hidden): (String?, Int64) = (nil, 0)
         repeat {
             let request = Request(
@@ -56,11 +56,11 @@ struct SizeCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let request = Request(
             .GET, "/v1/sizes", path.path,
             ["limit": "\(limit)", "consistency": local ? nil : "linearizable"])
-        let total = try await withProgress("counting") { () throws(ClientFailure) in
+        let total = try await withProgress("counting") { () throws(AviaryError) in
             try await client.send(request.slow()).json()
         }
         if format.json { return output(json: total) }

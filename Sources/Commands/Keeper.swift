@@ -1,3 +1,4 @@
+import AviaryKit
 import CProcess
 import Foundation
 import Synchronization
@@ -62,7 +63,7 @@ final class Keeper: Sendable {
         } catch {
             let name = String(decoding: arguments[0], as: UTF8.self)
             note("\(name): \(String(cString: strerror(error.code.rawValue)))")
-            exit(ClientFailure.Status.cannotRun.rawValue)
+            exit(AviaryError.cannotRunStatus)
         }
     }
 

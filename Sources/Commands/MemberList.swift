@@ -1,7 +1,7 @@
 import ArgumentParser
+package import AviaryKit
 import JSON
 package import Jute
-import NIOHTTP1
 
 /// The members of an ensemble, as a node has told them, and the requests that change them.
 package struct MemberList: Sendable {
@@ -13,13 +13,13 @@ package struct MemberList: Sendable {
     /// Asks the ensemble at `endpoints`. This also works without a quorum.
     package init(
         at endpoints: String, _ connection: ConnectionOptions
-    ) async throws(ClientFailure) {
+    ) async throws(AviaryError) {
         var connection = connection
         connection.endpoints = endpoints
         try await self.init(readFrom: connection.client(), isLocal: true)
     }
 
-    init(readFrom client: EnsembleClient, isLocal: Bool = false) async throws(ClientFailure) {
+    init(readFrom client: EnsembleClient, isLocal: Bool = false) async throws(AviaryError) {
         let query: KeyValuePairs = ["consistency": isLocal ? nil : "linearizable"]
         self.init(client, try await client.send(Request(.GET, Self.resource, nil, query)).json())
     }
@@ -33,7 +33,7 @@ package struct MemberList: Sendable {
     package var text: [UInt8] { Array((json["text"]?.string ?? "").utf8) }
 
     /// The id and name of the ensemble, and the numbers of its members and of removed members that still run.
-    package func cluster() async throws(ClientFailure) -> (
+    package func cluster() async throws(AviaryError) -> (
         id: String?, name: String?, numbersInUse: [PeerID]
     ) {
         let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
@@ -50,7 +50,7 @@ package struct MemberList: Sendable {
     /// Adds an observer. Does nothing if this member exists with this address.
     package func add(
         _ id: PeerID, at address: MemberAddress
-    ) async throws(ClientFailure) -> MemberList {
+    ) async throws(AviaryError) -> MemberList {
         let request = Request(.POST, Self.resource).with { json in
             json.member("id", id)
             json.member("host", address.host)
@@ -74,7 +74,7 @@ package struct MemberList: Sendable {
     /// - Throws: The node's problem.
     package func setRole(
         of id: PeerID, to role: String
-    ) async throws(ClientFailure) -> MemberList {
+    ) async throws(AviaryError) -> MemberList {
         let request = Request(.PATCH, Self.address(id)).with { $0.member("role", role) }
         return MemberList(client, try await client.send(request.repeatable()).json())
     }
@@ -83,7 +83,7 @@ package struct MemberList: Sendable {
     /// refused. So after a refusal, `isDone` looks whether the members are as wanted.
     func send(
         _ request: Request, isDone: (MemberList) -> Bool
-    ) async throws(ClientFailure) -> MemberList {
+    ) async throws(AviaryError) -> MemberList {
         do {
             return MemberList(client, try await client.send(request.repeatable()).json())
         } catch  where error.code == "member-exists" || error.code == "no-member" {

@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryKit
 import JSON
 import Jute
-import NIOHTTP1
 
 struct MembersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -24,7 +24,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList { members }
+        func change(_ members: MemberList) async throws(AviaryError) -> MemberList { members }
     }
 
     struct Add: MemberChange {
@@ -35,7 +35,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+        func change(_ members: MemberList) async throws(AviaryError) -> MemberList {
             try await members.add(id, at: address)
         }
     }
@@ -46,7 +46,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+        func change(_ members: MemberList) async throws(AviaryError) -> MemberList {
             try await members.setRole(of: id, to: "participant")
         }
     }
@@ -57,7 +57,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+        func change(_ members: MemberList) async throws(AviaryError) -> MemberList {
             try await members.setRole(of: id, to: "observer")
         }
     }
@@ -71,7 +71,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+        func change(_ members: MemberList) async throws(AviaryError) -> MemberList {
             try await members.send(
                 Request(.PATCH, MemberList.address(new)).with { $0.member("replaces", old) }
             ) { members[old] != nil && $0[old] == nil && $0[new] != nil }
@@ -85,7 +85,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-        func change(_ members: MemberList) async throws(ClientFailure) -> MemberList {
+        func change(_ members: MemberList) async throws(AviaryError) -> MemberList {
             try await members.send(Request(.DELETE, MemberList.address(id))) {
                 members[id] != nil && $0[id] == nil
             }
@@ -98,7 +98,7 @@ struct MembersCommand: AsyncParsableCommand {
         @Argument(help: "The number of the member.") var id: PeerID
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-        func run(_ client: EnsembleClient) async throws(ClientFailure) {
+        func run(_ client: EnsembleClient) async throws(AviaryError) {
             let request = Request(.POST, "/v1/cluster/leadership").with { $0.member("to", id) }
             output(line: "Node \(try await client.send(request).json()[cell: "leader"]) leads.")
         }
@@ -108,11 +108,11 @@ struct MembersCommand: AsyncParsableCommand {
 /// A command that prints the members after its change.
 protocol MemberChange: ClientCommand {
     var format: FormatOptions { get }
-    func change(_ members: MemberList) async throws(ClientFailure) -> MemberList
+    func change(_ members: MemberList) async throws(AviaryError) -> MemberList
 }
 
 extension MemberChange {
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         // Without a quorum, the list of one node is still useful.
         let known = try await MemberList(readFrom: client, isLocal: self is MembersCommand.List)
         let members = try await change(known).json

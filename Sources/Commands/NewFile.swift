@@ -1,3 +1,4 @@
+import AviaryKit
 import Foundation
 
 /// A file that replaces another one in one step when it is complete. Otherwise it is removed.
@@ -8,12 +9,12 @@ final class NewFile: Sendable {
     private let descriptor: Int32
 
     /// The file gets the permissions and, if possible, the owner of the one that it replaces.
-    init(replacing name: String, permissions: mode_t) throws(ClientFailure) {
+    init(replacing name: String, permissions: mode_t) throws(AviaryError) {
         let url = URL(fileURLWithPath: name).resolvingSymlinksInPath()
         var old = stat()
         let exists = stat(url.path, &old) == 0
         guard !name.hasSuffix("/"), !exists || old.st_mode & S_IFMT == S_IFREG else {
-            throw ClientFailure(.usage, "\(name) is a folder or a device, not a file")
+            throw AviaryError(.usage, "\(name) is a folder or a device, not a file")
         }
         let temporary =
             url.deletingLastPathComponent().path
@@ -21,7 +22,7 @@ final class NewFile: Sendable {
         let descriptor = open(
             temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? 0o600 : permissions)
         guard descriptor >= 0 else {
-            throw ClientFailure(.usage, "cannot write in the folder of \(name): \(systemError)")
+            throw AviaryError(.usage, "cannot write in the folder of \(name): \(systemError)")
         }
         (path, temporaryPath, self.descriptor) = (url.path, temporary, descriptor)
         guard exists else { return }
@@ -37,12 +38,12 @@ final class NewFile: Sendable {
         unlink(temporaryPath)
     }
 
-    func append(_ bytes: [UInt8]) throws(ClientFailure) {
+    func append(_ bytes: [UInt8]) throws(AviaryError) {
         try require(writeAll(bytes, to: descriptor))
     }
 
     /// Durable on return.
-    func finish() throws(ClientFailure) {
+    func finish() throws(AviaryError) {
         try require(fsync(descriptor) == 0 && rename(temporaryPath, path) == 0)
         let folder = open(
             URL(fileURLWithPath: path).deletingLastPathComponent().path, O_RDONLY | O_CLOEXEC)
@@ -51,7 +52,7 @@ final class NewFile: Sendable {
         try require(folder < 0 || fsync(folder) == 0 || errno == EINVAL)
     }
 
-    private func require(_ hasSucceeded: Bool) throws(ClientFailure) {
-        if !hasSucceeded { throw ClientFailure(.other, "\(path): \(systemError)") }
+    private func require(_ hasSucceeded: Bool) throws(AviaryError) {
+        if !hasSucceeded { throw AviaryError(.other, "\(path): \(systemError)") }
     }
 }

@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryKit
 import JSON
 import Jute
-import NIOHTTP1
 
 struct QuotaCommand: ClientCommand {
     static let configuration = CommandConfiguration(
@@ -24,10 +24,10 @@ struct QuotaCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let isSetting = maxZnodes != nil || maxBytes != nil
         if remove {
-            if isSetting { throw ClientFailure(.usage, "--remove cannot be combined with a limit") }
+            if isSetting { throw AviaryError(.usage, "--remove cannot be combined with a limit") }
             _ = try await client.send(Request(.DELETE, "/v1/quotas", path.path))
             return
         }

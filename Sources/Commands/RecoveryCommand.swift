@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryKit
 import JSON
 import Jute
-import NIOHTTP1
 
 struct RecoveryCommand: ClientCommand {
     static let configuration = CommandConfiguration(
@@ -29,7 +29,7 @@ struct RecoveryCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let nodes = try await states(client)
         let held = nodes.filter { $0.state == "held" }.map(\.client)
         if action == .show {
@@ -42,7 +42,7 @@ struct RecoveryCommand: ClientCommand {
             return
         }
         guard held.count == 1 else {
-            throw ClientFailure(
+            throw AviaryError(
                 .usage,
                 (held.isEmpty ? "none of these nodes is held" : "several nodes are held")
                     + "; name one with --endpoints")
@@ -50,13 +50,13 @@ struct RecoveryCommand: ClientCommand {
         if action == .approve { return try await approve(held[0]) }
         // The members that a held node knows may be those of another ensemble.
         guard let healthy = nodes.first(where: { $0.state == "healthy" }) else {
-            throw ClientFailure(
+            throw AviaryError(
                 .usage, "add a healthy node to --endpoints; it gets the rescued znodes")
         }
         try await rescue(from: held[0], to: healthy.client)
     }
 
-    private func states(_ client: EnsembleClient) async throws(ClientFailure) -> [(
+    private func states(_ client: EnsembleClient) async throws(AviaryError) -> [(
         client: EnsembleClient, state: String
     )] {
         let tokens: [String?] = [nil] + (try heldToken.map(readToken).map { [$0] } ?? [])
@@ -76,7 +76,7 @@ struct RecoveryCommand: ClientCommand {
                     guard token == tokens.last else { continue }
                     if found.isEmpty, endpoint == client.endpoints.last { throw error }
                     note(
-                        "\(endpoint): " + (error.status == .unavailable ? "no answer" : "\(error)"))
+                        "\(endpoint): " + (error.kind == .unavailable ? "no answer" : "\(error)"))
                 }
             }
         }
@@ -84,7 +84,7 @@ struct RecoveryCommand: ClientCommand {
     }
 
     /// - Returns: The report's digest.
-    private func showReport(of node: EnsembleClient) async throws(ClientFailure) -> String {
+    private func showReport(of node: EnsembleClient) async throws(AviaryError) -> String {
         let report = try await node.send(Request(.GET, "/v1/recovery/report")).json()
         if format.json {
             output(json: report)
@@ -109,7 +109,7 @@ struct RecoveryCommand: ClientCommand {
         return report[cell: "digest"]
     }
 
-    private func approve(_ node: EnsembleClient) async throws(ClientFailure) {
+    private func approve(_ node: EnsembleClient) async throws(AviaryError) {
         let digest = try await showReport(of: node)
         if dryRun { return }
         if !yes {
@@ -123,17 +123,17 @@ struct RecoveryCommand: ClientCommand {
     }
 
     private func rescue(from held: EnsembleClient, to healthy: EnsembleClient)
-        async throws(ClientFailure)
+        async throws(AviaryError)
     {
-        let lines = try await withProgress("reading") { () throws(ClientFailure) in
+        let lines = try await withProgress("reading") { () throws(AviaryError) in
             try await held.send(Request(.GET, "/v1/recovery/tree").slow()).body
         }
-        func send(approving tag: String?) async throws(ClientFailure) -> Answer {
+        func send(approving tag: String?) async throws(AviaryError) -> Answer {
             let request = Request(
                 .PUT, "/v1/tree", .root,
                 ["onConflict": "skip", "dryRun": "\(tag == nil)", "atomic": "\(!size.inSteps)"])
             return try await withProgress(tag == nil ? "comparing" : "rescuing") {
-                () throws(ClientFailure) in
+                () throws(AviaryError) in
                 try await healthy.send(
                     request.with(body: lines).with(header: "If-Match", tag).slow())
             }

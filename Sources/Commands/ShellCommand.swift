@@ -1,3 +1,4 @@
+import AviaryKit
 import Foundation
 import Synchronization
 

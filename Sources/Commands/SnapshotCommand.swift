@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryKit
 import JSON
 import Jute
-import NIOHTTP1
 import Storage
 import Synchronization
 
@@ -28,19 +28,19 @@ struct SnapshotCommand: ClientCommand {
         }
     }
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let new = try NewFile(replacing: file, permissions: 0o600)
         let least = local ? "" : try await client.presentCursor(for: .root)
-        let taken = try await withProgress("taking a snapshot") { () throws(ClientFailure) in
+        let taken = try await withProgress("taking a snapshot") { () throws(AviaryError) in
             try await take(client, through: least)
         }
         let entry = try taken.json()
         try await download(entry, from: taken.endpoint.map { client.only($0) } ?? client, to: new)
-        try await withProgress("checking") { () throws(ClientFailure) in
+        try await withProgress("checking") { () throws(AviaryError) in
             do {
                 _ = try SnapshotStore.verifiedTree(new.temporaryPath, on: PosixDisk())
             } catch {
-                throw ClientFailure(.other, "the snapshot is damaged: \(error)")
+                throw AviaryError(.other, "the snapshot is damaged: \(error)")
             }
         }
         try new.finish()
@@ -51,7 +51,7 @@ struct SnapshotCommand: ClientCommand {
         )
     }
 
-    private func take(_ client: EnsembleClient, through least: String) async throws(ClientFailure)
+    private func take(_ client: EnsembleClient, through least: String) async throws(AviaryError)
         -> Answer
     {
         for _ in 0..<120 {
@@ -63,21 +63,21 @@ struct SnapshotCommand: ClientCommand {
             } catch  where error.code == "snapshot-running" {}
             _ = await pause(.seconds(1))
         }
-        throw ClientFailure(.unavailable, "the node is behind, or busy with other snapshots")
+        throw AviaryError(.unavailable, "the node is behind, or busy with other snapshots")
     }
 
     private func download(_ entry: JSONValue, from node: EnsembleClient, to new: NewFile)
-        async throws(ClientFailure)
+        async throws(AviaryError)
     {
         let progress = ProgressBar("downloading", total: entry["bytes"]?.integer.map { Int($0) })
         defer { progress.end() }
-        let state: Mutex<(hash: SHA256, failure: ClientFailure?)> = Mutex((SHA256(), nil))
+        let state: Mutex<(hash: SHA256, failure: AviaryError?)> = Mutex((SHA256(), nil))
         var request = Request(.GET, "/v1/snapshots/" + entry[cell: "zxid"])
         request.patience = .seconds(60)
         request.sink = { piece in
             state.withLock { state in
                 state.hash.update(piece)
-                do throws(ClientFailure) { try new.append(piece) } catch { state.failure = error }
+                do throws(AviaryError) { try new.append(piece) } catch { state.failure = error }
             }
             progress.advance(by: piece.count)
         }
@@ -90,7 +90,7 @@ struct SnapshotCommand: ClientCommand {
         }
         if let failure = state.withLock({ $0.failure }) { throw failure }
         guard answer?.tag?.contains(state.withLock { $0.hash.finish().hexadecimal }) == true else {
-            throw ClientFailure(.other, "the download does not have the node's checksum")
+            throw AviaryError(.other, "the download does not have the node's checksum")
         }
     }
 }

@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
-import NIOHTTP1
 
 struct StatusCommand: ClientCommand {
     static let configuration = CommandConfiguration(
@@ -18,16 +18,16 @@ struct StatusCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let answer = try await client.send(Request(.GET, "/v1/cluster"))
         let cluster = try answer.json()
         if format.json {
             output(json: cluster)
         } else {
-            show(cluster, seenBy: answer.headers.first(name: "Aviary-Node") ?? "?")
+            show(cluster, seenBy: answer.header("Aviary-Node") ?? "?")
         }
         if cluster["healthy"] != .bool(true) {
-            Foundation.exit(ClientFailure.Status.unavailable.rawValue)
+            Foundation.exit(AviaryError.Kind.unavailable.exitStatus)
         }
         if !cluster[all: "advice"].isEmpty { Foundation.exit(1) }
     }

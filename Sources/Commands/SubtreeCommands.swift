@@ -1,8 +1,8 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
 import Jute
-import NIOHTTP1
 import Synchronization
 import Text
 
@@ -68,8 +68,8 @@ struct RollbackCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
-        let preview = try await withProgress("comparing") { () throws(ClientFailure) in
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let preview = try await withProgress("comparing") { () throws(AviaryError) in
             try await client.send(request(dryRun: true).repeatable())
         }
         let difference = try preview.json()
@@ -81,7 +81,7 @@ struct RollbackCommand: ClientCommand {
         if !yes { try confirm("the rollback", mayAsk: !format.json) }
         let progress = ProgressBar("rolling back")
         defer { progress.end() }
-        let tag = preview.headers.first(name: "ETag")
+        let tag = preview.header("ETag")
         let change = try await client.send(request(dryRun: false).with(header: "If-Match", tag))
         progress.end()
         show(change: try change.json(), asJSON: format.json)
@@ -116,7 +116,7 @@ struct ExportCommand: ClientCommand {
     @OptionGroup var freshness: FreshnessOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         var request = freshness.read("/v1/tree", path.path)
         request.patience = .seconds(120)
         let progress = ProgressBar("exporting")
@@ -165,7 +165,7 @@ struct ImportCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let descriptor = try openInput(file)
         var status = stat()
         let isFile = fstat(descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
@@ -179,7 +179,7 @@ struct ImportCommand: ClientCommand {
                 "atomic": "\(!size.inSteps)", "parents": parents ? "true" : nil,
             ]
         ).slow()
-        request.body = .file(descriptor, size: bytes) { progress.advance(by: $0) }
+        request.file = (descriptor, bytes, { progress.advance(by: $0) })
         let answer = try await client.send(request).json()
         progress.end()
         guard dryRun, !format.json else { return show(change: answer, asJSON: format.json) }

@@ -1,3 +1,4 @@
+import AviaryKit
 import CProcess
 import Foundation
 import Synchronization
@@ -30,10 +31,10 @@ final class Supervisor: Sendable {
     }
 
     /// Starts the user's command. From now on, signals go to it, and no longer end this process.
-    func start(_ command: [String], _ variables: [String: String]) throws(ClientFailure) -> Child {
-        try state.withLock { state throws(ClientFailure) in
+    func start(_ command: [String], _ variables: [String: String]) throws(AviaryError) -> Child {
+        try state.withLock { state throws(AviaryError) in
             guard !state.isEnding, !state.wasAskedToEnd else {
-                throw ClientFailure(.other, "interrupted")
+                throw AviaryError(.other, "interrupted")
             }
             let child = try Child(command, adding: variables)
             state.child = child
@@ -49,7 +50,7 @@ final class Supervisor: Sendable {
         do {
             status = try await body()
         } catch {
-            status = ((error as? ClientFailure)?.status ?? .other).rawValue
+            status = ((error as? AviaryError)?.exitStatus ?? AviaryError.Kind.other.exitStatus)
             failure = error
         }
         // If a signal is already ending the process, the failure is only its consequence.

@@ -1,3 +1,4 @@
+import AviaryKit
 import Foundation
 import JSON
 import Jute
@@ -14,7 +15,7 @@ func output(_ bytes: [UInt8]) {
     // The reader has all that it wants, as in `aviary ls / | head`.
     if errno == EPIPE { exit(128 + SIGPIPE) }
     note("standard output: \(systemError)")
-    exit(ClientFailure.Status.other.rawValue)
+    exit(AviaryError.Kind.other.exitStatus)
 }
 
 func output(line: String) { output(Array((line + "\n").utf8)) }
@@ -128,20 +129,20 @@ final class ProgressBar: Sendable {
 
 /// Asks the user, and throws unless the answer is yes.
 func confirm(_ what: String, question: String = "Apply these changes?", mayAsk: Bool = true)
-    throws(ClientFailure)
+    throws(AviaryError)
 {
     guard isatty(STDIN_FILENO) == 1, mayAsk else {
-        throw ClientFailure(.usage, "nothing was changed; add --yes to apply \(what)")
+        throw AviaryError(.usage, "nothing was changed; add --yes to apply \(what)")
     }
     _ = writeAll(Array("\(question) [y/N] ".utf8), to: STDERR_FILENO)
     guard ["y", "yes"].contains(readLine()?.lowercased()) else {
-        throw ClientFailure(.other, "nothing was changed")
+        throw AviaryError(.other, "nothing was changed")
     }
 }
 
 /// Shows on a terminal for how long some work has been running.
-func withProgress<Result>(_ title: String, _ work: () async throws(ClientFailure) -> Result)
-    async throws(ClientFailure) -> Result
+func withProgress<Result>(_ title: String, _ work: () async throws(AviaryError) -> Result)
+    async throws(AviaryError) -> Result
 {
     let progress = ProgressBar(title)
     defer { progress.end() }

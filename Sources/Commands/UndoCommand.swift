@@ -1,6 +1,6 @@
 import ArgumentParser
+import AviaryKit
 import JSON
-import NIOHTTP1
 
 struct UndoCommand: ClientCommand {
     static let configuration = CommandConfiguration(
@@ -19,7 +19,7 @@ struct UndoCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let preview = Preview(
             answer: try await client.send(request(dryRun: true).repeatable()).json())
         if dryRun { return format.json ? output(json: preview.answer) : preview.show() }

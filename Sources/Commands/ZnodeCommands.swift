@@ -1,8 +1,8 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
 import Jute
-import NIOHTTP1
 
 struct GetCommand: ClientCommand {
     static let configuration = CommandConfiguration(
@@ -31,7 +31,7 @@ struct GetCommand: ClientCommand {
         }
     }
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         if document.isWanted {
             let whole = try Document(await client.send(freshness.read("/v1/documents", path.path)))
             return output(
@@ -68,7 +68,7 @@ extension Request {
 extension Answer {
     /// The answer to a write of one znode. If the write was repeated and the history no longer has
     /// it, the node sends only the zxid.
-    fileprivate func receipt(_ path: ZnodePath?) throws(ClientFailure) -> JSONValue {
+    fileprivate func receipt(_ path: ZnodePath?) throws(AviaryError) -> JSONValue {
         guard status == 204 else { return try json() }
         if path == nil { note("the znode was created, but no node remembers its name") }
         let known = JSONWriter.object { json in
@@ -98,11 +98,11 @@ struct SetCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         // Without an argument, an empty input usually comes from a variable that is not set.
         let bytes = try value == nil && isatty(STDIN_FILENO) == 1 ? [] : readInput(value ?? "-")
         guard value != nil || !bytes.isEmpty else {
-            throw ClientFailure(.usage, "the value is missing; use '' for an empty one")
+            throw AviaryError(.usage, "the value is missing; use '' for an empty one")
         }
         let request = Request(
             .PUT, "/v1/znodes", path.path,
@@ -134,8 +134,8 @@ struct CreateCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
-        guard let parent = path.path.parent else { throw ClientFailure(.conflict, "/ exists") }
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        guard let parent = path.path.parent else { throw AviaryError(.conflict, "/ exists") }
         let request = Request(
             .POST, "/v1/znodes", parent,
             [
@@ -166,7 +166,7 @@ struct RemoveCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let request = Request(
             .DELETE, "/v1/znodes", path.path,
             [
@@ -179,7 +179,7 @@ struct RemoveCommand: ClientCommand {
         do {
             defer { progress.end() }
             zxid = try await client.send(size.inSteps ? request.slow() : request.once()).zxid
-        } catch  where force && error.status == .notFound {}
+        } catch  where force && error.kind == .notFound {}
         guard format.json else { return }
         output(
             JSONWriter.object { json in
@@ -202,8 +202,8 @@ extension EnsembleClient {
     func forEachChild(
         of path: ZnodePath, include: String, consistency: String?, maxStale: String? = nil,
         at moment: String? = nil,
-        _ body: (JSONValue) throws(ClientFailure) -> Void
-    ) async throws(ClientFailure) -> String? {
+        _ body: (JSONValue) throws(AviaryError) -> Void
+    ) async throws(AviaryError) -> String? {
         var (cursor, zxid): (String?, String?)
         repeat {
             let answer = try await send(
@@ -243,7 +243,7 @@ struct ListCommand: ClientCommand {
         child[cell: "name"] + "\t" + oneLine(child.znodeValue ?? [])
     }
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         var rows = [
             ["NAME", "SIZE", "CHILDREN", "VERSION", "CHANGED", "MODE", values ? "VALUE" : ""]
         ]
@@ -283,7 +283,7 @@ struct TreeCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let top = try await client.send(freshness.read("/v1/znodes", path.path)).json()
         show(top, at: path.path, label: "\(path.path)")
         // For each open level: the children that are still to be shown, the next one last.
@@ -303,7 +303,7 @@ struct TreeCommand: ClientCommand {
 
     private func children(
         _ znode: JSONValue, _ path: ZnodePath, level: Int, _ client: EnsembleClient
-    ) async throws(ClientFailure) -> [JSONValue] {
+    ) async throws(AviaryError) -> [JSONValue] {
         guard znode["stat"]?["numChildren"] != .integer(0), level < depth ?? .max else { return [] }
         // The records of idempotency keys say nothing to people.
         if path == SystemPath.outcomes { return [] }
@@ -312,7 +312,7 @@ struct TreeCommand: ClientCommand {
             try await client.forEachChild(
                 of: path, include: "stat,data", consistency: nil, at: freshness.at?.text
             ) { children.append($0) }
-        } catch  where error.status == .denied || error.status == .notFound {
+        } catch  where error.kind == .denied || error.kind == .notFound {
             note("\(error)")
         }
         return children.reversed()

@@ -1,4 +1,5 @@
 import ArgumentParser
+import AviaryKit
 import Commands
 import Foundation
 import Jute
@@ -48,7 +49,7 @@ struct Join: AsyncParsableCommand {
         let (id, members): (PeerID, MemberList)
         do {
             (id, members) = try await addObserver()
-        } catch let failure as ClientFailure {
+        } catch let failure as AviaryError {
             failure.exit()
         } catch {
             fail(error)

@@ -1,8 +1,8 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
 import Jute
-import NIOHTTP1
 import Text
 
 /// What `diff` and `apply` compare.
@@ -16,7 +16,7 @@ struct SourceOptions: ParsableArguments {
         DocumentFormat?
 
     /// What would change, and the write that fails if the subtree changes from now on.
-    func compare(_ client: EnsembleClient) async throws(ClientFailure) -> (
+    func compare(_ client: EnsembleClient) async throws(AviaryError) -> (
         preview: Preview, write: Request
     ) {
         let document = try await read(client)
@@ -24,20 +24,20 @@ struct SourceOptions: ParsableArguments {
             Request(prune ? .PUT : .PATCH, "/v1/documents", path.path, ["dryRun": dryRun]).with(
                 body: document.additive.json())
         }
-        let answer = try await withProgress("comparing") { () throws(ClientFailure) in
+        let answer = try await withProgress("comparing") { () throws(AviaryError) in
             try await client.send(request(dryRun: "true").repeatable())
         }
         guard let tag = answer.tag else {
-            throw ClientFailure(.other, "a proxy has removed the ETag of the preview")
+            throw AviaryError(.other, "a proxy has removed the ETag of the preview")
         }
         return (
             Preview(answer: try answer.json()), request(dryRun: nil).with(header: "If-Match", tag)
         )
     }
 
-    private func read(_ client: EnsembleClient) async throws(ClientFailure) -> Document {
+    private func read(_ client: EnsembleClient) async throws(AviaryError) -> Document {
         // An empty source usually comes from a step that has failed, and --prune would delete everything.
-        let empty = ClientFailure(.usage, "\(source) is empty; an empty document is a file with {}")
+        let empty = AviaryError(.usage, "\(source) is empty; an empty document is a file with {}")
         if FolderSource.isFolder(source) {
             let document = try FolderSource.read(source)
             if document.children.isEmpty { throw empty }
@@ -49,7 +49,7 @@ struct SourceOptions: ParsableArguments {
             ?? (text.trimmed.hasPrefix("{") ? .json : nil)
         {
         case nil:
-            throw ClientFailure(
+            throw AviaryError(
                 .usage, "the format of \(source) is unknown; add --format json, yaml or env")
         case .json: return try naming { try Document(json: Array(text.utf8)) }
         case .yaml: return try naming { try YAMLFile.read(text) }
@@ -60,15 +60,15 @@ struct SourceOptions: ParsableArguments {
         }
     }
 
-    private func naming<Content>(_ parse: () throws -> Content) throws(ClientFailure) -> Content {
+    private func naming<Content>(_ parse: () throws -> Content) throws(AviaryError) -> Content {
         do {
             return try parse()
         } catch {
-            throw ClientFailure(.usage, "\(source): \(error)")
+            throw AviaryError(.usage, "\(source): \(error)")
         }
     }
 
-    private func present(_ client: EnsembleClient) async throws(ClientFailure) -> Document {
+    private func present(_ client: EnsembleClient) async throws(AviaryError) -> Document {
         do {
             return try Document(
                 await client.send(
@@ -93,7 +93,7 @@ struct DiffCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let preview = try await source.compare(client).preview
         if format.json { output(json: preview.answer) } else { preview.show() }
         if !preview.isEmpty { Foundation.exit(1) }
@@ -124,7 +124,7 @@ struct ApplyCommand: ClientCommand {
         }
     }
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let (preview, write) = try await source.compare(client)
         try await preview.carryOut(write, isAgreed: yes, asJSON: format.json, client)
     }

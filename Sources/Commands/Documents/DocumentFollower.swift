@@ -1,7 +1,7 @@
 import ArgumentParser
+import AviaryKit
 import JSON
 import Jute
-import NIOHTTP1
 
 /// Gives one state of a document after the other, and never an older one.
 struct DocumentFollower: Sendable {
@@ -15,7 +15,7 @@ struct DocumentFollower: Sendable {
     init(_ client: EnsembleClient, _ path: ZnodePath) { (self.client, self.path) = (client, path) }
 
     /// With `isPatient`, waits for a node and for the znode. Wrong credentials are an error.
-    mutating func first(isPatient: Bool) async throws(ClientFailure) -> Document {
+    mutating func first(isPatient: Bool) async throws(AviaryError) -> Document {
         let request = Request(.GET, "/v1/documents", path, ["consistency": "linearizable"])
         while true {
             do {
@@ -58,13 +58,13 @@ struct DocumentFollower: Sendable {
         } catch {
             if Task.isCancelled { return nil }
             // The ensemble was restored or made anew. Only a quorum can say what is current now.
-            if error.code == "zxid-diverged" || error.status == .unavailable,
+            if error.code == "zxid-diverged" || error.kind == .unavailable,
                 let current = await recover()
             {
                 return current
             }
             report(
-                (error.status == .unavailable ? "no node is available" : "\(error)")
+                (error.kind == .unavailable ? "no node is available" : "\(error)")
                     + "; keeping the last state")
             _ = await pause(.milliseconds(500))
             return nil
@@ -78,9 +78,9 @@ struct DocumentFollower: Sendable {
         return tag == known ? nil : current
     }
 
-    private mutating func take(_ answer: Answer) throws(ClientFailure) -> Document {
+    private mutating func take(_ answer: Answer) throws(AviaryError) -> Document {
         guard answer.tag != nil else {
-            throw ClientFailure(.other, "a proxy has removed the ETag of the document")
+            throw AviaryError(.other, "a proxy has removed the ETag of the document")
         }
         let document = try Document(answer)
         (tag, zxid, trouble) = (answer.tag, answer.zxid, nil)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
 import Text
@@ -19,7 +20,7 @@ enum DocumentFormat: String, CaseIterable, ExpressibleByArgument {
     }
 
     /// The text, without a newline at its end.
-    func text(of document: Document, isCompact: Bool = false) throws(ClientFailure) -> [UInt8] {
+    func text(of document: Document, isCompact: Bool = false) throws(AviaryError) -> [UInt8] {
         switch self {
         case .json: document.json(indent: isCompact ? nil : 0)
         case .yaml: Array(YAMLFile.text(of: document).utf8.dropLast())
@@ -37,11 +38,11 @@ struct DocumentOptions: ParsableArguments {
 }
 
 extension Document {
-    init(_ answer: Answer) throws(ClientFailure) {
+    init(_ answer: Answer) throws(AviaryError) {
         do {
             try self.init(json: answer.body)
         } catch {
-            throw ClientFailure(.other, "the answer is no document: \(error)")
+            throw AviaryError(.other, "the answer is no document: \(error)")
         }
     }
 
@@ -83,26 +84,26 @@ extension Document {
 struct DocumentBudget {
     private var (znodes, bytes): (Int, Int) = (0, 0)
 
-    mutating func count(znodes: Int = 1, bytes: Int, level: Int) throws(ClientFailure) {
+    mutating func count(znodes: Int = 1, bytes: Int, level: Int) throws(AviaryError) {
         (self.znodes, self.bytes) = (self.znodes + znodes, self.bytes + bytes)
         if self.znodes <= Document.mostZnodes, self.bytes <= Document.mostBytes,
             level <= Document.mostLevels
         {
             return
         }
-        throw ClientFailure(
+        throw AviaryError(
             .usage,
             "a document has at most 20,000 znodes, 30 levels and 16 MiB; see `aviary import`")
     }
 }
 
 /// The text of a file that a person has saved, with LF at the ends of its lines.
-func readText(_ name: String) throws(ClientFailure) -> String {
+func readText(_ name: String) throws(AviaryError) -> String {
     let content = SavedText.utf8(of: try readInput(name == "-" ? name : "@" + name))
     var text = Array(SavedText.lines(of: content).joined(separator: [0x0A]))
     if content.last == 0x0A || content.last == 0x0D { text.append(0x0A) }
     guard !text.contains(0), let valid = String(validating: text, as: UTF8.self) else {
-        throw ClientFailure(.usage, "\(name) is not text in UTF-8 or UTF-16; save it as UTF-8")
+        throw AviaryError(.usage, "\(name) is not text in UTF-8 or UTF-16; save it as UTF-8")
     }
     return valid
 }

@@ -1,3 +1,4 @@
+import AviaryKit
 import Text
 
 /// Lines such as `NAME=value`, with `export`, comments and quotes. Nothing is expanded.
@@ -5,7 +6,7 @@ struct EnvFile {
     private var rest: ArraySlice<UInt8>
     private var line: Int = 1
 
-    static func read(_ text: String) throws(ClientFailure) -> [String: [UInt8]] {
+    static func read(_ text: String) throws(AviaryError) -> [String: [UInt8]] {
         var file = EnvFile(rest: ArraySlice(text.utf8))
         var (found, budget): ([String: [UInt8]], DocumentBudget) = ([:], DocumentBudget())
         while let (name, value) = try file.next() {
@@ -17,7 +18,7 @@ struct EnvFile {
         return found
     }
 
-    private mutating func next() throws(ClientFailure) -> (String, [UInt8])? {
+    private mutating func next() throws(AviaryError) -> (String, [UInt8])? {
         take { $0 <= 0x20 }
         while rest.first == UInt8(ascii: "#") {
             take { $0 != 0x0A }
@@ -32,7 +33,7 @@ struct EnvFile {
         return (String(decoding: words[0], as: UTF8.self), try value())
     }
 
-    private mutating func value() throws(ClientFailure) -> [UInt8] {
+    private mutating func value() throws(AviaryError) -> [UInt8] {
         let blanks = take { $0 == 0x20 || $0 == 0x09 }
         guard let quote = rest.first, "\"'".utf8.contains(quote) else {
             let text = Array(blanks + take { $0 != 0x0A })
@@ -73,8 +74,8 @@ struct EnvFile {
         return taken
     }
 
-    private func mistake(_ text: String) -> ClientFailure {
-        ClientFailure(.usage, "line \(line): \(text)")
+    private func mistake(_ text: String) -> AviaryError {
+        AviaryError(.usage, "line \(line): \(text)")
     }
 
     /// A shell that reads this text runs no part of a value.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
 
@@ -58,7 +59,7 @@ struct ExecCommand: ClientCommand {
         var variables: [String: String]
     }
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let supervisor = Supervisor()
         await supervisor.run {
             var follower = DocumentFollower(client, path.path)
@@ -104,7 +105,7 @@ struct ExecCommand: ClientCommand {
         return nil
     }
 
-    private func variables(of document: Document) throws(ClientFailure) -> [String: String] {
+    private func variables(of document: Document) throws(AviaryError) -> [String: String] {
         if document.children.isEmpty {
             note("\(path.path) has no children, so there are no variables")
         }
@@ -117,7 +118,7 @@ struct ExecCommand: ClientCommand {
         guard sizes.allSatisfy({ $0 < 128 << 10 }),
             sizes.reduce(0, +) < sysconf(Int32(_SC_ARG_MAX)) / 2
         else {
-            throw ClientFailure(
+            throw AviaryError(
                 .conflict,
                 "the values are too large for an environment; a variable has less than 128 KiB")
         }

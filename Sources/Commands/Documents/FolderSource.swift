@@ -1,3 +1,4 @@
+import AviaryKit
 import Foundation
 import JSON
 import Text
@@ -9,7 +10,7 @@ struct FolderSource {
 
     static func isFolder(_ path: String) -> Bool { kind(of: path) == S_IFDIR }
 
-    static func read(_ path: String) throws(ClientFailure) -> Document {
+    static func read(_ path: String) throws(AviaryError) -> Document {
         var source = FolderSource(top: URL(fileURLWithPath: path).resolvingSymlinksInPath().path)
         return try source.folder(source.top, level: 1)
     }
@@ -19,12 +20,12 @@ struct FolderSource {
         return stat(path, &status) == 0 ? status.st_mode & S_IFMT : nil
     }
 
-    private mutating func folder(_ path: String, level: Int) throws(ClientFailure) -> Document {
+    private mutating func folder(_ path: String, level: Int) throws(AviaryError) -> Document {
         let names: [String]
         do {
             names = try FileManager.default.contentsOfDirectory(atPath: path)
         } catch {
-            throw ClientFailure(.usage, "\(path): \(error.localizedDescription)")
+            throw AviaryError(.usage, "\(path): \(error.localizedDescription)")
         }
         var children: [Document.Child] = []
         for name in names
@@ -37,20 +38,20 @@ struct FolderSource {
         return Document(children: children)
     }
 
-    private mutating func entry(_ path: String, level: Int) throws(ClientFailure) -> Document {
+    private mutating func entry(_ path: String, level: Int) throws(AviaryError) -> Document {
         // A link in a repository must not upload the secrets of the machine that applies it.
         let target = URL(fileURLWithPath: path).resolvingSymlinksInPath().path
         guard target.hasPrefix(top + "/") else {
-            throw ClientFailure(.usage, "\(path) is a link that leaves the folder")
+            throw AviaryError(.usage, "\(path) is a link that leaves the folder")
         }
         // Kubernetes links the files of a volume through `..data`.
         for name in target.dropFirst(top.count).split(separator: "/")
         where name.hasPrefix(".") && !name.hasPrefix("..") {
-            throw ClientFailure(.usage, "\(path) is a link to a hidden file")
+            throw AviaryError(.usage, "\(path) is a link to a hidden file")
         }
         if Self.isFolder(path) { return try folder(path, level: level + 1) }
         guard Self.kind(of: path) == S_IFREG else {
-            throw ClientFailure(.usage, "\(path) is neither a file nor a folder")
+            throw AviaryError(.usage, "\(path) is neither a file nor a folder")
         }
         let content = try readInput("@" + path)
         try budget.count(znodes: 0, bytes: content.count, level: level)

@@ -1,3 +1,4 @@
+import AviaryKit
 import Foundation
 import JSON
 
@@ -54,14 +55,14 @@ struct Preview {
 
     /// Shows this preview, asks unless the user has agreed, sends the write, and reports it.
     func carryOut(_ write: Request, isAgreed: Bool, asJSON: Bool, _ client: EnsembleClient)
-        async throws(ClientFailure)
+        async throws(AviaryError)
     {
         if isEmpty {
             return asJSON ? output(json: answer) : output(line: "There is nothing to change.")
         }
         if !asJSON { show() }
         if !isAgreed { try confirm("the changes", mayAsk: !asJSON) }
-        let done = try await withProgress("applying") { () throws(ClientFailure) in
+        let done = try await withProgress("applying") { () throws(AviaryError) in
             try await client.send(write.fenced().once())
         }
         // The answer to a repeated write has no body if the history has lost it.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import AviaryKit
 import Foundation
 import JSON
 import Jute
@@ -40,7 +41,7 @@ struct RenderCommand: ClientCommand {
         }
     }
 
-    func run(_ client: EnsembleClient) async throws(ClientFailure) {
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
         let template = try Template(file: template)
         // A wrong folder must end the command now, because later errors are only reported.
         if file != "-" { _ = try NewFile(replacing: file, permissions: 0o666) }
@@ -68,7 +69,7 @@ struct RenderCommand: ClientCommand {
         return url.deletingLastPathComponent().path + "/.\(url.lastPathComponent).reload"
     }
 
-    private func publish(_ text: [UInt8]) async throws(ClientFailure) {
+    private func publish(_ text: [UInt8]) async throws(AviaryError) {
         if file == "-" { return output(text) }
         if FileManager.default.contents(atPath: file)?.elementsEqual(text) != true {
             let new = try NewFile(replacing: file, permissions: 0o666)
@@ -77,7 +78,7 @@ struct RenderCommand: ClientCommand {
                 let failure = await ShellCommand.failure(
                     of: check, adding: ["AVIARY_FILE": new.temporaryPath], within: .seconds(60))
             {
-                throw ClientFailure(
+                throw AviaryError(
                     .other, "the check has failed (\(failure)), so \(file) stays as it is")
             }
             if !command.isEmpty { try NewFile(replacing: reminder, permissions: 0o666).finish() }
@@ -87,7 +88,7 @@ struct RenderCommand: ClientCommand {
         guard !command.isEmpty, access(reminder, F_OK) == 0 else { return }
         let status = await (try Child(command, adding: connection.childVariables)).wait()
         guard status == 0 else {
-            throw ClientFailure(.other, "\(command[0]) has ended with the status \(status)")
+            throw AviaryError(.other, "\(command[0]) has ended with the status \(status)")
         }
         unlink(reminder)
     }

@@ -1,3 +1,4 @@
+import AviaryKit
 import JSON
 import Mustache
 
@@ -5,18 +6,18 @@ import Mustache
 struct Template: Sendable {
     private let parsed: MustacheTemplate
 
-    init(file: String) throws(ClientFailure) {
+    init(file: String) throws(AviaryError) {
         let text = try readText(file)
-        if text.allSatisfy(\.isWhitespace) { throw ClientFailure(.usage, "\(file) is empty") }
+        if text.allSatisfy(\.isWhitespace) { throw AviaryError(.usage, "\(file) is empty") }
         // The parser is recursive, and has no limit of its own.
         var depth = 0
         for tag in text.split(separator: "{{", omittingEmptySubsequences: false).dropFirst() {
             depth += "#^<$".contains(tag.first ?? " ") ? 1 : tag.first == "/" ? -1 : 0
             guard depth <= 100 else {
-                throw ClientFailure(.usage, "\(file): the sections are nested too deeply")
+                throw AviaryError(.usage, "\(file): the sections are nested too deeply")
             }
             if tag.first == ">" {
-                throw ClientFailure(.usage, "\(file): a template cannot include others")
+                throw AviaryError(.usage, "\(file): a template cannot include others")
             }
         }
         do {
@@ -24,9 +25,9 @@ struct Template: Sendable {
         } catch let error as MustacheTemplate.ParserError {
             let words = "\(error.error)".map { $0.isUppercase ? " " + $0.lowercased() : "\($0)" }
                 .joined()
-            throw ClientFailure(.usage, "\(file): line \(error.context.lineNumber - 1): \(words)")
+            throw AviaryError(.usage, "\(file): line \(error.context.lineNumber - 1): \(words)")
         } catch {
-            throw ClientFailure(.usage, "\(file): \(error)")
+            throw AviaryError(.usage, "\(file): \(error)")
         }
     }
 

@@ -1,10 +1,11 @@
+import AviaryKit
 import JSON
 
 /// A document as environment variables: `db/host` is `DB_HOST`.
 struct Variables: Equatable {
     private(set) var all: [String: String] = [:]
 
-    init(_ document: Document, prefix: String = "") throws(ClientFailure) {
+    init(_ document: Document, prefix: String = "") throws(AviaryError) {
         for (name, places) in Self.places(in: document, prefix: prefix).sorted(by: {
             $0.key < $1.key
         }) {
@@ -12,7 +13,7 @@ struct Variables: Equatable {
             guard !place.value.contains(0),
                 let value = String(validating: place.value, as: UTF8.self)
             else {
-                throw ClientFailure(
+                throw AviaryError(
                     .conflict,
                     "\(place.names.joined(separator: "/")) is not text, so it cannot be a variable")
             }
@@ -23,7 +24,7 @@ struct Variables: Equatable {
     /// The document for the lines of a `.env` file. A name means the znode that `present` has for it, or
     /// else a new child of this name.
     static func document(of variables: [String: [UInt8]], like present: Document)
-        throws(ClientFailure) -> Document
+        throws(AviaryError) -> Document
     {
         let known = places(in: present, prefix: "")
         var all: [Place] = []
@@ -76,10 +77,10 @@ struct Variables: Equatable {
 
     private typealias Place = (names: [String], value: [UInt8])
 
-    private static func only(_ places: [Place], _ name: String) throws(ClientFailure) -> Place {
+    private static func only(_ places: [Place], _ name: String) throws(AviaryError) -> Place {
         if places.count == 1 { return places[0] }
         let paths = places.prefix(2).map { $0.names.joined(separator: "/") }
-        throw ClientFailure(
+        throw AviaryError(
             .conflict, "\(paths.joined(separator: " and ")) would both be the variable \(name)")
     }
 

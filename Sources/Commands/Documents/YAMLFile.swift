@@ -1,3 +1,4 @@
+import AviaryKit
 import JSON
 import Yams
 
@@ -5,23 +6,23 @@ import Yams
 struct YAMLFile {
     private var budget = DocumentBudget()
 
-    static func read(_ text: String) throws(ClientFailure) -> Document {
+    static func read(_ text: String) throws(AviaryError) -> Document {
         try checkNesting(of: text)
         let top: Node?
         do {
             top = try Yams.compose(yaml: text, .basic)
         } catch {
-            throw ClientFailure(.usage, "\(error)")
+            throw AviaryError(.usage, "\(error)")
         }
         guard let top, case .mapping = top else {
-            throw ClientFailure(.usage, "it must have lines such as `name: value`")
+            throw AviaryError(.usage, "it must have lines such as `name: value`")
         }
         var file = YAMLFile()
         return try file.document(top, level: 0)
     }
 
     /// The parser is recursive, and has no limit of its own.
-    private static func checkNesting(of text: String) throws(ClientFailure) {
+    private static func checkNesting(of text: String) throws(AviaryError) {
         var (brackets, indent, isIndent) = (0, 0, true)
         for byte in text.utf8 {
             if "[{".utf8.contains(byte) {
@@ -32,12 +33,12 @@ struct YAMLFile {
             isIndent = byte == 0x0A || isIndent && " -?:".utf8.contains(byte)
             indent = byte == 0x0A ? 0 : indent + (isIndent ? 1 : 0)
             guard brackets + indent < 1_000 else {
-                throw ClientFailure(.usage, "it is nested too deeply")
+                throw AviaryError(.usage, "it is nested too deeply")
             }
         }
     }
 
-    private mutating func document(_ node: Node, level: Int) throws(ClientFailure) -> Document {
+    private mutating func document(_ node: Node, level: Int) throws(AviaryError) -> Document {
         guard case .mapping(let mapping) = node else { return Document(try value(node)) }
         var (own, children): ([UInt8]?, [Document.Child]) = (nil, [])
         for (name, node) in try members(of: mapping, level: 0) {
@@ -52,7 +53,7 @@ struct YAMLFile {
     }
 
     /// The members, with those that `<<` merges.
-    private mutating func members(of mapping: Node.Mapping, level: Int) throws(ClientFailure) -> [(
+    private mutating func members(of mapping: Node.Mapping, level: Int) throws(AviaryError) -> [(
         String, Node
     )] {
         try budget.count(znodes: 0, bytes: 16 + 16 * mapping.count, level: level)
@@ -76,7 +77,7 @@ struct YAMLFile {
         return (own + merged).filter { seen.insert(Array($0.0.utf8)).inserted }
     }
 
-    private mutating func value(_ node: Node) throws(ClientFailure) -> [UInt8] {
+    private mutating func value(_ node: Node) throws(AviaryError) -> [UInt8] {
         guard case .scalar(let scalar) = node else { return try json(node, level: 0).encoded }
         try budget.count(znodes: 0, bytes: scalar.string.utf8.count, level: 0)
         guard try Self.tag(of: node) == Tag.Name.binary.rawValue else {
@@ -89,11 +90,11 @@ struct YAMLFile {
     }
 
     /// A list is stored as JSON.
-    private mutating func json(_ node: Node, level: Int) throws(ClientFailure) -> JSONValue {
+    private mutating func json(_ node: Node, level: Int) throws(AviaryError) -> JSONValue {
         try budget.count(znodes: 0, bytes: 16 + (node.scalar?.string.utf8.count ?? 0), level: level)
         if case .sequence(let items) = node {
             return .array(
-                try items.map { item throws(ClientFailure) in try json(item, level: level + 1) })
+                try items.map { item throws(AviaryError) in try json(item, level: level + 1) })
         }
         if case .mapping(let mapping) = node {
             var object = JSONObject()
@@ -111,7 +112,7 @@ struct YAMLFile {
         return isLiteral ? .number(text) : .text(text)
     }
 
-    private static func tag(of node: Node) throws(ClientFailure) -> String {
+    private static func tag(of node: Node) throws(AviaryError) -> String {
         let tag = node.scalar?.tag.description ?? ""
         // Such as `!include` and `!vault`, which mean something only to other programs.
         if tag.hasPrefix("!"), tag != "!" {
@@ -120,8 +121,8 @@ struct YAMLFile {
         return tag
     }
 
-    private static func mistake(_ text: String, at node: Node) -> ClientFailure {
-        ClientFailure(.usage, "line \(node.mark?.line ?? 1): \(text)")
+    private static func mistake(_ text: String, at node: Node) -> AviaryError {
+        AviaryError(.usage, "line \(node.mark?.line ?? 1): \(text)")
     }
 
     // MARK: Writing

@@ -1,6 +1,6 @@
 import ArgumentParser
+import AviaryKit
 import NIOCore
-import NIOHTTP1
 import NIOPosix
 import PeerTransport
 import TLS
@@ -95,7 +95,7 @@ struct HealthCheck: ParsableArguments, Sendable {
             guard let target else {
                 try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
                     .connectTimeout(TimeAmount(checkTimeout.value))
-                    .connect(host: endpoint.address.host, port: endpoint.address.port).get().close(
+                    .connect(host: endpoint.host, port: endpoint.port).get().close(
                         promise: nil)
                 return nil
             }

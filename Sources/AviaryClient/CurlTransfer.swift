@@ -1,0 +1,134 @@
+import AviaryKit
+import CCurl
+import Foundation
+import Synchronization
+
+/// One request. Only the thread that calls `run` uses the variables.
+final class CurlTransfer: @unchecked Sendable {
+    typealias Files = (cacert: String?, certificate: String?)
+
+    let isCancelled: Atomic<Bool> = Atomic(false)
+    private let request: Request
+    private let endpoint: Endpoint
+    private let files: Files
+    private let patience: Duration
+    private let handle: UnsafeMutableRawPointer? = curl_easy_init()
+    private var fields: UnsafeMutablePointer<curl_slist>?
+    private var answer: Answer = Answer()
+    private var wasSent: Bool = false
+    private var heardAt: ContinuousClock.Instant = .now
+
+    init(_ request: Request, _ endpoint: Endpoint, _ files: Files, _ patience: Duration) {
+        (self.request, self.endpoint, self.files, self.patience) = (
+            request, endpoint, files, patience
+        )
+    }
+
+    func run(on multi: UnsafeMutableRawPointer?) -> Result<Answer, TransportFailure> {
+        defer {
+            curl_multi_remove_handle(multi, handle)
+            curl_easy_cleanup(handle)
+            curl_slist_free_all(fields)
+        }
+        let code = configure().first { $0 != CURLE_OK } ?? perform(on: multi)
+        answer.status = aviary_curl_get_number(handle, CURLINFO_RESPONSE_CODE)
+        if code == CURLE_OK { return .success(answer) }
+        let reason =
+            code == CURLE_ABORTED_BY_CALLBACK
+            ? "the connection was closed" : String(cString: curl_easy_strerror(code))
+        if wasSent { return .failure(.init(stage: .sent, reason: reason)) }
+        let refusals = [
+            CURLE_PEER_FAILED_VERIFICATION, CURLE_SSL_CACERT_BADFILE, CURLE_SSL_CERTPROBLEM,
+        ]
+        return .failure(
+            refusals.contains(code)
+                ? .init(stage: .refusedCertificate, reason: reason + "; check cacert")
+                : .init(stage: .connecting, reason: reason))
+    }
+
+    private func perform(on multi: UnsafeMutableRawPointer?) -> CURLcode {
+        var count: Int32 = 0
+        guard curl_multi_add_handle(multi, handle) == CURLM_OK else { return CURLE_FAILED_INIT }
+        while !isCancelled.load(ordering: .relaxed), curl_multi_perform(multi, &count) == CURLM_OK {
+            if let message = curl_multi_info_read(multi, &count) {
+                return aviary_curl_result(message)
+            }
+            let left = (heardAt + patience - .now) / .milliseconds(1)
+            guard left > 0 else { return CURLE_OPERATION_TIMEDOUT }
+            curl_multi_poll(multi, nil, 0, Int32(min(left + 1, 60_000)), nil)
+        }
+        return CURLE_ABORTED_BY_CALLBACK
+    }
+
+    private func configure() -> [CURLcode] {
+        // A semicolon stands for an empty value. With a colon, libcurl would drop the field.
+        for (name, value) in request.headers {
+            fields = curl_slist_append(fields, value.isEmpty ? "\(name);" : "\(name): \(value)")
+        }
+        fields = curl_slist_append(fields, "Expect:")
+        let texts: [(CURLoption, String?)] = [
+            (CURLOPT_URL, "\(endpoint)\(request.target)"),
+            (CURLOPT_CUSTOMREQUEST, request.method.rawValue),
+            (CURLOPT_CAINFO, files.cacert), (CURLOPT_SSLCERT, files.certificate),
+            (CURLOPT_ACCEPT_ENCODING, ""),
+            // A proxy for the internet must not get the token.
+            (CURLOPT_PROXY, ""),
+        ]
+        let numbers: [(CURLoption, Int)] = [
+            (CURLOPT_NOSIGNAL, 1), (CURLOPT_CONNECTTIMEOUT_MS, 3_000),
+            (CURLOPT_NOBODY, request.method == .HEAD ? 1 : 0),
+            // An old connection may just be closing.
+            (CURLOPT_FRESH_CONNECT, request.isRepeatable ? 0 : 1),
+            (CURLOPT_POSTFIELDSIZE, request.body.count),
+        ]
+        var codes = numbers.map { aviary_curl_set_number(handle, $0, $1) }
+        for case (let option, let text?) in texts {
+            codes.append(aviary_curl_set_pointer(handle, option, text))
+        }
+        // Otherwise the system's authorities would be trusted too. Not every libcurl has such a folder.
+        if files.cacert != nil { aviary_curl_set_pointer(handle, CURLOPT_CAPATH, nil) }
+        if request.method != .GET, request.method != .HEAD {
+            codes.append(
+                aviary_curl_set_pointer(handle, CURLOPT_COPYPOSTFIELDS, request.body + [0]))
+        }
+        let context = Unmanaged.passUnretained(self).toOpaque()
+        return codes + [
+            aviary_curl_set_pointer(handle, CURLOPT_HTTPHEADER, fields),
+            aviary_curl_set_pointer(handle, CURLOPT_HEADERDATA, context),
+            aviary_curl_set_pointer(handle, CURLOPT_WRITEDATA, context),
+            aviary_curl_set_pointer(handle, CURLOPT_PREREQDATA, context),
+            // If an old connection breaks, libcurl sends a copy. The client would not know of the first one.
+            aviary_curl_set_before_request(handle) { context, _, _, _, _ in
+                guard let context else { return CURL_PREREQFUNC_ABORT }
+                let transfer = Unmanaged<CurlTransfer>.fromOpaque(context).takeUnretainedValue()
+                return exchange(&transfer.wasSent, with: true)
+                    ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK
+            },
+            aviary_curl_set_receiver(handle, CURLOPT_HEADERFUNCTION) {
+                CurlTransfer.take($0, $1 * $2, $3, isBody: false)
+            },
+            aviary_curl_set_receiver(handle, CURLOPT_WRITEFUNCTION) {
+                CurlTransfer.take($0, $1 * $2, $3, isBody: true)
+            },
+        ]
+    }
+
+    private static func take(
+        _ start: UnsafeMutablePointer<CChar>?, _ count: Int, _ context: UnsafeMutableRawPointer?,
+        isBody: Bool
+    ) -> Int {
+        guard let context else { return 0 }
+        let transfer = Unmanaged<CurlTransfer>.fromOpaque(context).takeUnretainedValue()
+        let bytes = UnsafeRawBufferPointer(start: start, count: count)
+        transfer.heardAt = .now
+        if isBody {
+            transfer.answer.body += bytes
+        } else if case let parts = String(decoding: bytes, as: UTF8.self).split(
+            separator: ":", maxSplits: 1), parts.count == 2
+        {
+            transfer.answer.headers.append(
+                (String(parts[0]), parts[1].trimmingCharacters(in: .whitespacesAndNewlines)))
+        }
+        return count
+    }
+}

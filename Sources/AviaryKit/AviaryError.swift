@@ -1,0 +1,84 @@
+import Foundation
+
+/// A node's refusal, or the reason why no node has answered.
+public struct AviaryError: Error, CustomStringConvertible {
+    public enum Kind: Sendable {
+        case usage, conflict, notFound, unavailable, outcomeUnknown, lockBusy, lockLost, denied,
+            other
+    }
+
+    public enum Outcome: String, Sendable {
+        case notApplied = "not-applied"
+        case applied, unknown
+    }
+
+    public let kind: Kind
+    public let description: String
+    /// A node's problem code, such as `no-node`.
+    public let code: String?
+    /// Whether the request has changed anything.
+    public internal(set) var outcome: Outcome
+    /// Whether the same request may be sent again, and may then succeed.
+    var isTemporary: Bool = false
+    /// Whether a node has accepted the connection.
+    var hasReachedNode: Bool = false
+
+    package init(_ kind: Kind, code: String? = nil, _ description: String, outcome: Outcome? = nil)
+    {
+        (self.kind, self.code, self.description) = (kind, code, description)
+        self.outcome = outcome ?? (kind == .outcomeUnknown ? .unknown : .notApplied)
+    }
+
+    /// Reads the problem document of an answer.
+    init(_ answer: Answer, from endpoint: Endpoint, _ wording: (any Wording)?) {
+        guard let problem = try? answer.decoded(as: ProblemDocument.self) else {
+            // Probably a proxy has answered. It does not know what the node has done.
+            self.init(
+                answer.status >= 500 ? .outcomeUnknown : .other,
+                "\(endpoint) has answered with the status \(answer.status); "
+                    + (answer.status >= 502
+                        ? "it may be a proxy that finds no node with a leader"
+                        : "is it an Aviary node?"))
+            return
+        }
+        let kind: Kind =
+            switch (problem.code, answer.status) {
+            case _ where problem.outcome == "unknown": .outcomeUnknown
+            case ("held", _): .lockBusy
+            case ("fence-lost", _), ("session-expired", _): .lockLost
+            case (_, 400): .usage
+            case (_, 401), (_, 403): .denied
+            case (_, 404): .notFound
+            case (_, 409), (_, 412): .conflict
+            case (_, 429), (_, 503): .unavailable
+            default: .other
+            }
+        let path = problem.path.map { $0 + ": " } ?? ""
+        self.init(
+            kind, code: problem.code,
+            "\(path)\(wording?.explanation(of: problem) ?? problem.text) (\(problem.code))",
+            outcome: problem.outcome.flatMap(Outcome.init) ?? .unknown)
+        hasReachedNode = true
+        isTemporary = outcome == .notApplied && problem.retryable == true && kind != .lockBusy
+    }
+}
+
+package struct ProblemDocument: Decodable {
+    package struct Stat: Decodable { package let version: Int }
+
+    package let code: String
+    package let stat: Stat?
+    let detail: String?
+    let path: String?
+    let outcome: String?
+    let retryable: Bool?
+
+    package var text: String { detail ?? "" }
+}
+
+/// Lets the command line put errors into its own words.
+package protocol Wording: Sendable {
+    func explanation(of problem: ProblemDocument) -> String
+    /// What to do if no node could serve a request.
+    func advice(for request: Request, hasReachedNode: Bool) -> String
+}

@@ -1,0 +1,70 @@
+import Synchronization
+
+/// A lock that is held, or the leadership in an election.
+public final class AviaryLock: Sendable {
+    /// Lets a write succeed only while the lock is held.
+    public let fence: String
+    /// Is higher for each new holder.
+    public let zxid: String
+    public let session: AviarySession
+    private let client: EnsembleClient
+    private let znode: String
+    private let reason: Mutex<String?> = Mutex(nil)
+
+    init(
+        _ client: EnsembleClient, _ path: String, _ entry: Candidacy.Entry, _ session: AviarySession
+    ) {
+        (self.client, self.session, zxid) = (client, session, entry.zxid)
+        znode = (path == "/" ? "" : path) + "/" + entry.token
+        fence = Request.escaped(path.utf8) + ";" + entry.token
+    }
+
+    /// True only if no other client can have got the lock by an expiry.
+    public var isHeld: Bool { loss == nil }
+
+    /// The lock counts as lost at least this long before its session can expire.
+    public var grace: Duration { session.timeout / 6 }
+
+    var loss: String? {
+        let isLate = session.remaining <= grace + .milliseconds(200)
+        let found =
+            session.ending.map { "its session cannot be renewed: \($0)" }
+            ?? (isLate ? "no leader has renewed its session in time" : nil)
+        return reason.withLock { reason in
+            reason = reason ?? found
+            return reason
+        }
+    }
+
+    /// Waits until the lock is lost, and returns why. Nil if the task is cancelled first.
+    package func waitForLoss() async -> String? {
+        let watcher = Task {
+            // The read can be refused for a while, for example by a proxy.
+            while await !client.isDeleted(znode, after: zxid) {
+                guard await pause(.seconds(1)) else { return }
+            }
+            reason.withLock { $0 = $0 ?? "its entry was deleted or has expired" }
+        }
+        defer { watcher.cancel() }
+        while isHeld {
+            guard await pause(.milliseconds(100)) else { return nil }
+        }
+        return loss
+    }
+}
+
+extension EnsembleClient {
+    /// Waits until a znode is deleted that has existed at this zxid. Returns false if the task is
+    /// cancelled first, or if the znode cannot be read.
+    func isDeleted(_ znode: String, after zxid: String?) async -> Bool {
+        do throws(AviaryError) {
+            let request = try Request(.GET, "znodes", at: znode, ["until": "deleted"]).with(
+                header: "Aviary-Min-Zxid", zxid
+            ).waiting()
+            while !Task.isCancelled { _ = try await persist(request, isQuiet: true) }
+            return false
+        } catch {
+            return error.code == "no-node"
+        }
+    }
+}

@@ -1,0 +1,123 @@
+import Foundation
+
+package typealias Request = AviaryRequest
+
+/// A request of the HTTP interface.
+public struct AviaryRequest: Sendable {
+    // swift-format-ignore: AlwaysUseLowerCamelCase
+    public enum Method: String, Sendable { case GET, HEAD, PUT, POST, PATCH, DELETE }
+
+    public let method: Method
+    /// The path and the query.
+    public internal(set) var target: String
+    public internal(set) var headers: [String: String] = [:]
+    public private(set) var body: [UInt8] = []
+    /// Whether the request may be sent again if its outcome is unknown.
+    public private(set) var isRepeatable: Bool
+    /// For how long the node may be silent. Nil for the client's default.
+    public var patience: Duration?
+    /// Replaces the body, and is read while it is sent. `onSent` gets the size of each piece.
+    package var file: (descriptor: Int32, size: Int?, onSent: @Sendable (Int) -> Void)?
+    /// Gets the body of an answer with status 200, piece by piece, instead of `Answer.body`.
+    package var sink: (@Sendable ([UInt8]) -> Void)?
+
+    /// Parameters whose value is nil are left out.
+    public init(_ method: Method, _ target: String, query: KeyValuePairs<String, String?> = [:]) {
+        let parameters = query.compactMap { name, value in
+            value.map { "\(name)=\(Self.escaped($0.utf8))" }
+        }
+        (self.method, isRepeatable) = (method, method == .GET)
+        self.target = parameters.isEmpty ? target : target + "?" + parameters.joined(separator: "&")
+    }
+
+    /// A request for a znode. A proxy would resolve `..`, and an empty path would mean the root.
+    init(
+        _ method: Method, _ resource: String, at path: String,
+        _ query: KeyValuePairs<String, String?> = [:]
+    ) throws(AviaryError) {
+        let escaped = Self.escaped(path.utf8)
+        let names = escaped.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
+        guard
+            escaped == "/"
+                || escaped.hasPrefix("/")
+                    && !names.contains(where: { $0.isEmpty || $0 == "." || $0 == ".." })
+        else {
+            throw AviaryError(
+                .usage, code: "bad-path",
+                "'\(escaped)': a path begins with a slash, and no name in it is empty, . or ..")
+        }
+        self.init(method, "/v1/" + resource + escaped, query: query)
+    }
+
+    /// The idempotency key of a write.
+    var key: String? { headers["Idempotency-Key"] }
+
+    public func with(header name: String, _ value: String?) -> Self {
+        var request = self
+        if let value { request.headers[name] = value }
+        return request
+    }
+
+    public func with(body: [UInt8]) -> Self {
+        var request = self
+        request.body = body
+        return request
+    }
+
+    public func with(encoded value: some Encodable) throws(AviaryError) -> Self {
+        let encoder = JSONEncoder()
+        // An array is stored as its text, which must be the same each time.
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        do {
+            return with(body: Array(try encoder.encode(value)))
+        } catch {
+            throw AviaryError(.usage, "the value is no JSON: \(error)")
+        }
+    }
+
+    /// Lets the node hold the request until something changes.
+    public func waiting(_ wait: Duration = .seconds(10)) -> Self {
+        var request = with(header: "Prefer", "wait=\(wait.text)")
+        request.patience = wait + .seconds(3)
+        return request
+    }
+
+    /// Marks a write that has the same effect if it is sent twice.
+    public func repeatable() -> Self {
+        var request = self
+        request.isRepeatable = true
+        return request
+    }
+
+    /// Gives a write of znodes a new idempotency key, so that it can be sent several times.
+    public func once() -> Self {
+        with(header: "Idempotency-Key", UUID().uuidString.lowercased().filter { $0 != "-" })
+            .repeatable()
+    }
+
+    /// Whether the node may be silent for longer than during an ordinary wait.
+    var isSlow: Bool { patience ?? .zero > .seconds(60) }
+
+    /// For work that takes the longer the more data there are.
+    package func slow() -> Self {
+        var request = self
+        request.patience = .seconds(3_600)
+        return request
+    }
+
+    /// Percent-encodes everything except letters, digits and `-._~/`.
+    public static func escaped(_ bytes: some Sequence<UInt8>) -> String {
+        bytes.map { byte in
+            let character = Character(Unicode.Scalar(byte))
+            let isPlain =
+                character.isASCII
+                && (character.isLetter || character.isNumber || "-._~/".contains(character))
+            return isPlain ? "\(character)" : (byte < 16 ? "%0" : "%") + String(byte, radix: 16)
+        }.joined()
+    }
+}
+
+extension Duration {
+    /// The form for the HTTP interface.
+    var text: String { "\(Int64(self / .milliseconds(1)))ms" }
+}

@@ -1,0 +1,110 @@
+import Synchronization
+
+/// Owns ephemeral znodes. It renews itself until it is closed.
+public final class AviarySession: Sendable {
+    private struct Opened: Decodable {
+        let id: String
+        let token: String
+        let timeoutMs: Int
+    }
+
+    private struct State {
+        /// When the last renewal that the leader has confirmed was sent.
+        var renewedAt: ContinuousClock.Instant
+        var renewal: Task<Void, Never>?
+        var ending: AviaryError?
+    }
+
+    public let id: String
+    /// The timeout that the node has granted.
+    public let timeout: Duration
+    private let token: String
+    private let client: EnsembleClient
+    private let state: Mutex<State>
+
+    /// Opens a session. If the request is repeated, the unused sessions expire by themselves.
+    /// With `isPatient`, waits for the end of an outage.
+    init(_ client: EnsembleClient, timeout: Duration, isPatient: Bool = false)
+        async throws(AviaryError)
+    {
+        let request = try Request(.POST, "/v1/sessions").repeatable().with(encoded: [
+            "timeout": timeout.text
+        ])
+        let sentAt = ContinuousClock.now
+        let opened: Opened = try await (isPatient ? client.persist(request) : client.send(request))
+            .decoded()
+        (self.client, id, token) = (client, opened.id, opened.token)
+        self.timeout = .milliseconds(opened.timeoutMs)
+        state = Mutex(State(renewedAt: sentAt))
+        if self.timeout < timeout {
+            client.report(
+                "the ensemble has shortened the session timeout to \(self.timeout.components.seconds) s"
+            )
+        }
+        state.withLock { $0.renewal = Task { await self.keepAlive() } }
+    }
+
+    /// Makes a request a part of this session.
+    public func own(_ request: AviaryRequest) -> AviaryRequest {
+        request.with(header: "Aviary-Session", token)
+    }
+
+    /// The time until the session could expire.
+    public var remaining: Duration { timeout - (.now - state.withLock { $0.renewedAt }) }
+
+    /// Why the session is no longer renewed.
+    public var ending: AviaryError? { state.withLock { $0.ending } }
+
+    var isClosed: Bool { state.withLock { $0.renewal == nil } }
+
+    /// Renews the session once.
+    ///
+    /// - Throws: `lockLost` if the session has ended, and `unavailable` if no node could renew it.
+    func renew() async throws(AviaryError) {
+        var request = own(Request(.POST, "/v1/sessions/\(id)/keepalive")).repeatable()
+        request.patience = timeout / 8
+        let sentAt = ContinuousClock.now
+        _ = try await client.send(request, within: timeout / 3)
+        state.withLock { $0.renewedAt = max($0.renewedAt, sentAt) }
+    }
+
+    private func keepAlive() async {
+        var delay = timeout / 6
+        while await pause(delay) {
+            do {
+                try await renew()
+                delay = timeout / 6
+            } catch {
+                guard error.kind == .unavailable else {
+                    return state.withLock { $0.ending = $0.ending ?? error }
+                }
+                delay = .zero
+            }
+        }
+    }
+
+    /// Ends the session, and so deletes its ephemerals and releases its locks.
+    package func close() async {
+        let renewal = state.withLock { state in
+            state.ending =
+                state.ending
+                ?? AviaryError(.lockLost, code: "session-expired", "the session was closed")
+            return state.renewal.take()
+        }
+        guard let renewal else { return }
+        renewal.cancel()
+        // A cancelled task can send nothing.
+        await Task { await self.delete() }.value
+    }
+
+    private func delete() async {
+        var request = own(Request(.DELETE, "/v1/sessions/\(id)")).repeatable()
+        request.patience = .seconds(1)
+        do {
+            _ = try await client.send(request, within: .seconds(3))
+        } catch  where error.code != "session-expired" {
+            client.report(
+                "the session could not be closed; it expires after \(timeout.components.seconds) s")
+        } catch {}
+    }
+}

@@ -1,0 +1,61 @@
+import Foundation
+
+package typealias Answer = AviaryAnswer
+
+/// Sends one request to one node. It follows no redirect, and repeats nothing.
+public protocol AviaryTransport: Sendable {
+    /// Ends early if the task is cancelled, or if the node is silent for longer than `patience`.
+    func send(_ request: AviaryRequest, to endpoint: AviaryEndpoint, patience: Duration) async
+        -> Result<AviaryAnswer, TransportFailure>
+}
+
+/// Why there is no answer.
+public struct TransportFailure: Error {
+    public enum Stage: Sendable {
+        /// The node has not received the request.
+        case connecting
+        /// The node has not received the request, because a certificate was refused.
+        case refusedCertificate
+        /// The node may have received the request.
+        case sent
+        /// A part of a file has been read or written, so the request cannot be repeated.
+        case transferring
+    }
+
+    public let stage: Stage
+    public let reason: String
+
+    public init(stage: Stage, reason: String) { (self.stage, self.reason) = (stage, reason) }
+}
+
+public struct AviaryAnswer: Sendable {
+    public var status: Int
+    public var headers: [(name: String, value: String)]
+    public var body: [UInt8]
+    /// The node that has answered.
+    public internal(set) var endpoint: AviaryEndpoint?
+
+    public init(status: Int = 0, headers: [(name: String, value: String)] = [], body: [UInt8] = [])
+    {
+        (self.status, self.headers, self.body) = (status, headers, body)
+    }
+
+    public func header(_ name: String) -> String? {
+        headers.first { $0.name.lowercased() == name.lowercased() }?.value
+    }
+
+    public var tag: String? { header("ETag") }
+
+    /// The last transaction of the state that was read, or the transaction of a write.
+    public var zxid: String? { header("Aviary-Zxid") }
+
+    public func decoded<Value: Decodable>(as type: Value.Type = Value.self) throws(AviaryError)
+        -> Value
+    {
+        do {
+            return try JSONDecoder().decode(type, from: Data(body))
+        } catch {
+            throw AviaryError(.other, "the answer is no \(type): \(error)")
+        }
+    }
+}

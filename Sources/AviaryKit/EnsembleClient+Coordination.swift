@@ -1,0 +1,81 @@
+extension EnsembleClient {
+    /// Keeps a session while `body` runs.
+    public func withSession<Value: Sendable>(
+        timeout: Duration = .seconds(20), _ body: @Sendable (AviarySession) async throws -> Value
+    ) async throws -> Value {
+        let session = try await AviarySession(self, timeout: timeout)
+        return try await run({ try await body(session) }, finally: session.close)
+    }
+
+    /// Holds a lock while `body` runs. If the lock is lost, or could expire soon, `body` is cancelled.
+    ///
+    /// - Throws: `lockBusy` after `wait`, and `lockLost`.
+    public func withLock<Value: Sendable>(
+        _ path: String, wait: Duration? = nil, shared: Bool = false, value: String = "",
+        sessionTimeout: Duration = .seconds(20),
+        _ body: @escaping @Sendable (AviaryLock) async throws -> Value
+    ) async throws -> Value {
+        let request = try Request(.POST, "locks", at: path).with(encoded: [
+            "mode": shared ? "shared" : "exclusive", "value": value,
+        ])
+        return try await hold(Candidacy(self, path, request, wait: wait), sessionTimeout, body)
+    }
+
+    /// Like `withLock`, for an election.
+    public func withLeadership<Value: Sendable>(
+        _ path: String, value: String, sessionTimeout: Duration = .seconds(20),
+        _ body: @escaping @Sendable (AviaryLock) async throws -> Value
+    ) async throws -> Value {
+        let request = try Request(.POST, "elections", at: path).with(encoded: ["value": value])
+        return try await hold(Candidacy(self, path, request, wait: nil), sessionTimeout, body)
+    }
+
+    /// The value of an election's leader.
+    public func leader(of path: String) async throws(AviaryError) -> String? {
+        try await read(Request(.GET, "elections", at: path, ["consistency": "linearizable"]))?
+            .decoded(as: DocumentValue.self)["leader"]?["text"]?.text
+    }
+
+    /// Keeps an ephemeral znode while `body` runs, and creates it again after an expiry.
+    public func withRegistration<Value: Sendable>(
+        _ path: String, _ value: String = "", sessionTimeout: Duration = .seconds(20),
+        _ body: @Sendable () async throws -> Value
+    ) async throws -> Value {
+        let registrar = try Registrar(self, path, Array(value.utf8), sessionTimeout: sessionTimeout)
+        let keeping = registrar.keep(try await registrar.register())
+        return try await run(body) {
+            keeping.cancel()
+            await keeping.value
+        }
+    }
+
+    private func hold<Value: Sendable>(
+        _ candidacy: Candidacy, _ timeout: Duration,
+        _ body: @escaping @Sendable (AviaryLock) async throws -> Value
+    ) async throws -> Value {
+        let lock = try await candidacy.win(sessionTimeout: timeout)
+        let work = Task { try await body(lock) }
+        let watcher = Task { if await lock.waitForLoss() != nil { work.cancel() } }
+        let result = await withTaskCancellationHandler {
+            await work.result
+        } onCancel: {
+            work.cancel()
+        }
+        watcher.cancel()
+        let loss = lock.loss
+        await lock.session.close()
+        guard let loss else { return try result.get() }
+        throw AviaryError(
+            .lockLost, code: "lock-lost", "\(candidacy.path) is no longer held: \(loss)",
+            outcome: .unknown)
+    }
+
+    private func run<Value>(_ body: () async throws -> Value, finally end: () async -> Void)
+        async throws -> Value
+    {
+        let result: Result<Value, any Error>
+        do { result = .success(try await body()) } catch { result = .failure(error) }
+        await end()
+        return try result.get()
+    }
+}

@@ -1,0 +1,136 @@
+// A read with `local` needs no quorum, but may be a moment old. A write with `fence` is applied only
+// while that lock is held.
+extension EnsembleClient {
+    /// Nil if the znode does not exist.
+    public func get(_ path: String, local: Bool = false) async throws(AviaryError) -> Znode? {
+        try await read(Request(.GET, "znodes", at: path, ["consistency": consistency(local)]))?
+            .decoded(as: Znode.self)
+    }
+
+    /// All names, sorted; none if the znode does not exist.
+    public func children(of path: String, local: Bool = false) async throws(AviaryError) -> [String]
+    {
+        struct Page: Decodable {
+            let children: [String]
+            let next: String?
+        }
+        var names: [String] = []
+        var cursor: String?
+        repeat {
+            let request = try Request(
+                .GET, "children", at: path,
+                ["consistency": consistency(local), "limit": "10000", "cursor": cursor])
+            let page = try await read(request)?.decoded(as: Page.self)
+            names += page?.children ?? []
+            cursor = page?.next
+        } while cursor != nil
+        return names
+    }
+
+    /// Creates or replaces a znode, and creates its parents. With a session, it is ephemeral.
+    @discardableResult
+    public func set(
+        _ path: String, _ text: String = "", bytes: [UInt8]? = nil, ifMatch: String? = nil,
+        fence: String? = nil,
+        session: AviarySession? = nil
+    ) async throws(AviaryError) -> ZnodeWrite {
+        let request = try Request(
+            .PUT, "znodes", at: path,
+            ["parents": "\(ifMatch == nil)", "mode": session == nil ? nil : "ephemeral"]
+        )
+        .with(body: bytes ?? Array(text.utf8))
+        return try await write(session?.own(request) ?? request, ifMatch, fence)
+    }
+
+    /// Like `set`, but fails with `node-exists`. `sequential` appends a number to the name.
+    @discardableResult
+    public func create(
+        _ path: String, _ text: String = "", bytes: [UInt8]? = nil, sequential: Bool = false,
+        fence: String? = nil,
+        session: AviarySession? = nil
+    ) async throws(AviaryError) -> ZnodeWrite {
+        let slash = path.unicodeScalars.lastIndex(of: "/")
+        let parent =
+            slash.map { $0 == path.startIndex ? "/" : String(path.unicodeScalars[..<$0]) } ?? path
+        let name = slash.map { String(path.unicodeScalars[$0...].dropFirst()) }
+        let request = try Request(
+            .POST, "znodes", at: parent,
+            [
+                "name": name, "parents": "true", "sequential": "\(sequential)",
+                "mode": session == nil ? nil : "ephemeral",
+            ]
+        ).with(body: bytes ?? Array(text.utf8))
+        return try await write(session?.own(request) ?? request, nil, fence)
+    }
+
+    @discardableResult
+    public func delete(
+        _ path: String, recursive: Bool = false, ifMatch: String? = nil, fence: String? = nil
+    ) async throws(AviaryError) -> ZnodeWrite {
+        try await write(
+            Request(.DELETE, "znodes", at: path, ["recursive": "\(recursive)"]), ifMatch, fence)
+    }
+
+    /// Applies all operations, or none.
+    @discardableResult
+    public func transaction(_ operations: [ZnodeOperation], fence: String? = nil)
+        async throws(AviaryError) -> ZnodeWrite
+    {
+        try await write(
+            Request(.POST, "/v1/transactions").with(encoded: ["operations": operations]), nil, fence
+        )
+    }
+
+    /// A subtree as one value; nil if it does not exist.
+    public func getDocument<Value: Decodable>(
+        _ path: String, as type: Value.Type = DocumentValue.self,
+        values: DocumentValue.Form = .text, local: Bool = false
+    ) async throws(AviaryError) -> (value: Value, tag: String, zxid: String?)? {
+        let request = try Request(
+            .GET, "documents", at: path,
+            ["consistency": consistency(local), "values": values.rawValue])
+        guard let answer = try await read(request) else { return nil }
+        return (try answer.decoded(as: type), answer.tag ?? "", answer.zxid)
+    }
+
+    /// Replaces a subtree. To delete znodes, it needs `ifMatch`.
+    @discardableResult
+    public func putDocument(
+        _ path: String, _ value: some Encodable, ifMatch: String? = nil, fence: String? = nil
+    ) async throws(AviaryError) -> ZnodeWrite {
+        try await write(Request(.PUT, "documents", at: path).with(encoded: value), ifMatch, fence)
+    }
+
+    /// Merges changes into a subtree; null deletes.
+    @discardableResult
+    public func patchDocument(
+        _ path: String, _ changes: some Encodable, ifMatch: String? = nil, fence: String? = nil
+    ) async throws(AviaryError) -> ZnodeWrite {
+        try await write(
+            Request(.PATCH, "documents", at: path).with(encoded: changes), ifMatch, fence)
+    }
+
+    /// Nil if the znode does not exist.
+    func read(_ request: Request, isPatient: Bool = false) async throws(AviaryError) -> Answer? {
+        do {
+            return try await isPatient ? persist(request) : send(request)
+        } catch  where error.code == "no-node" {
+            return nil
+        }
+    }
+
+    private func consistency(_ isLocal: Bool) -> String? { isLocal ? nil : "linearizable" }
+
+    private func write(_ request: Request, _ tag: String?, _ fence: String?)
+        async throws(AviaryError) -> ZnodeWrite
+    {
+        struct Written: Decodable { let path: String? }
+        let answer = try await send(
+            request.with(header: "If-Match", tag).with(header: "Aviary-Fence", fence).once())
+        guard let zxid = answer.zxid else {
+            throw AviaryError(.outcomeUnknown, "the answer has no zxid; is it from an Aviary node?")
+        }
+        return ZnodeWrite(
+            zxid: zxid, path: answer.body.isEmpty ? nil : try answer.decoded(as: Written.self).path)
+    }
+}

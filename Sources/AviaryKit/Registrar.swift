@@ -1,0 +1,71 @@
+/// Keeps an ephemeral znode, and creates it again after an expiry or a deletion.
+package struct Registrar: Sendable {
+    package typealias Registration = (session: AviarySession, zxid: String?)
+
+    private let client: EnsembleClient
+    private let path: String
+    private let request: Request
+    private let sessionTimeout: Duration
+
+    package init(
+        _ client: EnsembleClient, _ path: String, _ value: [UInt8], sessionTimeout: Duration
+    ) throws(AviaryError) {
+        (self.client, self.path, self.sessionTimeout) = (client, path, sessionTimeout)
+        request = try Request(.PUT, "znodes", at: path, ["mode": "ephemeral", "parents": "true"])
+            .with(body: value).repeatable()
+    }
+
+    package func register() async throws(AviaryError) -> Registration {
+        let session = try await AviarySession(client, timeout: sessionTimeout)
+        do {
+            return (session, try await client.send(session.own(request)).zxid)
+        } catch {
+            await session.close()
+            throw error
+        }
+    }
+
+    /// Keeps the znode until the task is cancelled, and then removes it.
+    package func keep(_ first: Registration? = nil) -> Task<Void, Never> {
+        Task {
+            var next: Registration? = if let first { first } else { await registerAgain() }
+            while let current = next {
+                let restoring = Task { await restore(current) }
+                while current.session.ending == nil, await pause(.milliseconds(200)) {}
+                restoring.cancel()
+                if Task.isCancelled { return await current.session.close() }
+                client.report("the registration has expired; registering again")
+                next = await registerAgain()
+            }
+        }
+    }
+
+    /// Creates the znode again whenever it is missing, until the task is cancelled. If another
+    /// process has taken it over, it stays with that process.
+    private func restore(_ first: Registration) async {
+        let request = first.session.own(request).with(header: "If-None-Match", "*")
+        var zxid = first.zxid
+        repeat {
+            guard await client.isDeleted(path, after: zxid) else { continue }
+            do {
+                zxid = try await client.send(request).zxid
+                client.report("\(path) was deleted; it is registered again")
+            } catch {
+                let isExpected = [.conflict, .lockLost].contains(error.kind) || Task.isCancelled
+                if !isExpected { client.report("\(error)") }
+            }
+        } while await pause(.seconds(1))
+    }
+
+    /// - Returns: Nil if the task is cancelled first.
+    private func registerAgain() async -> Registration? {
+        repeat {
+            do {
+                return try await register()
+            } catch {
+                if !Task.isCancelled { client.report("\(error)") }
+            }
+        } while await pause(.seconds(2))
+        return nil
+    }
+}

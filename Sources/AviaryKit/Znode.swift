@@ -1,0 +1,66 @@
+import Foundation
+
+public struct Znode: Decodable, Sendable {
+    public struct Stat: Decodable, Sendable {
+        public let czxid: String
+        public let mzxid: String
+        public let ctime: Int64
+        public let mtime: Int64
+        public let version: Int
+        public let numChildren: Int
+        public let mode: String
+        public let ephemeralOwner: String?
+    }
+
+    public let path: String
+    /// Nil if the value is not UTF-8.
+    public let text: String?
+    private let base64: Data?
+    public let stat: Stat
+
+    public var bytes: [UInt8] { base64.map(Array.init) ?? Array((text ?? "").utf8) }
+
+    /// For `ifMatch`.
+    public var tag: String { "\"\(stat.mzxid)\"" }
+}
+
+public struct ZnodeEvent: Decodable, Sendable {
+    public enum Kind: String, Decodable, Sendable { case created, changed, deleted, children, acl }
+    public enum Scope: String, Sendable { case node, children, subtree }
+
+    public let zxid: String
+    public let type: Kind
+    public let path: String
+    public let text: String?
+    private let base64: Data?
+    public let stat: Znode.Stat?
+
+    public var bytes: [UInt8] { base64.map(Array.init) ?? Array((text ?? "").utf8) }
+}
+
+/// One step of a transaction.
+public struct ZnodeOperation: Encodable, Sendable {
+    public enum Kind: String, Encodable, Sendable { case check, create, set, put, delete }
+
+    private let op: Kind
+    private let path: String
+    private let base64: Data?
+    private let ifMatch: String?
+    private let parents: Bool?
+
+    /// `put` sets or creates. It and `create` also create parents. A `check` may compare a value.
+    public init(
+        _ kind: Kind, _ path: String, _ text: String? = nil, bytes: [UInt8]? = nil,
+        ifMatch: String? = nil
+    ) {
+        (op, self.path, self.ifMatch) = (kind, path, ifMatch)
+        base64 = bytes.map { Data($0) } ?? text.map { Data($0.utf8) }
+        parents = kind == .create || kind == .put ? true : nil
+    }
+}
+
+public struct ZnodeWrite: Sendable {
+    public let zxid: String
+    /// The znode that `set` or `create` has written.
+    public let path: String?
+}

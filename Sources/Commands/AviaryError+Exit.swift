@@ -1,0 +1,52 @@
+package import AviaryKit
+import Foundation
+
+extension AviaryError.Kind {
+    /// The numbers are high, so that they rarely collide with the status of a command that runs
+    /// under a lock.
+    var exitStatus: Int32 {
+        switch self {
+        case .usage: 64
+        case .conflict: 65
+        case .notFound: 66
+        case .unavailable: 69
+        case .other: 70
+        case .outcomeUnknown: 74
+        case .lockBusy: 75
+        case .lockLost: 76
+        case .denied: 77
+        }
+    }
+}
+
+extension AviaryError {
+    static let help = """
+        EXIT STATUS:
+          0   done
+          1   `diff` has found a difference
+          64  wrong arguments
+          65  conflict: the znode exists, has children, or has another version
+          66  the znode does not exist
+          69  no node could serve the request; nothing was changed
+          70  another error
+          74  the write may or may not have happened
+          75  another client holds the lock
+          76  the lock was lost
+          77  missing or wrong credentials
+          127 the command cannot be started
+        """
+
+    /// As in a shell.
+    static let cannotRunStatus: Int32 = 127
+
+    var exitStatus: Int32 { code == "cannot-run" ? Self.cannotRunStatus : kind.exitStatus }
+
+    /// Whether a request may succeed later without any help.
+    package var mayPass: Bool { kind == .unavailable || code == "would-lose-quorum" }
+
+    /// Prints this failure, and ends the program.
+    package func exit() -> Never {
+        note(description)
+        Foundation.exit(exitStatus)
+    }
+}

@@ -1,0 +1,35 @@
+import AviaryKit
+import Foundation
+
+/// Speaks of flags and commands where a node speaks of HTTP.
+struct CommandWording: Wording {
+    func explanation(of problem: ProblemDocument) -> String {
+        switch (problem.code, problem.stat?.version) {
+        case ("not-empty", _): "The znode has children; -r deletes them too."
+        case ("no-parent", _): problem.text.replacing("?parents=true", with: "--parents")
+        case ("precondition-failed", let version?): "The znode exists with the version \(version)."
+        case ("unauthenticated", _):
+            """
+            \(problem.text) Use --cert, --token TOKEN or --token @FILE. The administrator's token is in \
+            the file admin-token, in the node's data directory.
+            """
+        default: problem.text
+        }
+    }
+
+    func advice(for request: Request, hasReachedNode: Bool) -> String {
+        guard hasReachedNode else {
+            let hasService = FileManager.default.fileExists(atPath: "/etc/aviary/aviary.cfg")
+            let start =
+                hasService ? "check `systemctl status aviary`." : "start some with `aviary local`."
+            return "Name the right nodes with --endpoints or AVIARY_ENDPOINTS, or " + start
+        }
+        if request.target == "/v1/cluster" { return "The logs of the nodes may say why." }
+        let hasLocalForm =
+            request.target.contains("consistency=linearizable")
+            && ["/v1/znodes", "/v1/children", "/v1/tree", "/v1/documents"].contains(
+                where: request.target.hasPrefix)
+        return "`aviary status` says why."
+            + (hasLocalForm ? " With --local, a node answers from its own state." : "")
+    }
+}
