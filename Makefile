@@ -13,9 +13,9 @@ BUILD_PLAIN := swift build -c release --static-swift-stdlib
 # Debug builds and `make mutations` check exclusive access to memory, which is slow.
 BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked
 ANNOUNCE_FIRST_BUILD = [[ -e $(RELEASE) ]] || \
-	echo "The first build takes about 5 minutes on two cores. Later builds are faster."
+	echo "The first build takes about 10 minutes on two cores. Later builds are faster."
 PREFIX ?= /usr/local
-SOURCES := Sources Tests Benchmarks Package.swift
+SOURCES := Sources Tests Benchmarks examples/swift/Sources examples/swift/Package.swift Package.swift
 # Tests that wait for real connections, and tests that depend on real time.
 WAITING_TESTS := ^(HTTPServer|PeerTransport)Tests
 TIMED_TESTS := ^(Gateway|LocalEnsemble)Tests|Peer(Poller|Proof)Tests|^NodeTests.EnsembleTests
@@ -232,9 +232,11 @@ bench-build: release
 	for product in Load Floor TreeBench; do $(BUILD_RELEASE) --product "$$product"; done
 
 .PHONY: docs
-docs: build ## Write the generated reference pages, and openapi/aviary.json.
+docs: build ## Write the generated reference pages, openapi/aviary.json, and the client's types.
 	@scripts/install-dependencies basic
 	"$$(scripts/python basic)" scripts/generate-openapi
+	scripts/install-dependencies javascript
+	tsc -p clients/javascript
 	python3 -m scripts.reference
 	.build/debug/aviary config reference >docs/reference/settings.md
 

@@ -1,0 +1,118 @@
+// One request to one node.
+
+import { AviaryError } from './error.js'
+import { following } from './time.js'
+
+/**
+ * @typedef {object} Request
+ * @property {string} [method]
+ * @property {Record<string, unknown>} [query] Null, false and '' are left out. An array repeats a name.
+ * @property {Record<string, string | null | undefined>} [headers]
+ * @property {unknown} [body] Text, bytes and blobs are sent as they are, and anything else as JSON.
+ * @property {AbortSignal} [signal]
+ * @property {boolean} [once] Gives a write an idempotency key, so that it can be repeated.
+ * @property {boolean} [repeatable] Whether a second copy does no harm. By default, only for GET.
+ * @property {number} [timeout] Replaces the client's.
+ * @property {number} [patience] For how many milliseconds one node may be silent.
+ * @property {(line: any) => void} [onLine] Gets each line of NDJSON as it arrives.
+ * @property {RequestCredentials} [credentials]
+ */
+/**
+ * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string }} Answer
+ */
+
+/**
+ * A path as a part of a URL. A URL would resolve `..`, and so name another znode.
+ * @param {string} path
+ */
+export function escapePath(path) {
+  const [first, ...names] = path.split('/')
+  if (path !== '/' && (first || !path || names.some(name => /^\.{0,2}$/.test(name)))) {
+    throw new AviaryError('bad-path', `A path begins with a slash, and no name in it is empty, . or ..: ${JSON.stringify(path)}`)
+  }
+  return '/' + names.map(encodeURIComponent).join('/')
+}
+
+/** @param {string} node @param {string} target @param {Request} request @returns {Promise<Answer>} */
+export async function exchange(node, target, request) {
+  const { method, body, credentials, onLine } = request
+  const [query, headers] = [new URLSearchParams(), new Headers()]
+  for (const [name, values] of Object.entries(request.query ?? {})) {
+    for (const value of [values].flat()) if (value || value === 0) query.append(name, `${value}`)
+  }
+  for (const [name, value] of Object.entries(request.headers ?? {})) if (value != null) headers.set(name, value)
+  const isRaw = body == null || typeof body === 'string' || ArrayBuffer.isView(body) || body instanceof ArrayBuffer || body instanceof Blob
+  const content = isRaw ? /** @type {BodyInit} */ (body) : JSON.stringify(body)
+  const end = following(request.signal)
+  const giveUp = () => end.abort(new Error('no answer in time'))
+  let timer = setTimeout(giveUp, request.patience)
+  let response, text = ''
+  try {
+    // `fetch` would follow a redirect without the token. The sender asks the next node instead.
+    response = await fetch(`${node}${target}?${query}`.replace(/\?$/, ''),
+      { method, headers, body: content, credentials, signal: end.signal, cache: 'no-store', redirect: 'manual' })
+    const [reader, decoder] = [response.body?.getReader(), new TextDecoder()]
+    for (let piece; reader && !(piece = await reader.read()).done;) {
+      clearTimeout(timer)
+      timer = setTimeout(giveUp, request.patience)
+      text += decoder.decode(piece.value, { stream: true })
+      if (!onLine || !response.ok) continue
+      const lines = text.split('\n')
+      text = lines.pop() ?? ''
+      for (const line of lines) if (line) onLine(JSON.parse(line))
+    }
+  } catch (error) {
+    request.signal?.throwIfAborted()
+    if (!response && !end.signal.aborted && await refusesOrigin(node, end.signal)) {
+      throw new AviaryError('origin', `${node} does not let pages of ${location.origin} use it. Add this origin to http.cors.origins.`)
+    }
+    throw connectionError(node, error)
+  } finally {
+    clearTimeout(timer)
+    end.abort()
+  }
+  return answerOf(node, response, text)
+}
+
+/** @param {string} node @param {Response} response @param {string} text @returns {Answer} */
+function answerOf(node, { status, headers, ok, type }, text) {
+  if (status === 307 || type === 'opaqueredirect') throw new AviaryError('unavailable', 'Only another node has this part of the history, or a proxy redirects.', { status: 307, retryable: true })
+  if (!headers.has('Aviary-Node') && !headers.get('Content-Type')?.includes('problem+json')) {
+    // A proxy does not know what the node has done.
+    if (status >= 500) throw new AviaryError('unavailable', `a proxy has answered ${status}`, { outcome: 'unknown' })
+    throw new AviaryError('not-aviary', `${node} has answered ${status}. Is it an Aviary node?`, { status, retryable: status === 429 })
+  }
+  const json = text && /[/+]json/.test(headers.get('Content-Type') ?? '') ? JSON.parse(text) : null
+  if (!ok && status !== 304) throw new AviaryError(json?.code ?? 'not-aviary', json?.detail ?? `The status is ${status}.`, { ...json, status })
+  return { status, headers, text, json, tag: headers.get('ETag') ?? '', zxid: headers.get('Aviary-Zxid') ?? '' }
+}
+
+/**
+ * Only Node says why a request has failed.
+ * @param {string} node
+ * @param {any} error
+ */
+function connectionError(node, error) {
+  const { code = '', message } = error.cause ?? error
+  if (/CERT|VERIFY|SELF_SIGNED/.test(code)) {
+    return new AviaryError('certificate', `${node}: ${message}. Name the nodes' authority in NODE_EXTRA_CA_CERTS.`)
+  }
+  const isUnsent = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|CONNECT_TIMEOUT/.test(code)
+  return new AviaryError('unavailable', message || code, { retryable: true, outcome: isUnsent ? 'not-applied' : 'unknown' })
+}
+
+/**
+ * In a browser, a refused origin looks like a dead node. But every origin may read /client.js.
+ * @param {string} node
+ * @param {AbortSignal} signal
+ */
+async function refusesOrigin(node, signal) {
+  if (!globalThis.location || new URL(node).origin === location.origin) return false
+  const reads = (/** @type {string} */ target) =>
+    fetch(node + target, { method: 'HEAD', cache: 'no-store', signal }).then(() => true, () => false)
+  // A balancer's error page cannot be read either, and its nodes take turns. So the order varies.
+  for (const isPublic of [true, false, false, true, true, false, true]) {
+    if (await reads(isPublic ? '/client.js' : '/livez') !== isPublic) return false
+  }
+  return true
+}

@@ -1,0 +1,66 @@
+/**
+ * @typedef {object} Request
+ * @property {string} [method]
+ * @property {Record<string, unknown>} [query] Null, false and '' are left out. An array repeats a name.
+ * @property {Record<string, string | null | undefined>} [headers]
+ * @property {unknown} [body] Text, bytes and blobs are sent as they are, and anything else as JSON.
+ * @property {AbortSignal} [signal]
+ * @property {boolean} [once] Gives a write an idempotency key, so that it can be repeated.
+ * @property {boolean} [repeatable] Whether a second copy does no harm. By default, only for GET.
+ * @property {number} [timeout] Replaces the client's.
+ * @property {number} [patience] For how many milliseconds one node may be silent.
+ * @property {(line: any) => void} [onLine] Gets each line of NDJSON as it arrives.
+ * @property {RequestCredentials} [credentials]
+ */
+/**
+ * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string }} Answer
+ */
+/**
+ * A path as a part of a URL. A URL would resolve `..`, and so name another znode.
+ * @param {string} path
+ */
+export function escapePath(path: string): string;
+/** @param {string} node @param {string} target @param {Request} request @returns {Promise<Answer>} */
+export function exchange(node: string, target: string, request: Request): Promise<Answer>;
+export type Request = {
+    method?: string | undefined;
+    /**
+     * Null, false and '' are left out. An array repeats a name.
+     */
+    query?: Record<string, unknown> | undefined;
+    headers?: Record<string, string | null | undefined> | undefined;
+    /**
+     * Text, bytes and blobs are sent as they are, and anything else as JSON.
+     */
+    body?: unknown;
+    signal?: AbortSignal | undefined;
+    /**
+     * Gives a write an idempotency key, so that it can be repeated.
+     */
+    once?: boolean | undefined;
+    /**
+     * Whether a second copy does no harm. By default, only for GET.
+     */
+    repeatable?: boolean | undefined;
+    /**
+     * Replaces the client's.
+     */
+    timeout?: number | undefined;
+    /**
+     * For how many milliseconds one node may be silent.
+     */
+    patience?: number | undefined;
+    /**
+     * Gets each line of NDJSON as it arrives.
+     */
+    onLine?: ((line: any) => void) | undefined;
+    credentials?: RequestCredentials | undefined;
+};
+export type Answer = {
+    status: number;
+    headers: Headers;
+    text: string;
+    json: any;
+    tag: string;
+    zxid: string;
+};

@@ -1,0 +1,38 @@
+/** @typedef {import('./sender.js').Sender} Sender */
+/** Owns ephemeral znodes. It renews itself until it is closed. */
+export class Session {
+    /** @param {Sender} sender @param {number} timeout @param {AbortSignal} [signal] */
+    static open(sender: Sender, timeout?: number, signal?: AbortSignal | undefined, isPatient?: boolean): Promise<Session>;
+    /**
+     * @param {Sender} sender
+     * @param {{ id: string, token: string, timeoutMs: number }} opened
+     * @param {() => number} age The time since the request was sent.
+     */
+    constructor(sender: Sender, opened: {
+        id: string;
+        token: string;
+        timeoutMs: number;
+    }, age: () => number);
+    id: string;
+    timeout: number;
+    headers: {
+        'Aviary-Session': string;
+    };
+    /** @private */
+    private sender;
+    /** @private The time since the last confirmed renewal was sent. */
+    private age;
+    /** @private */
+    private end;
+    /** Is aborted when the session has ended. */
+    signal: AbortSignal;
+    /** The milliseconds for which the session certainly exists. */
+    get remaining(): number;
+    /** Returns false if no node could renew it. */
+    renew(): Promise<boolean>;
+    /** @private */
+    private keepAlive;
+    /** Deletes the session's ephemerals. If no node answers, they expire by themselves. */
+    close(): Promise<void>;
+}
+export type Sender = import('./sender.js').Sender;

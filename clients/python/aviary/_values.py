@@ -1,0 +1,108 @@
+"""What the client takes, returns and raises."""
+
+import base64
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any, Literal, Required, TypedDict
+
+Outcome = Literal["not-applied", "applied", "unknown"]
+
+
+class AviaryError(Exception):
+    """A node's refusal, or the reason why no node has answered.
+
+    `code` is a node's problem code, or `unavailable`, `certificate`, `not-aviary` or `lock-lost`.
+    `outcome` says whether the request has changed anything. `problem` is the node's whole answer.
+    """
+
+    def __init__(self, code: str, detail: str, /, **problem: Any) -> None:
+        super().__init__(code, detail)
+        self.code = code
+        self.detail = detail
+        self.problem = problem
+        self.outcome: Outcome = problem.get("outcome", "not-applied")
+
+    def __str__(self) -> str:
+        return f"{self.detail} ({self.code}, {self.outcome})"
+
+
+@contextmanager
+def expecting(*codes: str) -> Iterator[None]:
+    """Suppresses the errors with these codes."""
+    try:
+        yield
+    except AviaryError as error:
+        if error.code not in codes:
+            raise
+
+
+class Stat(TypedDict):
+    czxid: str
+    mzxid: str
+    pzxid: str
+    ctime: int
+    mtime: int
+    version: int
+    cversion: int
+    aversion: int
+    dataLength: int
+    numChildren: int
+    mode: str
+    ephemeralOwner: str | None
+    ttlMs: int | None
+
+
+class Operation(TypedDict, total=False):
+    op: Required[Literal["check", "create", "set", "put", "delete"]]
+    path: Required[str]
+    text: str
+    base64: str
+    version: int
+    ifMatch: str
+    parents: bool
+    sequential: bool
+    mode: str
+    ttl: str
+
+
+def bytes_of(value: dict[str, Any]) -> bytes:
+    text: str = value.get("text") or ""
+    return base64.b64decode(value["base64"]) if "base64" in value else text.encode()
+
+
+@dataclass(frozen=True)
+class _Value:
+    path: str
+    data: bytes
+
+    @property
+    def text(self) -> str:
+        return self.data.decode()
+
+
+@dataclass(frozen=True)
+class Znode(_Value):
+    stat: Stat
+    tag: str
+
+
+@dataclass(frozen=True)
+class Event(_Value):
+    type: Literal["created", "changed", "deleted", "children", "acl"]
+    zxid: str
+    stat: Stat | None
+
+
+@dataclass(frozen=True)
+class Document:
+    value: dict[str, Any]
+    tag: str
+    zxid: str
+
+
+@dataclass(frozen=True)
+class Written:
+    zxid: str
+    path: str | None
+    results: list[dict[str, Any]]
