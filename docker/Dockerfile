@@ -13,6 +13,7 @@ COPY Benchmarks Benchmarks
 COPY openapi openapi
 COPY Sources Sources
 COPY Tests Tests
+COPY clients clients
 COPY docs docs
 COPY packaging packaging
 RUN make package

@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: Aviary
-  version: 0.2.0
+  version: 0.3.0
   summary: ZooKeeper you can curl.
   description: |
     This document describes what this version serves. An unknown resource answers 404.
@@ -1487,6 +1487,26 @@ paths:
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
 
+  /v1/cluster/timeline:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [cluster]
+      operationId: readTimeline
+      summary: The ensemble's load in the last hour, and its last 200 incidents.
+      description: Each node keeps what it has seen in memory, so the lists begin with its start.
+      responses:
+        '200':
+          description: Both lists, oldest first.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Timeline'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Problem'}
+
   /v1/whoami:
     parameters:
       - $ref: '#/components/parameters/requestID'
@@ -2785,6 +2805,8 @@ paths:
         '200':
           description: The file.
           content:
+            text/plain:
+              schema: {type: string}
             text/css:
               schema: {type: string}
             text/html:
@@ -2792,6 +2814,42 @@ paths:
             text/javascript:
               schema: {type: string}
             image/svg+xml:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+
+  /client.js:
+    get:
+      tags: [cluster]
+      operationId: readClient
+      summary: The client for JavaScript. Needs no role, and pages of every origin may load it.
+      responses:
+        '200':
+          description: The module.
+          content:
+            text/javascript:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+
+  /client/{name}:
+    get:
+      tags: [cluster]
+      operationId: readClientModule
+      summary: A module that the client imports. Needs no role.
+      parameters:
+        - name: name
+          in: path
+          required: true
+          schema: {type: string, examples: [sender.js]}
+      responses:
+        '200':
+          description: The module.
+          content:
+            text/javascript:
               schema: {type: string}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -3849,6 +3907,51 @@ components:
 
         `gone` is detected at once, a silent leader in a second, the rest in `syncLimit` ticks.
       enum: [gone, silent, cut, one-way]
+    Timeline:
+      type: object
+      required: [samples, incidents]
+      properties:
+        samples:
+          description: >-
+            One for each five seconds. The rates are means for all nodes together, rounded up. The
+            other figures are the highest ones.
+          type: array
+          items:
+            type: object
+            required: [time, readsPerSecond, writesPerSecond, p50Us, p99Us, waiting, sessions, diskPercent]
+            properties:
+              time: {type: integer, format: int64}
+              readsPerSecond: {type: integer}
+              writesPerSecond: {type: integer}
+              p50Us: {type: [integer, 'null']}
+              p99Us: {type: [integer, 'null']}
+              waiting: {type: integer}
+              sessions: {type: integer}
+              diskPercent: {type: [integer, 'null']}
+        incidents:
+          type: array
+          items:
+            type: object
+            required: [time, kind, member, text]
+            properties:
+              time: {type: integer, format: int64}
+              kind: {type: string, description: '`election`, `failure`, `repair` or `alarm`.'}
+              member: {type: [integer, 'null']}
+              text: {type: string}
+    ProcessUsage:
+      type: object
+      required: [cpuPercent, memoryBytes, uptimeMs, backupAgeMs, statesReceived]
+      properties:
+        cpuPercent: {type: integer, description: In the last second; 100 is one core.}
+        memoryBytes: {type: integer, format: int64}
+        uptimeMs: {type: integer, format: int64}
+        backupAgeMs:
+          description: Null if no scheduled backup is known.
+          type: [integer, 'null']
+          format: int64
+        statesReceived:
+          description: How often the process has got a leader's whole state.
+          type: integer
     Traffic:
       description: >-
         The requests for znodes, locks and elections that one node has answered in the last second.
@@ -4086,6 +4189,8 @@ components:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Disk'}]
         traffic:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Traffic'}]
+        process:
+          oneOf: [{type: 'null'}, {$ref: '#/components/schemas/ProcessUsage'}]
         version: {type: [string, 'null']}
         addresses:
           type: object
@@ -4144,6 +4249,7 @@ components:
         znodes: {type: integer}
         dataBytes: {type: integer, format: int64}
         traffic: {$ref: '#/components/schemas/Traffic'}
+        process: {$ref: '#/components/schemas/ProcessUsage'}
         disk:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Disk'}]
         peers:

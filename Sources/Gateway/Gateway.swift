@@ -67,6 +67,7 @@ package final class Gateway: HTTPHandler {
         tasks.start(pause: .milliseconds(200), of: handlers.cluster.watch) { $0.watchCluster() }
         tasks.start(pause: .seconds(1), of: self) {
             $0.responder.metrics.endInterval(waiting: $0.node.waits.count)
+            $0.handlers.cluster.watch.meter.measure()
         }
         tasks.start(pause: Freshness.confirmationInterval, of: freshness) { $0.keepAgeLow() }
     }

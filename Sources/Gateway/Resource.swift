@@ -153,6 +153,8 @@ extension Resource {
         static let planned = Traits(rawValue: 1 << 16)
         /// The body is a document, which may be larger than other JSON.
         static let document = Traits(rawValue: 1 << 17)
+        /// Has no data, and pages of every origin may read it.
+        static let anyOrigin = Traits(rawValue: 1 << 18)
     }
 }
 

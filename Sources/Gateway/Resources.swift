@@ -132,6 +132,7 @@ extension Resource {
         Resource("/v1/whoami", metric: "whoami", .get({ $0.pages.whoAmI }, [], .open)),
         Resource(
             "/v1/cluster", metric: "cluster", .get({ $0.cluster.readCluster }, ["wait"], .waits)),
+        Resource("/v1/cluster/timeline", metric: "timeline", .get({ $0.cluster.readTimeline })),
         Resource(
             "/v1/cluster/members", metric: "members",
             .get({ $0.memberChanges.readMembers }, ["consistency"]),
@@ -177,6 +178,11 @@ extension Resource {
             .get({ $0.commands.runCommand }, [], .unconditional)),
         Resource("/", metric: "dashboard", .get({ $0.pages.readDashboard }, [], .open)),
         Resource("/dashboard/{name}", metric: "files", .get({ $0.pages.readDashboard }, [], .open)),
+        Resource(
+            "/client.js", metric: "client", .get({ $0.pages.readClient }, [], [.open, .anyOrigin])),
+        Resource(
+            "/client/{name}", metric: "modules",
+            .get({ $0.pages.readClient }, [], [.open, .anyOrigin])),
         // Only for other members. The request must contain a proof that only a member can make.
         Resource(
             "/v1/peer/history", metric: "peer",

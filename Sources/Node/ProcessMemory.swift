@@ -34,6 +34,10 @@ package struct ProcessMemory: Sendable {
     /// The memory that this process uses now; 0 if it is not known.
     package var residentBytes: Int { bytes(named: "RssAnon", in: "/proc/self/status") ?? 0 }
 
+    /// As `ps` shows them, so with mapped files.
+    package var totalResidentBytes: Int { bytes(named: "VmRSS", in: "/proc/self/status") ?? 0 }
+    package var virtualBytes: Int { bytes(named: "VmSize", in: "/proc/self/status") ?? 0 }
+
     /// The value of a line such as `MemTotal:  2048 kB`.
     private func bytes(named name: String, in path: String) -> Int? {
         let line = lines(of: path).first { $0.hasPrefix("\(name):") }

@@ -34,7 +34,8 @@ import Testing
     @Test func `every operation refuses each role below its own`() async throws {
         let exceptions: [String: Role] = [
             "GET /livez": .none, "GET /readyz": .none, "GET /v1/whoami": .none,
-            "GET /": .none, "GET /dashboard/{name}": .none, "POST /v1/reads": .read,
+            "GET /client.js": .none, "GET /client/{name}": .none, "GET /": .none,
+            "GET /dashboard/{name}": .none, "POST /v1/reads": .read,
         ]
         try await LoneGateway.run(options()) { lone in
             for resource in Resource.all {

@@ -7,7 +7,7 @@ from functools import cache
 from . import ROOT
 from .markdown import code_list, table
 
-_CALL = re.compile(r'\b(?:single|family)\(\s*(?="aviary_)')
+_CALL = re.compile(r'\b(?:single|family)\(\s*(?="aviary_|"process_)')
 _ARGUMENTS = re.compile(r'"(\w+)",\s*"([^"]*)"(,\s*isHistogram: true)?')
 
 
@@ -34,7 +34,7 @@ def with_prefixes(*prefixes: str) -> str:
         [f"`{metric.name}`", metric.kind, code_list(metric.labels), metric.meaning]
         for prefix in prefixes
         for metric in declared()
-        if metric.name.startswith(f"aviary_{prefix}")
+        if metric.name.removeprefix("aviary_").startswith(prefix)
     ]
     return table(["metric", "type", "labels", "meaning"], rows)
 

@@ -31,6 +31,13 @@ struct Cluster: Sendable {
         }
     }
 
+    /// `GET /v1/cluster/timeline`.
+    func readTimeline(_ call: Call) -> Reply {
+        .lane(.reading) { () throws(Problem) in
+            .now(call.json(zxid: node.servedZxid) { watch.timeline.write(to: &$0) })
+        }
+    }
+
     private func cluster(
         _ condition: ReadCondition, _ call: Call
     ) throws(Problem) -> HTTPResponse {
@@ -95,6 +102,7 @@ extension Cluster {
                 }
                 json.member("disk", disk)
                 json.member("traffic", metrics.traffic)
+                json.member("process", ifPresent: watch.meter.usage)
                 json.member("alarms", members.alarms(status, disk).map(\.rawValue))
                 members.writeHealth(to: &json)
                 json.member("time", WallClock.now.milliseconds)

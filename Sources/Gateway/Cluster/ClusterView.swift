@@ -90,6 +90,7 @@ extension ClusterMember {
         json.member("failure", failure?.rawValue)
         json.member("disk", disk)
         json.member("traffic", traffic)
+        json.member("process", process)
         json.member("version", version)
         json.object("addresses") { json in
             json.member("http", httpAddress)
@@ -122,6 +123,7 @@ struct ClusterMember: Equatable, Sendable {
     /// The total and the free space of the disk with the member's data.
     var disk: DiskSpace?
     var traffic: Traffic?
+    var process: ProcessUsage?
     /// Whether the member is alive, as far as this node can tell.
     var isUp = false
     var failure: PeerFailure?
@@ -159,6 +161,7 @@ struct ClusterMember: Equatable, Sendable {
         alarms = told.alarms
         disk = told.disk
         traffic = told.traffic
+        process = told.process
     }
 
     /// Fills in what this node's failure detector knows. If the member has failed, its role is
@@ -171,6 +174,7 @@ struct ClusterMember: Equatable, Sendable {
         role = "down"
         phase = nil
         traffic = nil
+        process = nil
     }
 
     /// Fills in what this node knows from the quorum protocol. For members without Aviary's HTTP

@@ -14,6 +14,8 @@ final class ClusterWatch: Sendable {
     private let members: Members
     private let gate: OriginCheck
     private let metrics: RequestMetrics
+    let meter: ProcessMeter
+    private let past: Mutex<Timeline> = Mutex(Timeline())
     /// The newest result of `clusterState`, for `recentClusterState`.
     private let lastClusterState = Mutex<ClusterState?>(nil)
     /// The entity tag of the cluster's state at the last call of `watchCluster`.
@@ -25,7 +27,10 @@ final class ClusterWatch: Sendable {
     init(_ site: Site, _ members: Members, _ gate: OriginCheck, _ metrics: RequestMetrics) {
         (node, options) = (site.node, site.options)
         (self.members, self.gate, self.metrics) = (members, gate, metrics)
+        meter = ProcessMeter(site, members)
     }
+
+    var timeline: Timeline { past.withLock { $0 } }
 
     /// The state of the cluster now.
     func clusterState() -> ClusterState {
@@ -88,6 +93,7 @@ final class ClusterWatch: Sendable {
                 member.alarms = ownAlarms
                 member.disk = disk
                 member.traffic = metrics.traffic
+                member.process = meter.usage
                 member.isUp = true
             } else {
                 if let dated = reports[id] {
@@ -125,6 +131,7 @@ final class ClusterWatch: Sendable {
     func watchCluster() {
         members.updateHealth()
         let state = clusterState()
+        past.withLock { $0.note(state.view, at: Node.wallClock) }
         gate.note(members: state.view.members)
         gate.note(hosts: node.status.membership.servers.map(\.host))
         let full = state.view.members.filter { $0.alarms.contains(Alarm.noSpace.rawValue) }

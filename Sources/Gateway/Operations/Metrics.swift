@@ -16,6 +16,8 @@ struct Metrics: Sendable {
     let metrics: RequestMetrics
     let authenticator: Authenticator
     let auditor: Auditor
+    let meter: ProcessMeter
+    let treeLimit: Int
 
     /// `GET /metrics`.
     func readMetrics(_ call: Call) -> Reply {
@@ -28,6 +30,13 @@ struct Metrics: Sendable {
         writeSecurityMetrics(to: &text)
         text.write(status)
         text.write(tree)
+        text.single(
+            "aviary_tree_used_bytes", "Memory of the tree that counts for its limit.",
+            tree.liveBytes)
+        text.single(
+            "aviary_tree_limit_bytes", "Above this, writes that add data are refused.", treeLimit)
+        writeQuotas(of: tree, to: &text, for: call.credentials)
+        meter.write(to: &text)
         text.single(
             "aviary_scrubs_total", "Checks of the whole state in memory.",
             members.scrubs.load(ordering: .relaxed))
@@ -49,6 +58,35 @@ struct Metrics: Sendable {
             call.response(
                 zxid: tree.lastApplied, type: "text/plain; version=0.0.4; charset=utf-8",
                 Array(text.text.utf8)))
+    }
+
+    /// At most 1,000 quotas, and only those of subtrees that the client may read.
+    private func writeQuotas(
+        of tree: DataTree, to text: inout PrometheusText, for client: Credentials
+    ) {
+        var rows: [(path: String, kind: String, used: Int64, limit: Int64?)] = []
+        var left = 10_000
+        if let top = tree.find(SystemPath.quota) {
+            tree.forEachFromLeaves(to: top) { znode in
+                let path = ZnodePath(
+                    bytes: Array(tree.path(of: znode).bytes.dropFirst(SystemPath.quota.bytes.count))
+                )
+                if znode != top, client.role(at: path) >= .read,
+                    let (limits, usage) = tree.quota(of: path)
+                {
+                    rows.append(("\(path)", "znodes", Int64(usage.count), limits.znodes))
+                    rows.append(("\(path)", "bytes", Int64(usage.bytes), limits.bytes))
+                }
+                left -= 1
+                return rows.count < 2_000 && left > 0
+            }
+        }
+        text.family("aviary_quota_used", "What a subtree with a quota uses.")
+        for row in rows { text.sample(labels: [("path", row.path), ("kind", row.kind)], row.used) }
+        text.family("aviary_quota_limit", "The hard limit of a subtree.")
+        for case (let path, let kind, _, let limit?) in rows {
+            text.sample(labels: [("path", path), ("kind", kind)], limit)
+        }
     }
 
     private func writeSecurityMetrics(to text: inout PrometheusText) {

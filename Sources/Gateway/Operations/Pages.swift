@@ -13,19 +13,34 @@ struct Pages: Sendable {
     /// `GET /` and `GET /dashboard/{name}`. The files need no role, because they contain no data.
     func readDashboard(_ call: Call) throws(Problem) -> Reply {
         let name = if case .name(let name) = call.match.target { name } else { "index.html" }
+        return try file(name, call)
+    }
+
+    /// `GET /client.js` and `GET /client/{name}`.
+    func readClient(_ call: Call) throws(Problem) -> Reply {
+        let name =
+            if case .name(let name) = call.match.target { "/client/" + name } else { "/client.js" }
+        return try file(name, call)
+    }
+
+    private func file(_ name: String, _ call: Call) throws(Problem) -> Reply {
         var size = 0
         guard let content = aviary_dashboard_file(name, &size) else { throw Problem(.noRoute) }
         let type: StaticString =
             switch name.split(separator: ".").last {
             case "html": "text/html; charset=utf-8"
             case "css": "text/css; charset=utf-8"
+            case "md": "text/plain; charset=utf-8"
             case "svg": "image/svg+xml"
             default: "text/javascript; charset=utf-8"
             }
         var response = call.response(
             zxid: node.servedZxid, type: type,
             Array(UnsafeBufferPointer(start: content, count: size)))
-        response.headers.add("Content-Security-Policy", contentPolicy)
+        // The policy names the members, which foreign pages need not know.
+        if !call.match.traits.contains(.anyOrigin) {
+            response.headers.add("Content-Security-Policy", contentPolicy)
+        }
         response.headers.add("X-Content-Type-Options", "nosniff")
         response.headers.add("Referrer-Policy", "no-referrer")
         return .now(response)

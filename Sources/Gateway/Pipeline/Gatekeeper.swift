@@ -87,6 +87,10 @@ final class Gatekeeper: Sendable {
         if let known = head.context.note as? Recognition, known.premises == premises {
             return known.credentials
         }
+        // This result is not kept, because the next request may be for another resource.
+        if head.headers.contains("Origin"), Resource.traits(of: head).contains(.anyOrigin) {
+            return Credentials()
+        }
         try gate.check(head)
         // Before the request of a web page, a browser sends a *preflight request* with OPTIONS. A
         // preflight request has no credentials.

@@ -160,7 +160,11 @@ final class Responder: Sendable {
         auditor.account(
             for: &response, problem, call.request.head, call.credentials,
             as: auditor.auditKind(of: call))
-        gate.allow(call.headers, to: &response)
+        if call.match.traits.contains(.anyOrigin) {
+            response.headers.add("Access-Control-Allow-Origin", "*")
+        } else {
+            gate.allow(call.headers, to: &response)
+        }
     }
 
     /// The answer to a request that is refused because of its head.

@@ -20,6 +20,7 @@ package struct PeerReport: Equatable, Sendable {
     package var time: Duration?
     package var disk: DiskSpace?
     package var traffic: Traffic?
+    package var process: ProcessUsage?
 
     /// What a member reports about a third member.
     package struct Peer: Equatable, Sendable {
@@ -59,6 +60,7 @@ package struct PeerReport: Equatable, Sendable {
         }
         historyFloor = object["history"]?["oldest"]?.text.flatMap(Zxid.init(parsing:))
         traffic = Traffic(object["traffic"])
+        process = ProcessUsage(object["process"])
         time = object["time"]?.integer.map { .milliseconds($0) }
         if let total = object["disk"]?["totalBytes"]?.integer,
             let free = object["disk"]?["freeBytes"]?.integer

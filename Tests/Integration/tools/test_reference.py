@@ -147,7 +147,7 @@ class TestTheMetrics:
 
     def test_every_name_in_the_sources_is_listed_once(self):
         sources = "".join(file.read_text() for file in ROOT.glob("Sources/**/*.swift"))
-        names = set(re.findall(r'"(aviary_\w+)"', sources))
+        names = set(re.findall(r'"((?:aviary|process)_\w+)"', sources))
         listed = [name for name, _, _ in self.listed(_text("metrics.md"))]
         assert listed == sorted(names), "add a prefix to a generated part of metrics.md"
 

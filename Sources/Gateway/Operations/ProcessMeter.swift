@@ -1,0 +1,56 @@
+import Glibc
+import Jute
+import Node
+import NodeCore
+import Replica
+import Storage
+import Synchronization
+
+/// Measures this process, for the other members and for Prometheus.
+final class ProcessMeter: Sendable {
+    private struct Reading {
+        let time: ContinuousClock.Instant = .now
+        let cpuSeconds: Double = ProcessMeter.cpuSeconds
+        var usage: ProcessUsage?
+    }
+
+    private let site: Site
+    private let members: Members
+    private let memory: ProcessMemory = ProcessMemory()
+    private let last: Mutex<Reading> = Mutex(Reading())
+
+    init(_ site: Site, _ members: Members) { (self.site, self.members) = (site, members) }
+
+    /// The result of the last `measure`.
+    var usage: ProcessUsage? { last.withLock { $0.usage } }
+
+    func measure() {
+        var (now, usage) = (Reading(), ProcessUsage())
+        let before = last.withLock { $0 }
+        let seconds = max(0.5, (now.time - before.time) / .seconds(1))
+        usage.cpuPercent = Int64((100 * (now.cpuSeconds - before.cpuSeconds) / seconds).rounded())
+        usage.memoryBytes = Int64(memory.totalResidentBytes)
+        usage.uptimeMs = (.now - site.startedAt).milliseconds
+        usage.statesReceived = Int64(site.node.status.counters.snapshotsReceived)
+        if let time = members.backups?.status.time, time > 0 {
+            usage.backupAgeMs = max(0, Node.wallClock - time)
+        }
+        now.usage = usage
+        last.withLock { $0 = now }
+    }
+
+    func write(to text: inout PrometheusText) {
+        text.single("process_cpu_seconds_total", "User and system CPU time.", Self.cpuSeconds)
+        text.single("process_resident_memory_bytes", "Resident memory.", memory.totalResidentBytes)
+        text.single("process_virtual_memory_bytes", "Virtual memory.", memory.virtualBytes)
+        text.single(
+            "process_start_time_seconds", "Time of the start, since 1970.",
+            Double(site.node.startedAt) / 1_000)
+        guard let descriptors = openDescriptors() else { return }
+        text.single("process_open_fds", "Open file descriptors.", descriptors.count)
+        text.single("process_max_fds", "The limit for file descriptors.", descriptors.limit)
+    }
+
+    /// POSIX fixes the unit of `clock` at a microsecond.
+    private static var cpuSeconds: Double { Double(clock()) / 1e6 }
+}
