@@ -48,6 +48,76 @@ static const unsigned char live_js[] = {
 static const unsigned char recovery_js[] = {
 #embed "files/recovery.js"
 };
+static const unsigned char curl_js[] = {
+#embed "files/curl.js"
+};
+static const unsigned char editor_js[] = {
+#embed "files/editor.js"
+};
+static const unsigned char explorer_js[] = {
+#embed "files/explorer.js"
+};
+static const unsigned char folders_js[] = {
+#embed "files/folders.js"
+};
+static const unsigned char help_js[] = {
+#embed "files/help.js"
+};
+static const unsigned char reference_js[] = {
+#embed "files/reference.js"
+};
+static const unsigned char search_js[] = {
+#embed "files/search.js"
+};
+static const unsigned char transfer_js[] = {
+#embed "files/transfer.js"
+};
+static const unsigned char recovery_md[] = {
+#embed "../../docs/operations/recovery.md"
+};
+static const unsigned char members_md[] = {
+#embed "../../docs/operations/members.md"
+};
+static const unsigned char disks_md[] = {
+#embed "../../docs/operations/disks.md"
+};
+static const unsigned char client_js[] = {
+#embed "../../clients/javascript/client.js"
+};
+static const unsigned char client_bell_js[] = {
+#embed "../../clients/javascript/client/bell.js"
+};
+static const unsigned char client_coordination_js[] = {
+#embed "../../clients/javascript/client/coordination.js"
+};
+static const unsigned char client_error_js[] = {
+#embed "../../clients/javascript/client/error.js"
+};
+static const unsigned char client_exchange_js[] = {
+#embed "../../clients/javascript/client/exchange.js"
+};
+static const unsigned char client_sender_js[] = {
+#embed "../../clients/javascript/client/sender.js"
+};
+static const unsigned char client_session_js[] = {
+#embed "../../clients/javascript/client/session.js"
+};
+static const unsigned char client_time_js[] = {
+#embed "../../clients/javascript/client/time.js"
+};
+// From Debian's libjs-codemirror.
+static const unsigned char codemirror_js[] = {
+#embed "/usr/share/javascript/codemirror/lib/codemirror.js"
+};
+static const unsigned char codemirror_css[] = {
+#embed "/usr/share/javascript/codemirror/lib/codemirror.css"
+};
+static const unsigned char codemirror_json_js[] = {
+#embed "/usr/share/javascript/codemirror/mode/javascript/javascript.js"
+};
+static const unsigned char codemirror_yaml_js[] = {
+#embed "/usr/share/javascript/codemirror/mode/yaml/yaml.js"
+};
 
 static const struct {
     const char *name;
@@ -69,6 +139,29 @@ static const struct {
     {"diff.js", diff_js, sizeof diff_js},
     {"live.js", live_js, sizeof live_js},
     {"recovery.js", recovery_js, sizeof recovery_js},
+    {"curl.js", curl_js, sizeof curl_js},
+    {"editor.js", editor_js, sizeof editor_js},
+    {"explorer.js", explorer_js, sizeof explorer_js},
+    {"folders.js", folders_js, sizeof folders_js},
+    {"help.js", help_js, sizeof help_js},
+    {"reference.js", reference_js, sizeof reference_js},
+    {"search.js", search_js, sizeof search_js},
+    {"transfer.js", transfer_js, sizeof transfer_js},
+    {"recovery.md", recovery_md, sizeof recovery_md},
+    {"members.md", members_md, sizeof members_md},
+    {"disks.md", disks_md, sizeof disks_md},
+    {"/client.js", client_js, sizeof client_js},
+    {"/client/bell.js", client_bell_js, sizeof client_bell_js},
+    {"/client/coordination.js", client_coordination_js, sizeof client_coordination_js},
+    {"/client/error.js", client_error_js, sizeof client_error_js},
+    {"/client/exchange.js", client_exchange_js, sizeof client_exchange_js},
+    {"/client/sender.js", client_sender_js, sizeof client_sender_js},
+    {"/client/session.js", client_session_js, sizeof client_session_js},
+    {"/client/time.js", client_time_js, sizeof client_time_js},
+    {"codemirror.js", codemirror_js, sizeof codemirror_js},
+    {"codemirror.css", codemirror_css, sizeof codemirror_css},
+    {"codemirror-json.js", codemirror_json_js, sizeof codemirror_json_js},
+    {"codemirror-yaml.js", codemirror_yaml_js, sizeof codemirror_yaml_js},
 };
 
 const unsigned char *aviary_dashboard_file(const char *name, size_t *size) {

@@ -1,8 +1,13 @@
-// The connection to the ensemble: requests, the user's rights, and the change to another node.
+// The connection to the ensemble: the user's rights, and the choice of a node that may get the token.
+
+import { Aviary, sleep } from '../client.js'
+
+export { sleep }
 
 const roles = ['none', 'read', 'write', 'owner', 'admin']
 const home = new URL('.', location.href).href.slice(0, -1)
 
+/** @type {Record<string, any>} */
 export const state = {
   /** The last answer of /v1/cluster. */
   cluster: null,
@@ -23,53 +28,43 @@ export const urls = new Map()
 /** Sends `change` after `state` has changed, and `refused` if the page needs another token. */
 export const news = new EventTarget()
 
-/** The token is only in this variable, so it is gone when the page is closed. */
-let token = null
-/** With credentials, a browser would also ask for a password after each 401. */
-let usesCertificate = true
-/** Is aborted when the page leaves a node, or changes its token. */
+/** The token is only in this client, so it is gone when the page is closed. */
+const { sender, bell } = new Aviary({ nodes: home, timeout: 5000, credentials: 'same-origin' })
+/** When each node has refused the token. Asking it again and again would count as guessing. */
+const refusals = new Map()
+/** Is aborted when the token changes. */
 let connection = new AbortController()
 
-export const hasRole = role => roles.indexOf(state.user.role) >= roles.indexOf(role)
-export const may = role => state.isSignedIn && hasRole(role)
+const isWithin = (path, top) => top === '/' || `${path}/`.startsWith(top + '/')
 
-export function sleep(ms, signal) {
-  return new Promise(resolve => {
-    const end = () => {
-      clearTimeout(timer)
-      signal?.removeEventListener('abort', end)
-      resolve()
-    }
-    const timer = setTimeout(end, signal?.aborted ? 0 : ms)
-    signal?.addEventListener('abort', end)
-  })
+/**
+ * The tops of the subtrees that the user may read.
+ * @returns {string[]}
+ */
+export function subtrees() {
+  const paths = [...new Set(state.user.subtrees?.map(each => each.path))]
+  return paths.length ? paths.filter(path => !paths.some(top => top !== path && isWithin(path, top))) : ['/']
 }
 
-async function send(target, options) {
-  const { method = 'GET', query = {}, headers = {}, body, node = state.node, bearer = token } = options
-  const parameters = new URLSearchParams(Object.entries(query).filter(([, value]) => value))
-  const response = await fetch(`${node}/v1/${target}${parameters.size ? '?' + parameters : ''}`, {
-    method,
-    headers: { ...headers, ...bearer && { Authorization: `Bearer ${bearer}` } },
-    body: body?.constructor === Object || Array.isArray(body) ? JSON.stringify(body) : body,
-    cache: 'no-store',
-    credentials: usesCertificate ? 'same-origin' : 'omit',
-    signal: AbortSignal.any([connection.signal, options.signal].filter(Boolean)),
-  }).catch(() => {
-    const doubt = method === 'GET' || options.onlyReads ? '' : ' The change may or may not have been made.'
-    throw new Error('The node does not answer.' + doubt)
-  })
-  if (response.ok) return response
-  const problem = await response.json().catch(() => ({ detail: `The status is ${response.status}.` }))
-  throw Object.assign(new Error(problem.detail), { ...problem, status: response.status })
+/** Whether the user has a role at this path, or else anywhere. */
+export function hasRole(role, path = '') {
+  const grants = path && state.user.subtrees?.length ? state.user.subtrees.filter(each => isWithin(path, each.path)) : [state.user]
+  return grants.some(grant => roles.indexOf(grant.role) >= roles.indexOf(role))
 }
+export const may = (role, path = '') => state.isSignedIn && hasRole(role, path)
+export const hasToken = () => Boolean(sender.token)
 
-/** Sends a request. Returns `json`, `tag`, `zxid` and `nodeID`. Throws the node's problem, with its members. */
-export async function request(target, options = {}) {
-  const response = await send(target, options)
-  const json = response.status === 204 ? null : await response.json()
-  const { headers } = response
-  return { json, tag: headers.get('ETag'), zxid: headers.get('Aviary-Zxid'), nodeID: Number(headers.get('Aviary-Node')) }
+/**
+ * Sends a request to the page's node, or to `node`. `onlyReads` marks a request that changes nothing.
+ * @param {string} target
+ * @param {any} options
+ * @returns {Promise<any>}
+ */
+export function request(target, { node, bearer = sender.token, onlyReads, ...options } = {}) {
+  const isWrite = (options.method ?? 'GET') !== 'GET' && !onlyReads
+  const manner = isWrite ? { once: /^(znodes|documents|transactions)/.test(target) } : { repeatable: true, timeout: 0, patience: 5000 }
+  const via = node ? new Aviary({ nodes: node, token: bearer, credentials: sender.credentials }).sender : sender
+  return via.send('/v1/' + target, { ...manner, ...options }).catch(error => { throw Object.assign(error, { isWrite }) })
 }
 
 /** Runs `work` again and again, with a pause, until the signal is aborted. */
@@ -85,96 +80,80 @@ export async function repeat(signal, pause, work, onError) {
   }
 }
 
+/** Runs `work` now and after changes in a subtree, at most five times a second. */
+export const follow = (path, signal, work, onError) => repeat(signal, 1000, async () => {
+  // The stream is shared, and a path without rights would end it.
+  if (!hasRole('read', path)) return work().then(() => sleep(60_000, signal))
+  for await (const zxid of bell.changes(path, signal)) {
+    await work(zxid)
+    await sleep(200, signal)
+  }
+}, onError)
+
 /** Uses a token from now on, or none. Throws if the node refuses it. */
-export async function signIn(newToken) {
-  const { json: user } = await request('whoami', { bearer: newToken })
+export async function signIn(token) {
+  const node = !state.isConnected && [...refusals.keys()].at(-1) || state.node
+  const { json: user } = await request('whoami', { node, bearer: token })
   if (user.role === 'none') throw new Error('This node needs a token.')
-  token = newToken
-  Object.assign(state, { user, isSignedIn: true })
-  reconnect()
+  reconnect(token, { user, node, isSignedIn: true })
 }
 
-export function signOut() {
-  token = null
-  Object.assign(state, { user: { role: 'none' }, isSignedIn: false, cluster: null })
-  reconnect()
-}
+export const signOut = () => reconnect(null, { user: { role: 'none' }, node: state.node, isSignedIn: false, cluster: null })
 
-function reconnect() {
+function reconnect(token, changes) {
+  sender.token = token
+  refusals.clear()
   connection.abort()
   connection = new AbortController()
+  change(changes)
+}
+
+function change(changes) {
+  Object.assign(state, changes)
+  if (sender.nodes[0] !== state.node) {
+    sender.nodes = [state.node]
+    bell.restart()
+  }
   news.dispatchEvent(new Event('change'))
 }
 
-/** Keeps `state` up to date for as long as the page is open. */
+/** Keeps `state` up to date. It holds no connection, because all tabs share a few. */
 export async function connect() {
-  for (let failures = 1; ; failures++) {
+  for (let includedAt = Date.now(); ;) {
     const { signal } = connection
-    let error
-    try {
-      await followCluster(() => failures = 0)
-    } catch (thrown) {
-      error = thrown
+    const isIncluded = view => view?.cluster.recovery.state === 'healthy'
+    let view = await look(state.node, signal, true)
+    if (isIncluded(view)) includedAt = Date.now()
+    if (!view && !refusals.has(state.node) || Date.now() - includedAt > 10_000) {
+      includedAt = Date.now()
+      for (const node of new Set([home, ...urls.values()])) {
+        const other = node !== state.node && !isIncluded(view) && await look(node, signal, !view)
+        if (other && (!view || isIncluded(other))) view = other
+      }
     }
     if (signal.aborted) continue
-    state.isConnected = false
-    if (error?.status === 401 || error?.status === 403) {
-      news.dispatchEvent(new CustomEvent('refused', { detail: token && error.message }))
-      await waitForHome(signal)
-      continue
-    }
-    const nodes = [...new Set([home, ...urls.values()])]
-    state.node = nodes[(nodes.indexOf(state.node) + 1) % nodes.length]
-    reconnect()
-    await sleep(failures > nodes.length ? 1000 : 50)
+    if (view) noteURLs(view)
+    change({ ...view, isConnected: Boolean(view) })
+    await sleep(1000, signal)
   }
 }
 
-/** Waits a minute, or until the node that has served the page answers again. It may know the token. */
-async function waitForHome(signal) {
-  for (let attempt = 0; attempt < 30 && !signal.aborted; attempt++) {
-    await sleep(2000, signal)
-    if (state.node === home) continue
-    const isBack = await request('whoami', { node: home, signal: AbortSignal.timeout(2000) }).then(() => true, () => false)
-    if (isBack) return void (state.node = home)
-  }
-}
-
-/** Reads the stream of /v1/cluster until the node stops, hangs or is cut off from the others. */
-async function followCluster(onMessage) {
-  // A node sends a message every second.
-  const silence = new AbortController()
-  let timer
-  const expectMessage = () => {
-    clearTimeout(timer)
-    timer = setTimeout(() => silence.abort(), 3500)
-  }
+/** What a node says about the user and the ensemble; null if it does not answer, or refuses. */
+async function look(node, signal, mayAsk) {
+  if (Date.now() - refusals.get(node) < 60_000) return null
   try {
-    expectMessage()
-    const { signal } = silence
-    state.user = (await request('whoami', { signal })).json
-    usesCertificate = state.user.identities.some(identity => identity.scheme === 'x509')
-    const response = await send('cluster', { signal, headers: { Accept: 'text/event-stream' } })
-    state.nodeID = Number(response.headers.get('Aviary-Node'))
-    urls.set(state.nodeID, state.node)
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
-    let rest = ''
-    let includedAt = Date.now()
-    while (Date.now() - includedAt < 10_000 || urls.size === 1) {
-      const { value, done } = await reader.read()
-      if (done) return
-      const messages = (rest + value).split('\n\n')
-      rest = messages.pop()
-      const newest = messages.findLast(message => message.includes('event: cluster'))
-      if (!newest) continue
-      expectMessage()
-      onMessage()
-      take(JSON.parse(newest.slice(newest.indexOf('data: ') + 6)))
-      if (state.cluster.recovery.state === 'healthy') includedAt = Date.now()
-    }
-  } finally {
-    clearTimeout(timer)
-    silence.abort()
+    const options = { node, signal, patience: 3000 }
+    const { json: user } = await request('whoami', options)
+    // With credentials, a browser would also ask for a password after each 401.
+    if (node === home && !user.identities.some(identity => identity.scheme === 'x509')) sender.credentials = 'omit'
+    const { json: cluster, headers } = await request('cluster', options)
+    refusals.delete(node)
+    return { node, user, cluster, nodeID: Number(headers.get('Aviary-Node')) }
+  } catch (error) {
+    if (error.status !== 401 && error.status !== 403) return null
+    refusals.set(node, Date.now())
+    if (mayAsk) news.dispatchEvent(new CustomEvent('refused', { detail: sender.token && `The node at ${node} does not accept your token. ${error.message}` }))
+    return null
   }
 }
 
@@ -186,7 +165,8 @@ const isLoopback = url => /^(127\.[\d.]+|localhost|\[::1\])$/.test(new URL(url).
  */
 const isSafe = url => (!isLoopback(url) || isLoopback(home)) && (url.startsWith('https:') || home.startsWith('http:'))
 
-function take(cluster) {
+function noteURLs({ cluster, node, nodeID }) {
+  urls.set(nodeID, node)
   // Another machine may get the address of a removed member.
   for (const id of urls.keys()) {
     if (!cluster.members.some(member => member.id === id)) urls.delete(id)
@@ -194,6 +174,4 @@ function take(cluster) {
   for (const { id, addresses } of cluster.members) {
     if (addresses.url && isSafe(addresses.url) && urls.get(id) !== home) urls.set(id, addresses.url)
   }
-  Object.assign(state, { cluster, isConnected: true })
-  news.dispatchEvent(new Event('change'))
 }

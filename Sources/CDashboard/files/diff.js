@@ -1,11 +1,11 @@
 // The difference between two values, line by line.
 
 import { empty, h } from './dom.js'
-import { bytesOf, hex, indentJSON } from './format.js'
+import { bytesOf, hex, indentJSON, plural } from './format.js'
 
 /** Above this number of pairs of lines, the changed part is shown as replaced as a whole. */
 const mostPairs = 4_000_000
-const mostShownLines = 2000
+const mostShownEdits = 100
 
 /** Returns `[sign, line]` for each line. The lines with the sign ' ' are a longest common subsequence. */
 function compare(old, now) {
@@ -35,10 +35,12 @@ function compare(old, now) {
 }
 
 /** `old` and `now` are znodes, or null for a znode that does not exist. */
-export function difference(old, now) {
+export function difference(old, now, mostShownLines = 2000) {
   const isBinary = old?.base64 || now?.base64
+  // JSON is compared in one layout, unless one side is no JSON.
+  const isJSON = [old, now].every(value => !value || indentJSON(value.text))
   const linesOf = value =>
-    value ? (isBinary ? hex(bytesOf(value)) : indentJSON(value.text) ?? value.text ?? '').split('\n') : []
+    value ? (isBinary ? hex(bytesOf(value)) : isJSON ? indentJSON(value.text) : value.text ?? '').split('\n') : []
   const lines = compare(linesOf(old), linesOf(now))
   const isNearChange = lines.map((_, n) => lines.slice(Math.max(0, n - 3), n + 4).some(([sign]) => sign !== ' '))
   const shown = lines.flatMap((line, n) => isNearChange[n] ? [line] : isNearChange[n - 1] ? [[' ', '…']] : [])
@@ -46,4 +48,18 @@ export function difference(old, now) {
   return h('pre.value.diff', { tabindex: 0 },
     shown.slice(0, mostShownLines).map(([sign, line]) => h({ '+': 'ins', '-': 'del', ' ': 'span' }[sign], `${sign} ${line}`)),
     shown.length > mostShownLines && h('span', `… and ${shown.length - mostShownLines} more lines`))
+}
+
+/** The answer to a dry run of a document or an undo. Deletions come first, so that none is overlooked. */
+export function editList({ results, kept = [] }) {
+  if (!results.length) return empty('Nothing differs.')
+  const valueOf = value => !value ? null : typeof value === 'string' ? { text: value } : { base64: value['/base64'] }
+  const tones = { create: 'created', set: 'changed', delete: 'deleted', acl: 'acl' }
+  return h('div.edits',
+    results.toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
+      h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', edit.path)),
+      Boolean(edit.old || edit.new) && difference(valueOf(edit.old), valueOf(edit.new), 200),
+    ]),
+    results.length > mostShownEdits && h('p.muted', `and ${plural(results.length - mostShownEdits, 'other znode')}`),
+    kept.length > 0 && h('p.muted', `${plural(kept.length, 'ephemeral')} will stay.`))
 }

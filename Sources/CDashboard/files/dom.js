@@ -1,10 +1,13 @@
 // Makes elements. Data only ever become text nodes and attribute values, never HTML.
 
+import { treeLink } from './format.js'
+
 const svgTags = new Set(['svg', 'path', 'line'])
 
 /**
  * Makes an element: `h('a.big', {href: '#'}, 'text')`. The attributes may be left out. An attribute
  * whose name begins with `on` is a listener. Null and false are left out everywhere.
+ * @returns {any}
  */
 export function h(selector, ...content) {
   const [tag, ...classes] = selector.split('.')
@@ -48,8 +51,23 @@ export function render(parent, ...content) {
   while (parent.childNodes.length > wanted.length) parent.lastChild.remove()
 }
 
-export const button = (label, onclick, attributes = {}) =>
-  h('button', { type: 'button', 'data-key': label, onclick, ...attributes }, label)
+/** If the action fails, a dialog says why. A second click during the action does nothing. */
+export function button(label, action, attributes = {}) {
+  let isBusy = false
+  const onclick = async () => {
+    if (isBusy) return
+    isBusy = true
+    try {
+      await action()
+    } catch (error) {
+      ask({ title: label, content: failure(error) })
+    }
+    isBusy = false
+  }
+  return h('button', { type: 'button', 'data-key': label, onclick, ...attributes }, label)
+}
+
+export const pathLink = (path, text = path) => h('a.path', { href: treeLink(path) }, text)
 
 export const field = (label, input, hint) =>
   h('label.field', h('span', label), input, hint && h('small', hint))
@@ -66,28 +84,50 @@ export const facts = pairs =>
 
 export const empty = (...text) => h('p.empty', text)
 
-export const failure = error => h('p.notice.critical', { role: 'alert' }, error.message)
+const outcomes = { 'not-applied': 'Nothing was changed.', applied: 'Changes were made.', unknown: 'The change may or may not have been made. The history will show it.' }
+
+/**
+ * What has happened, what has become of a write, and where the remedy is.
+ * @param {any} error
+ */
+export function failure({ code, message, problem, isWrite, outcome }) {
+  const cause = code !== 'unavailable' ? message : problem.summary ?? 'The node does not answer.'
+  const [href, advice] = { unavailable: ['#/ensemble', 'See what is wrong'], 'no-space': ['#/help/disks', 'How to make room'] }[code] ?? []
+  const onclick = event => event.target.closest('dialog')?.dispatchEvent(new Event('cancel'))
+  return h('p.notice.critical', { role: 'alert' }, problem?.path && `${problem.path}: `, cause,
+    isWrite && !cause.includes(outcomes[outcome]) && ` ${outcomes[outcome]}`, href && [' ', h('a', { href, onclick }, advice)])
+}
 
 /**
  * Shows a form in a dialog. `submit` gets the form's elements. If it throws, the dialog stays open
- * and shows the error. Without `submit`, the dialog can only be closed.
+ * and shows the error. It also stays open if `submit` returns false. Without `submit`, the dialog can
+ * only be closed.
+ * @param {any} options
  */
-export function ask({ title, content, action, isDangerous = false, submit }) {
+export function ask({ title, content, action, isDangerous = false, submit, mayClose = () => true }) {
   const errors = h('div')
   const confirm = submit && h(isDangerous ? 'button.danger' : 'button.primary', action)
   const onsubmit = async event => {
     event.preventDefault()
-    confirm.disabled = true
+    // A disabled button would lose the focus.
+    if (confirm.ariaDisabled) return
+    confirm.ariaDisabled = 'true'
+    render(errors)
     try {
-      await submit(event.target.elements)
-      dialog.close()
+      if (await submit(event.target.elements) !== false) dialog.close()
     } catch (error) {
       render(errors, failure(error))
     }
-    confirm.disabled = false
+    confirm.ariaDisabled = null
   }
-  const cancel = button(submit ? 'Cancel' : 'Close', () => dialog.close())
-  const dialog = h('dialog', { 'aria-label': title, onclose: () => dialog.remove() },
+  const oncancel = event => {
+    event?.preventDefault()
+    if (mayClose()) dialog.close()
+  }
+  // A browser lets a page refuse `cancel` only once in a row.
+  const onkeydown = event => event.key === 'Escape' && oncancel(event)
+  const cancel = button(submit ? 'Cancel' : 'Close', oncancel)
+  const dialog = h('dialog', { 'aria-label': title, oncancel, onkeydown, onclose: () => dialog.remove() },
     h('form', { onsubmit }, h('h2', title), content, errors, h('div.actions', cancel, confirm)))
   document.body.append(dialog)
   dialog.showModal()

@@ -1,79 +1,104 @@
-// The versions of a znode, the difference between two of them, and rollbacks.
+// The changes of a subtree, with the ways back: undo, restore and rollback.
 
 import { hasRole, may, request } from './api.js'
-import { difference } from './diff.js'
-import { ask, button, empty, failure, h, render, row, table } from './dom.js'
-import { count, escapePath, time } from './format.js'
+import { difference, editList } from './diff.js'
+import { ask, button, empty, h, pathLink, render, row, table } from './dom.js'
+import { count, escapePath, parentPath, plural, time } from './format.js'
+
+/** Of one transaction. */
+const mostShownChanges = 5
+
+const before = zxid => (BigInt('0x' + zxid) - 1n).toString(16).padStart(16, '0')
 
 export function historyView(path, signal) {
-  const [list, comparison] = [h('div.versions'), h('div')]
-  let changes = []
-  let [limit, hasMore] = [20, false]
-  /** The zxids of the two versions that are compared. Until the user chooses, the newest two. */
-  let chosen = null
-  let compared = null
-
-  const valueAt = at => request('znodes' + escapePath(path), { signal, query: { at } }).then(
-    answer => answer.json, error => error.code === 'no-node' ? null : Promise.reject(error))
+  const element = h('div.history')
+  /** The element of each transaction, by its zxid. */
+  let known = new Map()
+  let limit = 20
 
   async function load() {
-    if (!hasRole('owner')) return render(list, empty('Sign in as an administrator to see the history.'))
-    const { json } = await request('history', { signal, query: { path, limit } })
-    changes = json.transactions
-    hasMore = json.next != null && limit < 10_000
-    await draw()
+    if (!hasRole('owner', path)) return render(element, empty('Sign in as an owner or an administrator to see the history.'))
+    const { json } = await request('history', { signal, patience: 60_000, query: { path, scope: 'subtree', limit } })
+    const groups = [...Map.groupBy(json.transactions, change => change.zxid)]
+    known = new Map(await Promise.all(groups.map(async ([zxid, changes]) => [zxid, known.get(zxid) ?? await transaction(changes)])))
+    const older = () => {
+      limit = Math.min(10_000, 2 * Math.max(limit, json.transactions.length))
+      return load()
+    }
+    render(element, groups.length ? [...known.values()] : empty('The history has no change at or below this znode.'),
+      json.next != null && limit < 10_000 && button('Older changes', older, { 'data-key': json.next }))
   }
 
-  async function draw() {
-    if (!changes.length) return render(list, empty('The history has no change of this znode.'))
-    const pair = chosen ?? { from: (changes[1] ?? changes[0]).zxid, to: changes[0].zxid }
-    const radio = (side, zxid) => h('input', {
-      type: 'radio', name: side, value: zxid, 'aria-label': `Compare ${side} ${zxid}`,
-      onchange() {
-        chosen = { ...compared, [side]: zxid }
-        draw()
-      },
-    })
-    render(list,
-      h('p.muted', 'Choose two versions, From and To, to see their difference below.'),
-      table(['From', 'To', 'Time', 'Change', 'Version', may('admin') ? 'Restore' : 'Transaction'], changes.map(change => row(
-        change.zxid + change.type, radio('from', change.zxid), radio('to', change.zxid), time(change.time), change.type, count(change.version),
-        may('admin') ? button('Roll back…', () => askToRollBack(path, change), { 'aria-label': `Roll back to ${change.zxid}` }) : h('code', change.zxid)))),
-      hasMore && button('Older changes', () => {
-        limit = Math.min(10_000, 4 * limit)
-        load().catch(error => render(comparison, failure(error)))
-      }))
-    for (const input of list.querySelectorAll('input')) input.checked = input.value === pair[input.name]
-    if (pair.from === compared?.from && pair.to === compared?.to) return
-    compared = pair
-    const view = await Promise.all([valueAt(pair.from), valueAt(pair.to)]).then(values => difference(...values), failure)
-    if (compared === pair) render(comparison, view)
+  async function transaction(changes) {
+    const [{ zxid, author, time: moment }] = changes
+    const deleted = new Set(changes.filter(change => change.type === 'deleted').map(change => change.path))
+    const shown = changes.toSorted((a, b) => a.path < b.path ? -1 : 1).slice(0, mostShownChanges)
+    const query = { path: shown.map(change => change.path), since: before(zxid), include: 'value,previous', limit: 1 }
+    const events = await request('events', { signal, query }).then(answer => answer.json.events, error => error.status < 500 ? [] : Promise.reject(error))
+    const mayChange = may('owner', path)
+    return h('article', { 'data-key': zxid },
+      h('header',
+        h('p', h('strong', author ?? 'no name'), ' ', h('span.muted', time(moment), ' ', h('code', zxid))),
+        mayChange && h('div.actions',
+          button('Undo', () => askToUndo(zxid), { 'aria-label': `Undo ${zxid}` }),
+          !deleted.has(path) && button('Roll back…', () => askToRollBack('Roll back', path, zxid, `its state after the change at ${time(moment)}`), { 'aria-label': `Roll back to ${zxid}` }))),
+      shown.map(change => {
+        const event = events.find(each => each.zxid === zxid && each.path === change.path && each.type === change.type)
+        const [old, now] = [event?.previous, event].map(value => value?.text || value?.base64 ? value : null)
+        const isTop = change.type === 'deleted' && !deleted.has(parentPath(change.path))
+        return [
+          h('div.change', h(`span.tag.${change.type}`, change.type), pathLink(change.path),
+            mayChange && isTop && button('Restore', () => askToRestore(change), { 'aria-label': `Restore ${change.path}` })),
+          (old || now) && difference(old, now, 40),
+        ]
+      }),
+      changes.length > shown.length && h('p.muted', `and ${plural(changes.length - shown.length, 'other znode')}`))
   }
 
-  return { element: h('div', list, comparison), load }
+  return { element, load }
+}
+
+async function askToUndo(zxid) {
+  const { json } = await request('undo', { method: 'POST', onlyReads: true, patience: 60_000, body: { zxid, dryRun: true } })
+  ask({
+    title: 'Undo this change?', content: [h('p', 'Later changes of other znodes stay.'), editList(json)],
+    action: 'Undo', submit: () => request('undo', { method: 'POST', patience: 60_000, body: { zxid } }),
+  })
+}
+
+/** ZooKeeper's clients delete a folder znode by znode. So this goes back to the first deletion of the run. */
+async function askToRestore(deletion) {
+  const { json } = await request('history', { patience: 60_000, query: { path: deletion.path, scope: 'subtree', limit: 10_000 } })
+  let first = deletion
+  const isWhole = json.transactions.filter(each => each.zxid === deletion.zxid).length > 1
+  for (const change of json.transactions.filter(each => each.zxid < deletion.zxid)) {
+    // `deleteall` and large deletions go on without a pause.
+    if (change.type !== 'deleted' || change.session !== first.session || first.time - change.time > (isWhole ? 500 : 2000)) break
+    first = change
+  }
+  return askToRollBack('Restore', deletion.path, before(first.zxid), `its state before the deletion at ${time(first.time)}`)
 }
 
 /** Shows the dry run. The rollback is applied only if it still makes exactly these changes. */
-async function askToRollBack(path, { zxid: to, time: moment }) {
-  const title = `Roll back ${path}`
-  let dryRun
-  try {
-    dryRun = await request('rollbacks', { method: 'POST', onlyReads: true, body: { path, to, dryRun: true, limit: 100 } })
-  } catch (error) {
-    return ask({ title, content: failure(error) })
+async function askToRollBack(action, path, to, moment) {
+  const title = `${action} ${path}`
+  const dryRun = await request('rollbacks', { method: 'POST', onlyReads: true, patience: 60_000, body: { path, to, dryRun: true, limit: 100 } })
+  const { counts, fits, change } = dryRun.json
+  if (!counts.create && !counts.change && !counts.delete) {
+    return ask({ title, content: empty(counts.kept ? 'Only ephemerals differ, and they belong to their sessions.' : 'The subtree already has this state.') })
   }
-  const { counts, fits } = dryRun.json
-  if (!counts.create && !counts.change && !counts.delete) return ask({ title, content: empty('The subtree already has this state.') })
   const kinds = { create: 'create', change: 'change', delete: 'delete', kept: 'cannot restore' }
+  const values = change.length === 1 && await Promise.all([null, to].map(at => request('znodes' + escapePath(change[0].path), { query: { at } })))
   ask({
     title,
     content: [
-      h('p', `This brings the znode and everything below it back to ${time(moment)}. It creates ${count(counts.create)}, changes ${count(counts.change)} and deletes ${count(counts.delete)} znodes. ACLs stay as they are.`),
+      h('p', `This brings the znode and everything below it back to ${moment}. It creates ${count(counts.create)}, changes ${count(counts.change)} and deletes ${count(counts.delete)} znodes. Existing ACLs stay as they are.`),
       table(['Will', 'Znode'], Object.entries(kinds).flatMap(([kind, verb]) => dryRun.json[kind].map(znode => row(kind + znode.path, verb, h('code', znode.path))))),
+      values && difference(values[0].json, values[1].json),
       !fits && h('p.notice.warning', 'This needs several transactions, so clients can see the states in between.'),
     ],
-    action: 'Roll back',
-    isDangerous: true,
-    submit: () => request('rollbacks', { method: 'POST', body: { path, to, atomic: fits }, headers: { 'If-Match': dryRun.tag } }),
+    action,
+    isDangerous: counts.change + counts.delete > 0,
+    submit: () => request('rollbacks', { method: 'POST', patience: 600_000, body: { path, to, atomic: fits }, headers: { 'If-Match': dryRun.tag } }),
   })
 }

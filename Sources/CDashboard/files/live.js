@@ -1,41 +1,64 @@
 // Changes as they happen; sessions, their ephemerals, and locks.
 
-import { hasRole, repeat, request, state } from './api.js'
-import { button, empty, failure, field, h, render, row, table } from './dom.js'
-import { count, duration, escapePath, parentPath, plural, preview, time, treeLink } from './format.js'
+import { follow as followChanges, hasRole, may, repeat, request, subtrees } from './api.js'
+import { curlButton } from './curl.js'
+import { ask, button, empty, failure, field, h, pathLink, render, row, table } from './dom.js'
+import { count, duration, escapePath, parentPath, plural, preview, time } from './format.js'
 
 const types = ['created', 'changed', 'deleted', 'acl']
 const [mostEvents, mostSessions, mostLocks] = [100, 50, 20]
 
-const link = path => h('a.path', { href: treeLink(path) }, path)
+const link = path => pathLink(path)
+
+/** The name of each session's client, as far as the history knows who has created its ephemerals. */
+const clients = new Map()
+
+async function clientOf(session, path, signal) {
+  if (path && !clients.has(session) && hasRole('owner', path)) {
+    const { json } = await request('history', { signal, patience: 30_000, query: { path, limit: 1 } })
+    if (clients.size > 10_000) clients.clear()
+    clients.set(session, json.transactions.find(change => change.session === session)?.author)
+  }
+  return clients.get(session) ?? 'no name'
+}
 
 export function showLive(main, signal) {
   const [locks, sessions] = [h('div'), h('div')]
   main.append(h('h1.hidden', 'Live'), h('div.columns.wide',
     eventsPanel(signal),
-    h('div.stack', h('section.card', h('h2', 'Locks and elections'), locks), h('section.card', h('h2', 'Sessions'), sessions))))
+    h('div.stack', h('section.card', h('h2', 'Locks and elections'), locks),
+      h('section.card', h('header', h('h2', 'Sessions'), curlButton(() => '/v1/sessions')), sessions))))
   if (!hasRole('admin')) {
-    for (const part of [locks, sessions]) render(part, empty('Sign in as an administrator to see these.'))
-    return
+    render(sessions, empty('Sign in as an administrator to see these.'))
+    // A search visits many znodes.
+    return repeat(signal, 5000, async () => render(locks, await lockList(await searchEntries(signal), signal)), error => render(locks, failure(error)))
   }
   repeat(signal, 1500, async () => {
     const all = (await request('sessions', { signal })).json.sessions
-    render(sessions, sessionTable(all))
-    render(locks, await lockList(all, signal))
+    render(sessions, await sessionTable(all, signal))
+    render(locks, await lockList(all.flatMap(session => session.ephemerals), signal))
   }, error => render(sessions, failure(error)))
+}
+
+/** Looks at the first 60,000 znodes of each subtree. */
+async function searchEntries(signal) {
+  const search = (top, name) => request('search' + escapePath(top), { signal, query: { name } })
+    .then(answer => answer.json.paths, error => error.status < 500 ? [] : Promise.reject(error))
+  return (await Promise.all(subtrees().flatMap(top => [search(top, 'lock__'), search(top, '_c_*')]))).flat()
 }
 
 function eventsPanel(signal) {
   const [list, status, errors] = [h('div.events'), h('span.muted'), h('div')]
-  let following
+  let following, draw
   let isPaused = false
   const form = h('form.filters', { onsubmit: event => event.preventDefault(), onchange: follow },
-    field('At or below', h('input', { name: 'path', value: state.user.subtree ?? '/', spellcheck: 'false' })),
+    field('At or below', h('input', { name: 'path', value: subtrees()[0], spellcheck: 'false' })),
     field('Path or value contains', h('input', { name: 'text', type: 'search' })),
     h('div.types', types.map(name => h('label', h('input', { type: 'checkbox', name, checked: true }), ' ', name))))
   const pause = button('Pause', () => {
     isPaused = !isPaused
     pause.textContent = isPaused ? 'Continue' : 'Pause'
+    draw()
   })
 
   function follow() {
@@ -47,15 +70,15 @@ function eventsPanel(signal) {
     const wanted = types.filter(name => elements[name].checked)
     const matches = event => wanted.includes(event.type) && (event.path.includes(text) || event.text?.includes(text))
     let [since, seen, rows] = [null, 0, []]
-    const draw = () => {
+    draw = () => {
       render(status, plural(seen, 'event'))
       if (isPaused) return
       render(list, rows.length
         ? table(['Time', 'Change', 'Znode', 'Value'], rows.map(cells => eventRow(...cells)))
         : empty('Waiting for changes. Try ', h('code', 'aviary set /greeting hello')))
     }
-    repeat(ended, 200, async () => {
-      const query = { path, scope: 'subtree', include: 'value', limit: 5000, since, wait: since && '2s' }
+    followChanges(path, ended, async function read() {
+      const query = { path, scope: 'subtree', include: 'value', limit: 5000, since }
       const { json } = await request('events', { signal: ended, query })
       const events = json.events.filter(matches)
       seen += events.length
@@ -65,6 +88,7 @@ function eventsPanel(signal) {
       since = json.next
       render(errors)
       draw()
+      if (json.more) return read()
     }, error => {
       // The history no longer has the events after the cursor.
       if (error.status === 410) since = null
@@ -73,7 +97,8 @@ function eventsPanel(signal) {
   }
 
   follow()
-  return h('section.card', h('header', h('h2', 'Events'), h('div.actions', status, pause)), form, errors, list)
+  const curl = curlButton(() => `/v1/events?scope=subtree&include=value&path=${escapePath(form.elements.path.value || '/')}`, '-N', '-H', 'Accept: text/event-stream')
+  return h('section.card', h('header', h('h2', 'Events'), h('div.actions', status, pause, curl)), form, errors, list)
 }
 
 /** Only an event with a new value has its own time. */
@@ -82,13 +107,16 @@ const timeOf = event => time(['created', 'changed'].includes(event.type) ? event
 const eventRow = (number, moment, type, path, value) =>
   row(`${number}`, moment, h(`span.tag.${type}`, type), link(path), h('span.preview', value))
 
-function sessionTable(sessions) {
+async function sessionTable(sessions, signal) {
   const isOfNode = ({ ephemerals }) => ephemerals.some(path => path.startsWith('/aviary/nodes/'))
   const ofClients = sessions.filter(session => !isOfNode(session)).sort((a, b) => b.ephemerals.length - a.ephemerals.length)
   if (!ofClients.length) return empty('No client has a session.')
+  const shown = ofClients.slice(0, mostSessions)
+  const names = []
+  for (const { id, ephemerals } of shown) names.push(await clientOf(id, ephemerals[0], signal))
   return [
-    table(['Session', 'Timeout', 'Ephemerals'], ofClients.slice(0, mostSessions).map(({ id, timeoutMs, ephemerals, ephemeralsOmitted }) => row(
-      id, h('code', id), duration(timeoutMs),
+    table(['Client', 'Timeout', 'Ephemerals'], shown.map(({ id, timeoutMs, ephemerals, ephemeralsOmitted }, n) => row(
+      id, [h('div', names[n]), h('small', id)], duration(timeoutMs),
       ephemeralsOmitted ? 'too long to list' : [ephemerals.slice(0, 5).map(link), more(ephemerals.length - 5)]))),
     more(ofClients.length - mostSessions),
   ]
@@ -96,9 +124,17 @@ function sessionTable(sessions) {
 
 const more = number => number > 0 && h('p.muted', `and ${count(number)} more`)
 
-/** Each entry of a lock is an ephemeral. So the sessions show which locks are in use. */
-async function lockList(sessions, signal) {
-  const entries = sessions.flatMap(session => session.ephemerals).filter(path => /__r?lock__-?\d{10}$/.test(path))
+const askToRelease = (path, token, name) => ask({
+  title: `Release ${path}?`,
+  content: h('p', `The holder (${name}) may still be working. Its writes with a fence fail from now on, and the next client gets the lock.`),
+  action: 'Release',
+  isDangerous: true,
+  submit: () => request('locks' + escapePath(`${path}/${token}`), { method: 'DELETE' }),
+})
+
+/** Shows the locks that have an entry among these znodes. */
+async function lockList(znodes, signal) {
+  const entries = znodes.filter(path => /(__r?lock__|\/_c_[^/]*-(lock-|latch-|__READ__|__WRIT__))-?\d{10}$/.test(path))
   const paths = [...new Set(entries.map(parentPath))].sort()
   if (!paths.length) return empty('No lock is held.')
   const locks = []
@@ -106,9 +142,12 @@ async function lockList(sessions, signal) {
     const lock = await request('locks' + escapePath(path), { signal }).then(
       answer => answer.json, error => error.status < 500 ? { holders: [], queue: [] } : Promise.reject(error))
     const contenders = [...lock.holders, ...lock.queue]
-    const rows = contenders.slice(0, 8).map((entry, n) => row(
-      entry.token, n < lock.holders.length ? h('span.tag.created', 'holds') : h('span.tag', 'waits'),
-      preview(entry) || h('code', entry.session), time(entry.since).slice(11)))
+    const rows = []
+    for (const entry of contenders.slice(0, 8)) {
+      const [holds, name] = [lock.holders.includes(entry), await clientOf(entry.session, `${path}/${entry.token}`, signal)]
+      rows.push(row(entry.token, holds ? h('span.tag.created', 'holds') : h('span.tag', 'waits'), [h('div', preview(entry)), h('small', name)],
+        [time(entry.since).slice(11), ' ', holds && may('admin') && button('Release', () => askToRelease(path, entry.token, name))]))
+    }
     locks.push(h('div', { 'data-key': path }, h('h3', link(path)), table(['State', 'Client', 'Since'], rows), more(contenders.length - 8)))
   }
   return [locks, more(paths.length - mostLocks)]

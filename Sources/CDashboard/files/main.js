@@ -3,12 +3,14 @@
 import { connect, hasRole, news, signIn, signOut, state } from './api.js'
 import { ask, empty, field, h } from './dom.js'
 import { showEnsemble } from './ensemble.js'
+import { showHelp } from './help.js'
 import { showLive } from './live.js'
 import { showRecovery } from './recovery.js'
+import { showReference } from './reference.js'
 import { showTree } from './tree.js'
 
 /** Each page gets its element, a signal that ends it, and the rest of the address. */
-const pages = { ensemble: showEnsemble, tree: showTree, live: showLive, recovery: showRecovery }
+const pages = { ensemble: showEnsemble, tree: showTree, live: showLive, recovery: showRecovery, api: showReference, help: showHelp }
 
 const main = document.querySelector('main')
 const account = document.getElementById('account')
@@ -17,9 +19,10 @@ let page = new AbortController()
 let shown = null
 
 function route() {
-  const [, wanted, rest = ''] = location.hash.match(/^#\/(\w+)(.*)/) ?? []
+  const [, wanted, rest = ''] = location.hash.match(/^#\/(\w+)(\/.*)?$/) ?? []
   const name = Object.hasOwn(pages, wanted) ? wanted : 'ensemble'
-  const key = JSON.stringify([name, rest, state.user.role, state.isSignedIn, !state.cluster])
+  // The tree follows the address by itself, and keeps its open folders.
+  const key = JSON.stringify([name, name === 'tree' || rest, state.user.role, state.user.subtrees, state.isSignedIn, !state.cluster])
   if (key === shown) return
   shown = key
   page.abort()
@@ -63,7 +66,7 @@ function askForToken(refusal) {
   const dialog = ask({
     title: 'Sign in',
     content: [
-      h('p', refusal ? `The node at ${state.node} does not accept your token. ${refusal}` : 'The page forgets the token when you close or reload it.'),
+      h('p', refusal ?? 'The page forgets the token when you close or reload it.'),
       field('Token', h('input', { name: 'token', type: 'password', autocomplete: 'off', required: !isOpen }), hint),
     ],
     action: 'Sign in',

@@ -1,57 +1,75 @@
-// The panel of one znode: its value, its ACL and its history.
+// The panel of one znode: its value, its ACL, its history and its size.
 
-import { may, request, state } from './api.js'
-import { difference } from './diff.js'
-import { ask, button, empty, facts, field, h, render, row, table } from './dom.js'
-import { bytesOf, count, duration, escapePath, hex, hexDump, indentJSON, parentPath, parseHex, plural, size, time, treeLink } from './format.js'
+import { hasRole, may, request, state } from './api.js'
+import { curlButton } from './curl.js'
+import { ask, button, empty, facts, failure, field, h, render, row, table } from './dom.js'
+import { editDocument, editValue } from './editor.js'
+import { bytesOf, count, duration, escapePath, hexDump, indentJSON, parentPath, plural, size, time, treeLink } from './format.js'
 import { historyView } from './history.js'
+import { sizesView } from './search.js'
+import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.js'
 
 /** A longer value is cut, because a browser takes long to show it. */
 const mostShownBytes = 64 << 10
 const permissions = ['read', 'write', 'create', 'delete', 'admin']
 
 export function znodePanel(path, signal) {
-  const [header, content] = [h('header'), h('div')]
+  const [header, tools, content] = [h('header'), h('div.tools'), h('div')]
   const history = historyView(path, signal)
   let [tab, format] = ['Value', null]
   /** The last answers. Each is null, or has `json` and `tag`, or is an error. */
-  let [znode, acl] = [null, null]
+  let [znode, acl, sizes] = [null, null, null]
   let newestLoad = 0
 
-  const read = resource => request(resource + escapePath(path), { signal }).catch(error => {
+  const read = (resource, options) => request(resource + escapePath(path), { signal, ...options }).catch(error => {
     if (error.status < 500) return error
     throw error
   })
 
-  async function load() {
+  /** Behind a balancer, the node that answers may not have the change at `zxid` yet. */
+  async function load(zxid) {
     const number = ++newestLoad
-    const answers = await Promise.all([read('znodes'), tab === 'ACL' ? read('acl') : acl, tab === 'History' && history.load()])
+    const answers = await Promise.all([
+      read('znodes', { headers: { 'Aviary-Min-Zxid': zxid || null } }), tab === 'ACL' ? read('acl') : acl,
+      // The node visits each znode for this, so it is not repeated after each change.
+      tab === 'Size' ? sizes ?? read('sizes', { patience: 60_000 }) : null, tab === 'History' && history.load(),
+    ])
     if (number !== newestLoad) return
-    ;[znode, acl] = answers
+    ;[znode, acl, sizes] = answers
     draw()
   }
 
   function choose(wanted) {
     tab = wanted
     draw()
-    // The page's loop reports errors, and loads again.
-    load().catch(() => {})
+    load().catch(error => content.replaceChildren(failure(error)))
   }
 
+  const target = () => tab === 'History'
+    ? `/v1/history?scope=subtree&path=${escapePath(path)}`
+    : `/v1/${{ ACL: 'acl', Size: 'sizes' }[tab] ?? 'znodes'}${escapePath(path)}`
+
   function draw() {
-    const canChange = may('write') && znode?.json
-    render(header,
-      choice('View', ['Value', 'ACL', 'History'], tab, choose),
-      h('div.actions',
-        !state.isSignedIn && znode?.json && button('Sign in to edit', () => document.getElementById('account').click()),
-        canChange && tab === 'Value' && button('Edit', () => askToEdit(path, znode.json)),
-        canChange && tab === 'ACL' && acl?.json && button('Edit ACL', () => askToEditACL(path, acl)),
-        canChange && path !== '/' && button('Delete', () => askToDelete(path, znode.json), { class: 'risky' })))
-    const answer = tab === 'ACL' ? acl : znode
+    const [exists, mayWrite] = [Boolean(znode?.json), may('write', path)]
+    const canChange = mayWrite && exists
+    render(header, choice('View', ['Value', 'ACL', 'History', 'Size'], tab, choose), curlButton(target))
+    render(tools,
+      !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
+      canChange && tab === 'ACL' && acl?.json && button('Edit ACL', () => askToEditACL(path, acl)),
+      tab === 'Value' && [
+        canChange && button('Edit', () => editValue(path)),
+        canChange && znode.json.stat.numChildren > 0 && button('Edit as document', () => editDocument(path)),
+        mayWrite && button('New znode', () => askToCreate(path)),
+        exists && may('owner', path) && path !== '/' && ['Copy', 'Move'].map(action => button(action, () => askToCopy(path, action))),
+        exists && button('Download', () => askToDownload(path, znode.json)),
+        mayWrite && button('Upload', () => askToUpload(path)),
+        canChange && path !== '/' && button('Delete', () => askToDelete(path, znode.json), { class: 'risky' }),
+      ])
     if (tab === 'History') return content.firstChild === history.element || content.replaceChildren(history.element)
     if (content.firstChild === history.element) content.replaceChildren()
-    if (!answer?.json) return render(content, empty(answer?.code === 'no-node' ? 'This znode does not exist. It appears here when it is created.' : answer?.message ?? ''))
-    render(content, tab === 'ACL' ? aclTable(acl.json) : valueView(znode.json))
+    const [answer, view] = { Value: [znode, valueView], ACL: [acl, aclTable], Size: [sizes, sizesView] }[tab]
+    const absence = 'This znode does not exist. If it was deleted, History can restore it.'
+    render(content, answer?.json ? view(answer.json) : empty(answer?.code === 'no-node' ? absence : answer?.message ?? ''))
   }
 
   function valueView(value) {
@@ -69,14 +87,14 @@ export function znodePanel(path, signal) {
     ]
   }
 
-  return { element: h('section.card', { 'aria-label': 'Znode' }, header, content), load }
+  return { element: h('section.card', { 'aria-label': 'Znode' }, header, tools, content), load }
 }
 
 const choice = (label, names, chosen, choose) => h('div.choice', { role: 'group', 'aria-label': label },
   names.map(name => button(name, () => choose(name), { 'aria-pressed': `${name === chosen}` })))
 
 const statFacts = stat => facts({
-  Version: count(stat.version), Mode: stat.mode, Created: stat.ctime ? time(stat.ctime) : null, Changed: stat.mtime ? time(stat.mtime) : null,
+  Version: count(stat.version), Children: count(stat.numChildren), Mode: stat.mode, Created: stat.ctime ? time(stat.ctime) : null, Changed: stat.mtime ? time(stat.mtime) : null,
   'Created in transaction': h('code', stat.czxid), 'Changed in transaction': h('code', stat.mzxid),
   ...stat.ephemeralOwner && { Session: h('code', stat.ephemeralOwner) },
   ...stat.ttlMs && { 'Time to live': duration(stat.ttlMs) },
@@ -84,33 +102,6 @@ const statFacts = stat => facts({
 
 const aclTable = acl =>
   table(['Scheme', 'Identity', 'May'], acl.map((entry, n) => row(`${n}`, entry.scheme, h('code', entry.id), entry.perms.join(', '))))
-
-/** Saves only if the znode still has the value that the user has seen. */
-function askToEdit(path, seen) {
-  // A text area would change carriage returns.
-  const isHex = Boolean(seen.base64 || seen.text?.includes('\r'))
-  const input = h('textarea', { rows: 12, spellcheck: 'false' })
-  input.value = isHex ? hex(bytesOf(seen)) : seen.text ?? ''
-  const conflict = h('div')
-  const target = 'znodes' + escapePath(path)
-  ask({
-    title: `Edit ${path}`,
-    content: [field(isHex ? 'Value, as hex digits' : 'Value', input), conflict],
-    action: 'Save',
-    async submit() {
-      const body = isHex ? parseHex(input.value) : input.value
-      try {
-        await request(target, { method: 'PUT', body, headers: { 'If-Match': `"${seen.stat.mzxid}"` } })
-      } catch (error) {
-        if (error.status !== 412) throw error
-        const { json: now } = await request(target, { query: { consistency: 'linearizable' } })
-        render(conflict, difference(seen, now))
-        seen = now
-        throw new Error('Another client has made the change above, so nothing was saved. Save again to overwrite it.')
-      }
-    },
-  })
-}
 
 function askToDelete(path, { stat }) {
   const recursive = stat.numChildren > 0
@@ -120,13 +111,13 @@ function askToDelete(path, { stat }) {
     content: recursive
       ? [h('p', `This also deletes its ${plural(stat.numChildren, 'child', 'children')}, and everything below them.`),
         field(`To confirm, type ${name}`, h('input', { name: 'typed', required: true, autocomplete: 'off' }))]
-      : h('p', 'An administrator can restore it from the history.'),
+      : h('p', 'An owner can restore it from the history.'),
     action: 'Delete',
     isDangerous: true,
     async submit({ typed }) {
       if (recursive && typed.value !== name) throw new Error('This is not the name of the znode.')
       await request('znodes' + escapePath(path), { method: 'DELETE', query: { recursive }, headers: { 'If-Match': `"${stat.mzxid}"` } })
-      location.hash = treeLink(parentPath(path))
+      if (hasRole('read', parentPath(path))) location.hash = treeLink(parentPath(path))
     },
   })
 }

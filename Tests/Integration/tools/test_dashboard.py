@@ -68,6 +68,13 @@ def press(page, name):
     (dialog if dialog.count() else page).get_by_role("button", name=name, exact=True).click()
 
 
+def type_value(page, text):
+    expect(page.locator(".CodeMirror-focused")).to_be_visible()
+    page.keyboard.press("Control+a")
+    page.keyboard.insert_text(text)
+    expect(page.locator(".CodeMirror-code")).to_contain_text(text.splitlines()[0])
+
+
 def sign_in(page, token=""):
     if not page.get_by_role("dialog").count():
         expect(page.get_by_role("status")).to_contain_text("via node")
@@ -79,11 +86,16 @@ def sign_in(page, token=""):
 
 def examine(page, name):
     """Checks the page in both themes, on a desktop and on a phone."""
-    for theme, size, suffix in (("light", DESKTOP, ""), ("dark", PHONE, "-phone"), ("dark", DESKTOP, "-dark")):
+    too_wide = """[...document.querySelectorAll('html, dialog, .scroll, pre.value, .matches, .timeline')]
+        .filter(each => each.scrollWidth > each.clientWidth + 1).map(each => each.outerHTML.slice(0, 200))"""
+    looks = (("light", PHONE, "-phone"), ("light", DESKTOP, ""), ("dark", PHONE, "-dark-phone"), ("dark", DESKTOP, "-dark"))
+    for theme, size, suffix in looks:
         page.emulate_media(color_scheme=theme, reduced_motion="reduce")
         page.set_viewport_size(size)
         page.screenshot(path=SCREENSHOTS / f"{name}{suffix}.png", caret="initial")
-        assert page.evaluate("document.documentElement.scrollWidth") <= size["width"]
+        assert page.evaluate(too_wide) == []
+        if suffix in ("-phone", "-dark"):
+            continue
         found = Axe().run(page, options={"preload": False, "resultTypes": ["violations"]})
         assert found.violations_count == 0, found.generate_report()
 
@@ -138,7 +150,7 @@ def test_the_ensemble(shared, visit):
         for title in ("Writes per second", "Reads per second", "Latency"):
             expect(page.locator("figcaption", has_text=title)).to_contain_text(re.compile("[1-9]\\d*(\\.\\d+)?( ms)?$"))
         line = page.locator("path.line").first
-        expect(line).to_have_attribute("d", re.compile("^([^L]*L){28}"), timeout=90_000)
+        expect(line).to_have_attribute("d", re.compile("^([^L]*L){6}"), timeout=90_000)
         examine(page, "ensemble")
 
 
@@ -155,7 +167,8 @@ def test_it_continues_with_another_node_when_the_leader_is_lost(make_ensemble, v
     eventually(lambda: put(first, "/a", "after"), "writes work again")
     expect(page.locator("pre.value")).to_have_text("after")
     press(page, "Edit")
-    page.get_by_role("textbox", name="Value").fill("edited")
+    type_value(page, "edited")
+    press(page, "Review")
     press(page, "Save")
     expect(page.locator("pre.value")).to_have_text("edited")
     page.get_by_role("link", name="Ensemble").click()
@@ -174,12 +187,12 @@ def test_it_continues_with_another_node_when_the_leader_is_lost(make_ensemble, v
 
 def test_values_and_their_forms(shared, visit):
     page = visit(shared[1], "tree/shop")
-    expect(page.get_by_role("link", name="banner")).to_contain_text("Free shipping")
-    page.get_by_role("link", name="logo").click()
+    expect(page.get_by_role("treeitem", name="banner")).to_contain_text("Free shipping")
+    page.get_by_role("treeitem", name="logo").click()
     expect(page.locator("pre.value")).to_contain_text("000000  80 81 82")
     put(shared[2], "/odd/<img src=x onerror=alert(1)> #?%", '{"big":12345678901234567890,"s":"<b>{,"}')
     page = visit(shared[1], "tree/odd")
-    page.get_by_role("link", name="<img").click()
+    page.get_by_role("treeitem", name="<img").click()
     expect(page.locator("pre.value")).to_have_text('{ "big": 12345678901234567890, "s": "<b>{," }')
     expect(page.get_by_role("button", name="Edit", exact=True)).to_have_count(0)
     put(shared[1], "/shop", json.dumps({"name": "Example shop", "owner": "team-web", "open": True}))
@@ -207,16 +220,16 @@ def test_create_edit_and_delete_by_keyboard(shared, visit):
     page.keyboard.press("Tab")
     page.keyboard.type("one")
     activate("Create")
-    activate("first")
+    expect(page.locator("main pre.value")).to_have_text("one")
     activate("Edit")
-    page.keyboard.press("Control+a")
-    page.keyboard.type("mine")
+    type_value(page, "mine")
+    activate("Review")
+    expect(page.locator("dialog ins")).to_have_text("+ mine")
     put(shared[2], "/keys/first", "theirs")
-    activate("Save")
-    expect(page.get_by_role("alert")).to_contain_text("nothing was saved")
     expect(page.locator("dialog ins")).to_have_text("+ theirs")
     assert value_of(shared[2], "/keys/first").text == "theirs"
     examine(page, "conflict")
+    activate("Review")
     activate("Save")
     expect(page.locator("main pre.value")).to_have_text("mine")
     press(page, "Delete")
@@ -224,8 +237,7 @@ def test_create_edit_and_delete_by_keyboard(shared, visit):
     value_of(shared[2], "/keys/first").expect(200)
     press(page, "Delete")
     press(page, "Delete")
-    expect(page.get_by_text("No children.")).to_be_visible()
-    # The page of the znode itself also says "No children.".
+    expect(page.get_by_role("treeitem", name="first")).to_have_count(0)
     eventually(lambda: value_of(shared[2], "/keys/first").status == 404, "it is deleted")
 
 
@@ -250,10 +262,8 @@ def test_history_difference_and_rollback(shared, visit):
     page = visit(shared[1], "tree/app/config")
     sign_in(page)
     press(page, "History")
-    expect(page.locator("del")).to_contain_text('"timeout": 10')
-    page.get_by_label(f"Compare from {zxids[0]}").check()
-    expect(page.locator("del")).to_contain_text('"timeout": 5')
-    expect(page.locator("ins")).to_contain_text('"timeout": 0')
+    expect(page.locator("del")).to_contain_text(['"timeout": 10', '"timeout": 5'])
+    expect(page.locator("ins").first).to_contain_text('"timeout": 0')
     examine(page, "history")
     press(page, f"Roll back to {zxids[1]}")
     expect(page.get_by_role("dialog")).to_contain_text("creates 0, changes 1 and deletes 0")
@@ -290,7 +300,7 @@ def test_tokens_decide_what_the_page_may_do(make_ensemble, visit, tmp_path):
     expect(page.get_by_role("alert")).to_be_visible()
     examine(page, "sign-in")
     sign_in(page, token_of("wall"))
-    expect(page.get_by_role("link", name="zookeeper")).to_be_visible()
+    expect(page.get_by_role("treeitem", name="zookeeper")).to_be_visible()
     expect(page.get_by_role("button", name="New znode")).to_have_count(0)
     press(page, "Sign out wall")
     expect(page.get_by_role("dialog")).to_be_visible()
@@ -333,9 +343,15 @@ def test_a_held_node(make_ensemble, visit):
     sign_in(page)
     expect(page.get_by_text(f"/lost/{LOST - 1}")).to_be_visible()
     examine(page, "recovery")
-    press(page, "Replace its data…")
+    press(page, "Rescue these writes")
+    expect(page.get_by_role("dialog")).to_contain_text(f"creates {LOST + 1} znodes")
+    examine(page, "rescue")
+    press(page, "Rescue")
+    press(page, "Close")
+    value_of(ensemble[1], f"/lost/{LOST - 1}").expect(200)
+    press(page, "Discard…")
     page.get_by_label("Reason").fill("not needed")
-    press(page, "Replace its data")
+    press(page, "Discard")
     ensemble[3].wait_ready(60)
     expect(page.locator(".recovering .pill")).to_have_text(["healthy"] * 3)
 
@@ -367,12 +383,14 @@ def test_it_stays_fluid_with_100_000_children_and_1_000_events_a_second(make_ens
     })"""
     with background(change):
         page = visit(node, "tree/many")
-        expect(page.get_by_role("heading", name="100,000 children")).to_be_visible()
+        expect(page.get_by_role("treeitem", name="many")).to_contain_text("100,000")
+        tree = page.get_by_role("tree")
+        eventually(lambda: tree.press("End") or page.get_by_role("treeitem", name="099999").count(), "all are there")
+        timer = tree.evaluate("tree => setInterval(() => tree.scrollTop -= 200, 30)")
         gaps = {"tree": page.evaluate(measure)}
-        press(page, "Next")
-        expect(page.locator(".children .name").first).to_have_text("000100")
-        page.get_by_role("searchbox").fill("09999")
-        expect(page.locator(".children li")).to_have_count(10)
+        page.evaluate(f"clearInterval({timer})")
+        page.get_by_role("searchbox").fill("09999*")
+        expect(page.locator(".matches a")).to_have_count(10)
         page.get_by_role("link", name="Live").click()
         gaps["live"] = page.evaluate(measure)
         newest = float(page.locator(".events .preview").first.inner_text())

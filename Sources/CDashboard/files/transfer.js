@@ -1,0 +1,133 @@
+// Creates, copies, moves, downloads and uploads znodes.
+
+import { request } from './api.js'
+import { difference, editList } from './diff.js'
+import { ask, field, h } from './dom.js'
+import { bytesOf, childPath, escapePath, nameOf, parentPath, size, treeLink } from './format.js'
+
+/** No znode and no document can be larger. */
+const mostUploadBytes = 16 << 20
+
+/**
+ * A browser would resolve `..` in a URL, and so write another znode.
+ * @param {string} path
+ */
+function checked(path) {
+  if (/^(\/(?!\.\.?(\/|$))[^/]+)+$/.test(path)) return path
+  throw new Error('A path begins with a slash, and no name in it is empty, . or ..')
+}
+
+/** @param {string} label @param {Record<string, string>} options */
+const kinds = (label, options) => field(label, h('select', { name: 'kind' }, Object.entries(options).map(([value, text]) => h('option', { value }, text))))
+
+/** @param {string} path @param {unknown} body */
+async function create(path, body, query = {}) {
+  const { json } = await request('znodes' + escapePath(parentPath(checked(path))), { method: 'POST', body, query: { name: nameOf(path), parents: true, ...query } })
+  location.hash = treeLink(json?.path ?? path)
+}
+
+/** @param {string} parent */
+export function askToCreate(parent) {
+  const text = h('textarea', { rows: 6, spellcheck: 'false' })
+  ask({
+    title: `New znode in ${parent}`,
+    content: [
+      field('Name', h('input', { name: 'child', required: true, autocomplete: 'off' }), 'a/b/c also creates a and b.'),
+      field('Value', text),
+      field('Time to live', h('input', { name: 'ttl', placeholder: 'for ever' }), 'For example 30s, 5m or 7d.'),
+      h('label', h('input', { name: 'sequential', type: 'checkbox' }), ' Append a sequence number'),
+    ],
+    action: 'Create',
+    mayClose: () => !text.value || confirm('Discard this value?'),
+    submit: (/** @type {any} */ { child, ttl, sequential }) =>
+      create(childPath(parent, child.value.trim().replace(/^\/|\/$/g, '')), text.value, { ttl: ttl.value, sequential: sequential.checked }),
+  })
+}
+
+/** @param {string} from @param {'Copy' | 'Move'} action */
+export const askToCopy = (from, action) => ask({
+  title: `${action} ${from}`,
+  content: field('New path', h('input', { name: 'to', value: from, required: true, autocomplete: 'off' }),
+    'Everything below it comes along, with its ACLs, in one transaction. Ephemerals are not copied.'),
+  action,
+  async submit(/** @type {any} */ form) {
+    const to = checked(form.to.value.trim().replace(/\/$/, ''))
+    if (`${to}/`.startsWith(from + '/')) throw new Error(`The new path must not be in ${from}.`)
+    const { json: sizes } = await request('sizes' + escapePath(from), { patience: 60_000 })
+    if (sizes.bytes + 100 * sizes.znodes > mostUploadBytes) throw new Error('This is too much for one transaction. Use aviary export and aviary import.')
+    const { text } = await request('tree' + escapePath(from), { query: { consistency: 'linearizable' } })
+    /** @type {any[]} */
+    const lines = text.trimEnd().split('\n').map((/** @type {string} */ line) => JSON.parse(line))
+    const lasting = lines.filter(line => line.mode !== 'ephemeral')
+    if (lasting.length < (action === 'Move' ? lines.length : 1)) throw new Error('An ephemeral znode belongs to its session, and stays where it is.')
+    const at = (/** @type {string} */ top, /** @type {any} */ line) => top + line.path.replace(/\/$/, '')
+    const valueOf = (/** @type {any} */ { text, base64 }) => base64 ? { base64 } : { text: text ?? '' }
+    /** @type {object[]} */
+    const operations = lasting.map(line => ({
+      op: 'create', path: at(to, line), ...valueOf(line), mode: line.mode, acl: line.acl, parents: line.path === '/', ttl: line.ttlMs && `${line.ttlMs}ms`,
+    }))
+    // The transaction fails if a value has changed, or a child was added.
+    for (const line of action === 'Move' ? lines.reverse() : []) {
+      operations.push({ op: 'check', path: at(from, line), ...valueOf(line) }, { op: 'delete', path: at(from, line) })
+    }
+    await request('transactions', { method: 'POST', body: { operations } })
+    location.hash = treeLink(to)
+  },
+})
+
+/** @param {string} name @param {BlobPart} content */
+export function download(name, content) {
+  const href = URL.createObjectURL(new Blob([content], { type: 'application/octet-stream' }))
+  h('a', { href, download: name }).click()
+  setTimeout(() => URL.revokeObjectURL(href), 60_000)
+}
+
+/** @param {string} path @param {any} znode */
+export function askToDownload(path, znode) {
+  const name = nameOf(path) || 'root'
+  if (!znode.stat.numChildren) return download(name, bytesOf(znode))
+  ask({
+    title: `Download ${path}`,
+    content: kinds('What', { document: 'The folder, as a JSON document', value: 'Only its own value' }),
+    action: 'Download',
+    submit: async (/** @type {any} */ { kind }) =>
+      kind.value === 'value' ? download(name, bytesOf(znode)) : download(name + '.json', (await request('documents' + escapePath(path))).text),
+  })
+}
+
+/** @param {string} path */
+export const askToUpload = path => ask({
+  title: `Upload to ${path}`,
+  content: [
+    field('File', h('input', { name: 'file', type: 'file', required: true })),
+    kinds('Use it as', { child: 'A new child with the same name', value: 'The value of this znode', document: 'A JSON document to merge into this folder' }),
+  ],
+  action: 'Continue',
+  async submit(/** @type {any} */ { file: { files: [file] }, kind }) {
+    if (file.size > mostUploadBytes) throw new Error(`The file has ${size(file.size)}, which is too much for a znode or a document.`)
+    const bytes = new Uint8Array(await file.arrayBuffer())
+    if (kind.value === 'child') return create(childPath(path, file.name), bytes)
+    const [text, isValue] = [textOf(bytes), kind.value === 'value']
+    const target = (isValue ? 'znodes' : 'documents') + escapePath(path)
+    const write = isValue ? { method: 'PUT', body: bytes } : { method: 'PATCH', body: text ?? bytes }
+    const { json, tag } = await request(target, isValue ? {} : { ...write, query: { dryRun: true }, onlyReads: true })
+    ask({
+      title: `Upload ${file.name} to ${path}?`,
+      content: !isValue ? editList(json) : text == null ? h('p', `${size(file.size)} replace the present ${size(json.stat.dataLength)}.`) : difference(json, { text }),
+      action: 'Upload',
+      submit: () => request(target, { ...write, headers: { 'If-Match': tag } }),
+    })
+  },
+})
+
+/**
+ * Null if the bytes are no text. Windows saves some files as UTF-16.
+ * @param {Uint8Array} bytes
+ */
+function textOf(bytes) {
+  try {
+    return new TextDecoder({ '255,254': 'utf-16le', '254,255': 'utf-16be' }[bytes.subarray(0, 2).join()], { fatal: true }).decode(bytes)
+  } catch {
+    return null
+  }
+}
