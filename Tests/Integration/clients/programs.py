@@ -146,20 +146,19 @@ class Runner:
     def start(self, heading, argument="", edit=lambda text: text):
         folder = self._folder / f"program{len(self._programs)}"
         folder.mkdir()
-        setup = documents.on(self._ensemble, code(SETUP, self._language))
+        setup = documents.on(self._ensemble, code(SETUP, "html" if self._language == "js" else "sh"))
         recipe = edit(code(heading, self._language))
         if self._language == "sh":
             (folder / "recipe.sh").write_text(setup + recipe)
             program = ProcessProgram(["sh", "recipe.sh", argument], folder)
         elif self._language == "python":
-            (folder / "client.py").write_text(setup)
+            (folder / "aviary").symlink_to(aviary.ROOT / "clients/python/aviary")
             (folder / "recipe.py").write_text(recipe)
-            # With -S, Python finds only the standard library.
-            program = ProcessProgram([sys.executable, "-S", "recipe.py", argument], folder)
+            python = [sys.executable, "recipe.py", argument]
+            program = ProcessProgram(["sh", "-c", setup + 'exec "$0" "$@"', *python], folder)
         else:
-            (folder / "client.js").write_text(setup)
             (folder / "recipe.js").write_text(recipe)
-            (folder / "index.html").write_text(code(SETUP, "html"))
+            (folder / "index.html").write_text(setup)
             address = f"http://127.0.0.1:{self._port}/{folder.name}/#{quote(argument, safe=':')}"
             program = PageProgram(self._browser, address)
         self._programs.append((heading, program))

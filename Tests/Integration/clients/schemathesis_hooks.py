@@ -103,6 +103,8 @@ def _make_real(case):
         case.path_parameters["code"] = "no-node"
     if address == "/commands/{name}":
         case.path_parameters["name"] = "mntr"
+    if address == "/client/{name}":
+        case.path_parameters["name"] = "sender.js"
     if address == "/dashboard/{name}":
         case.path_parameters["name"] = "style.css"
 

@@ -125,7 +125,7 @@ class TestTheNightlyJob:
     def test_runs_once_even_if_it_takes_long_and_a_node_fails(self, ensemble, start):
         def longer(text):
             seconds = SESSION_SECONDS + 2
-            edited = text.replace("sleep(5)", f"sleep({seconds})")
+            edited = text.replace("sleep(5", f"sleep({seconds}")
             edited = edited.replace("sleep 5", f"sleep {seconds}")
             assert edited != text
             return edited
@@ -226,7 +226,10 @@ class TestTheCounter:
 
     def test_gives_no_number_twice_when_the_leader_fails(self, ensemble, start):
         # The programs wait for the paused leader. So they all race when it is replaced.
-        leader = ensemble.leader()
+        # The pages load the client from node 2.
+        while (leader := ensemble.leader()).id == 2:
+            leader.stop()
+            ensemble.wait_ready().start(2).wait_ready()
         leader.process.pause()
         programs = [start(COUNTER) for _ in range(6)]
         leader.kill()

@@ -76,16 +76,6 @@ def test_haproxy_leaves_out_a_node_without_a_leader(make_ensemble, tmp_path):
     ensemble[1].http.request("OPTIONS", "/readyz", headers=preflight).expect(204)
 
 
-def test_the_python_recipes_go_on_after_a_bad_gateway(running, tmp_path):
-    (block,) = documents.blocks("docs/guides/recipes.md", "Before you start", "python")
-    client = {}
-    exec(block.text, client)
-    location = f"location / {{ proxy_pass http://127.0.0.1:{free_port()}; }}"
-    with nginx(tmp_path / "nginx", location) as proxy:
-        client["NODES"] = [f"127.0.0.1:{each.seat.http}" for each in (proxy, running)]
-        assert client["call"]("PUT", "/znodes/after-502").status == 201
-
-
 def test_a_page_can_read_an_early_refusal(node):
     http = node.save("http.cors.origins=http://app.example/").serve().http
     answer = http.put("/v1/znodes/a", "x" * 2_000_000, Origin="http://app.example").expect(413)

@@ -160,6 +160,7 @@ def test_the_clients_with_tls_and_a_token(make_ensemble, use, tmp_path, monkeypa
     ensemble = tls.secure(make_ensemble(("aviary",), start=False), authority)
     use(ensemble.start().wait_ready())
     monkeypatch.setenv("AVIARY_TOKEN", access.token_of("app"))
+    monkeypatch.setenv("PYTHONPATH", str(aviary.ROOT / "clients/python"))
     commands, program = documents.blocks(CLIENTS, "TLS and a token")
     documents.run(ensemble, [commands], tmp_path)
     python = [sys.executable, "-c", documents.on(ensemble, program.text)]
