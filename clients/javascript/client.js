@@ -83,6 +83,7 @@ export class Aviary {
    * @param {Writing} [options]
    */
   async set(path, value, options = {}) {
+    if (value == null) throw new TypeError("The value is missing. An empty one is ''.")
     return this.write('PUT', 'znodes' + escapePath(path), value, options, { parents: !options.ifMatch, mode: options.session && 'ephemeral' })
   }
 
@@ -226,7 +227,10 @@ export class Aviary {
   }
 
   /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */
-  async write(method, target, body, { ifMatch, fence, session, signal } = {}, query = {}) {
+  async write(method, target, body, { ifMatch, fence, session, signal, ...others } = {}, query = {}) {
+    // A misspelt condition must not give a write without one.
+    const unknown = Object.keys(others).find(name => !(['sequential', 'recursive'].includes(name) && name in query))
+    if (unknown) throw new TypeError(`There is no option ${unknown}.`)
     const headers = { 'If-Match': ifMatch, 'Aviary-Fence': fence, ...session?.headers }
     const { json, zxid } = await this.request('/v1/' + target, { method, body, query, headers, signal, once: true })
     return { ...json, zxid }

@@ -27,7 +27,7 @@ for line in sys.stdin:
 
 def run(folder, *command, **variables):
     ended = subprocess.run(
-        command, cwd=folder, env=os.environ | variables, capture_output=True, text=True
+        command, cwd=folder, env=os.environ | variables, capture_output=True, text=True, timeout=900
     )
     assert ended.returncode == 0, ended.stdout + ended.stderr
     return ended.stdout

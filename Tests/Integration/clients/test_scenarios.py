@@ -7,6 +7,7 @@ import time
 import tomllib
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 import pytest
 from harness import access, aviary, tls
@@ -172,6 +173,36 @@ def test_many_short_locks_hold_up_nothing(clients):
         client("set", f"{top}/config/a", "1").ends()
         assert live.says(2) == {"a": "1"}
         assert [lock.ends() for lock in locks] == [[True]] * 30
+
+
+MISTAKES_IN_NODE = """
+import { rejects } from 'node:assert'
+import { Aviary } from 'aviary-client'
+const aviary = new Aviary()
+await aviary.lock('/app/lock', () => 1)
+await rejects(aviary.set('/app/x'), TypeError)
+await rejects(aviary.set('/app/x', '1', { version: 9 }), TypeError)
+await rejects(aviary.putDocument('/app/x', Promise.resolve({})), TypeError)
+await rejects(aviary.patchDocument('/app/x', { a: NaN }), TypeError)
+"""
+MISTAKES_IN_PYTHON = """
+from aviary import Aviary
+from pytest import raises
+aviary = Aviary()
+raises(TypeError, aviary.set, "/app/x", None)
+raises(TypeError, aviary.set, "/app/x", "1", version=9)
+never_left = aviary.register("/app/up")
+never_left.__enter__()
+"""
+
+
+def test_mistakes_write_nothing_and_programs_end(installed, ensemble, variables):
+    for name, code in (("node", MISTAKES_IN_NODE), ("blocking", MISTAKES_IN_PYTHON)):
+        interpreter, driver = installed[0][name]
+        program = Path(driver).with_stem("mistakes")
+        program.write_text(code)
+        run(program.parent, "timeout", "90", interpreter, program, **variables)
+    assert "x" not in read(ensemble[1], "/v1/documents/app")
 
 
 def test_wrong_credentials_are_reported(clients, tmp_path):

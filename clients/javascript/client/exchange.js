@@ -33,6 +33,17 @@ export function escapePath(path) {
   return '/' + names.map(encodeURIComponent).join('/')
 }
 
+/**
+ * JSON would turn NaN into null, and a promise or a map into {}. In a document, both delete.
+ * @param {string} name
+ * @param {unknown} value
+ */
+function lossless(name, value) {
+  const kind = Object.prototype.toString.call(value).slice(8, -1)
+  if (/^(Object|Array|String|Boolean|Null|Undefined)$/.test(kind) || Number.isFinite(value)) return value
+  throw new TypeError(`${name || 'The value'} cannot be stored as JSON: ${String(value)}`)
+}
+
 /** @param {string} node @param {string} target @param {Request} request @returns {Promise<Answer>} */
 export async function exchange(node, target, request) {
   const { method, body, credentials, onLine } = request
@@ -42,7 +53,7 @@ export async function exchange(node, target, request) {
   }
   for (const [name, value] of Object.entries(request.headers ?? {})) if (value != null) headers.set(name, value)
   const isRaw = body == null || typeof body === 'string' || ArrayBuffer.isView(body) || body instanceof ArrayBuffer || body instanceof Blob
-  const content = isRaw ? /** @type {BodyInit} */ (body) : JSON.stringify(body)
+  const content = isRaw ? /** @type {BodyInit} */ (body) : JSON.stringify(body, lossless)
   const end = following(request.signal)
   const giveUp = () => end.abort(new Error('no answer in time'))
   let timer = setTimeout(giveUp, request.patience)

@@ -48,6 +48,7 @@ export class Sender {
 
   /** @param {string} target @param {Request} request @returns {Promise<Answer>} */
   async send(target, request = {}) {
+    const { signal } = request
     if (!request.once) return this.rounds(target, request)
     const key = crypto.getRandomValues(new Uint32Array(4)).join('-')
     const timeout = Math.min(request.timeout ?? this.timeout, keyLifetime)
@@ -56,7 +57,7 @@ export class Sender {
     try {
       return await this.rounds(target, keyed)
     } catch (error) {
-      if (!(error instanceof AviaryError) || error.outcome !== 'unknown') throw error
+      if (!(error instanceof AviaryError) || error.outcome !== 'unknown' || signal?.aborted) throw error
       error.outcome = age() < 1.5 * keyLifetime ? await this.cancel(key) : 'unknown'
       if (error.outcome === 'unknown') error.message += ` The write may or may not have happened; see /v1/outcomes/${key}.`
       if (error.outcome !== 'applied') throw error
@@ -74,7 +75,7 @@ export class Sender {
       try {
         return await this.send(target, request)
       } catch (error) {
-        if (!(error instanceof AviaryError) || error.code !== 'unavailable') throw error
+        if (!(error instanceof AviaryError) || error.code !== 'unavailable' || request.signal?.aborted) throw error
         if (isFirst) this.onTrouble(error)
         await sleep(200, request.signal)
       }
@@ -114,7 +115,7 @@ export class Sender {
           const headers = { 'Request-Timeout': limit, ...request.headers }
           return await this.ask(node, target, { ...request, patience, headers })
         } catch (error) {
-          if (!(error instanceof AviaryError)) throw error
+          if (!(error instanceof AviaryError) || request.signal?.aborted) throw error
           const isTemporary = error.outcome === 'not-applied'
             ? error.problem.retryable && !['held', 'no-space'].includes(error.code)
             : repeatable && (error.outcome === 'unknown' || error.code === 'node-behind')
@@ -144,7 +145,7 @@ export class Sender {
     if (this.nodes.length === 1 || (this.heard.get(node)?.() ?? Infinity) < 1000) return
     await this.ask(node, '/readyz', { patience: 1000 * Math.min(1 + round, 3), signal }).catch(expecting('not-aviary'))
       .catch(error => {
-        if (error.outcome !== 'unknown') throw error
+        if (error.outcome !== 'unknown' || signal?.aborted) throw error
         throw new AviaryError(error.code, error.message, { retryable: true })
       })
   }

@@ -72,6 +72,8 @@ class AsyncAviary:
 
     async def set(self, path: str, value: str | bytes, **how: Unpack[Writing]) -> Written:
         """Creates or replaces a znode, and creates its parents."""
+        if not isinstance(value, str | bytes):
+            raise TypeError(f"a value is str or bytes, not {type(value).__name__}")
         query = {"parents": not how.get("if_match"), "mode": how.get("session") and "ephemeral"}
         return await self._write("PUT", "znodes" + escape(path), value, how, **query)
 

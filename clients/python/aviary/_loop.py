@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import sys
 import threading
 from collections.abc import Coroutine, Iterator
 from concurrent.futures import Future
@@ -17,9 +18,16 @@ class Loop:
     def __init__(self) -> None:
         self._pid = os.getpid()
         self._is_closing = False
+        # The names of a module may be gone when this is needed.
+        self._is_finalizing = sys.is_finalizing
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="aviary", daemon=True)
         self._thread.start()
+
+    @property
+    def _is_gone(self) -> bool:
+        """The thread outlives neither a fork nor the end of the interpreter."""
+        return self._is_closing or self._is_finalizing() or os.getpid() != self._pid
 
     def run(self, work: Coroutine[Any, Any, T]) -> T:
         future = self._start(work)
@@ -64,13 +72,13 @@ class Loop:
         try:
             yield entered.result()
         finally:
-            error = None if self._is_closing else self.run(end())
+            error = None if self._is_gone else self.run(end())
         if error:
             raise error
 
     def close(self, last: Coroutine[Any, Any, None]) -> None:
         """Cancels all work, runs `last`, and ends the thread."""
-        if self._is_closing or os.getpid() != self._pid:
+        if self._is_gone:
             return last.close()
 
         async def finish() -> None:
@@ -85,7 +93,7 @@ class Loop:
         self._loop.close()
 
     def _start(self, work: Coroutine[Any, Any, T]) -> Future[T]:
-        if self._is_closing or os.getpid() != self._pid:
+        if self._is_gone:
             work.close()
             raise RuntimeError("This client is closed, or was made before a fork. Make a new one.")
         return asyncio.run_coroutine_threadsafe(work, self._loop)
