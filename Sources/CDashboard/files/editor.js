@@ -1,5 +1,9 @@
 // Edits a value, or a folder as one document. Nothing is saved before its difference was shown.
 
+// Loaded with the page, because the node that has served it may be gone later.
+import './codemirror.js'
+import './codemirror-json.js'
+import './codemirror-yaml.js'
 import { follow, request } from './api.js'
 import { difference, editList } from './diff.js'
 import { ask, button, h, render } from './dom.js'
@@ -65,8 +69,7 @@ function jsonFault(text) {
 }
 
 /** @param {string} path @param {Subject} subject */
-async function edit(path, subject) {
-  for (const name of ['codemirror', 'codemirror-json', 'codemirror-yaml']) await import(`./${name}.js`)
+function edit(path, subject) {
   const [area, warning, conflict, review] = [h('div'), h('div'), h('div'), h('div')]
   const end = new AbortController()
   let present = subject.seen

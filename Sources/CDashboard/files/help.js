@@ -1,5 +1,6 @@
 // The pages of the manual that advice refers to, and the little Markdown that they use.
 
+import { state } from './api.js'
 import { failure, h, render, row, table } from './dom.js'
 
 const pages = ['recovery', 'members', 'disks']
@@ -32,6 +33,6 @@ function block(text) {
 
 /** @param {HTMLElement} main @param {AbortSignal} signal @param {string} address */
 export function showHelp(main, signal, address) {
-  fetch(`dashboard/${pages.find(page => address === '/' + page) ?? pages[0]}.md`, { signal }).then(answer => answer.text())
+  fetch(`${state.node}/dashboard/${pages.find(page => address === '/' + page) ?? pages[0]}.md`, { signal }).then(answer => answer.text())
     .then(text => render(main, h('article.card.prose', markdown(text))), error => signal.aborted || render(main, failure(error)))
 }
