@@ -62,7 +62,10 @@ export const hasToken = () => Boolean(sender.token)
  */
 export function request(target, { node, bearer = sender.token, onlyReads, ...options } = {}) {
   const isWrite = (options.method ?? 'GET') !== 'GET' && !onlyReads
-  const manner = isWrite ? { once: /^(znodes|documents|transactions)/.test(target) } : { repeatable: true, timeout: 0, patience: 5000 }
+  const once = isWrite && /^(znodes|documents|transactions)/.test(target)
+  // A slow link gets ten seconds more than the node, so that the node's own verdict arrives.
+  if (once) options.headers = { 'Request-Timeout': '5s', ...options.headers }
+  const manner = isWrite ? { once, patience: 15_000 } : { repeatable: true, timeout: 0, patience: 5000 }
   const via = node ? new Aviary({ nodes: node, token: bearer, credentials: sender.credentials }).sender : sender
   return via.send('/v1/' + target, { ...manner, ...options }).catch(error => { throw Object.assign(error, { isWrite }) })
 }

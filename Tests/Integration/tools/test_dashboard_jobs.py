@@ -242,7 +242,9 @@ def test_ten_tabs(node, top, browser):
         node.http.put(znode(f"{top}/db/pool"), "21", **BOB).expect(200)
         for page in context.pages:
             expect(page.locator("pre.value")).to_have_text("21")
-        assert len(node.http.get("/v1/watchers", **BOB).json["watchers"]) <= 2
+        eventually(
+            lambda: len(node.http.get("/v1/watchers", **BOB).json["watchers"]) <= 2, "two stream"
+        )
 
 
 def test_an_outage_is_told_truly_and_stays_in_the_timeline(make_ensemble, visit):
