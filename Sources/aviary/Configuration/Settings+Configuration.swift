@@ -1,7 +1,7 @@
 private import CDeflate
-import Commands
 import ClientPort
 import ClientProtocol
+import Commands
 import Gateway
 import Glibc
 import HTTPServer
