@@ -23,10 +23,10 @@ extension Connection {
     ///
     /// - Returns: False to close the connection without an answer.
     func answer(_ response: consuming HTTPResponse) -> Bool {
-        let status = response.status
-        precondition((200...599).contains(status), "no final status: \(status)")
         stage = .answered
         if !response.isPlain { response = deliverable(response) }
+        let status = response.status
+        precondition((200...599).contains(status), "no final status: \(status)")
         if response.closesConnection || loop.isDraining { endsConnection = true }
         response.closesConnection = endsConnection
         guard let handle else { return false }
