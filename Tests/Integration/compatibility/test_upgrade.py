@@ -110,8 +110,14 @@ def test_an_old_member_takes_part_in_writes_with_authors(make_ensemble):
     token = "the-token-of-the-administrator-0123"
     ensemble = make_ensemble(settings={"cluster.silenceLimit": None, "http.token": token}, start=False)
     old = ensemble[1]
-    runs(old, os.environ["AVIARY_OLD_BINARY"])
-    ensemble.start().wait_ready()
+    for member in ensemble:
+        runs(member, os.environ["AVIARY_OLD_BINARY"])
+    ensemble.start().wait_ready().wait_equal()
+    for member in (ensemble[2], ensemble[3]):
+        member.stop()
+        runs(member, binary())
+        member.start()
+        ensemble.wait_ready()
     if ensemble.leader() is old:
         old.stop()
         ensemble.leader()
@@ -121,7 +127,9 @@ def test_an_old_member_takes_part_in_writes_with_authors(make_ensemble):
     lines = ensemble.leader().http.get("/v1/history?path=/a", **bearer(token)).json["transactions"]
     assert [line["author"] for line in lines] == ["admin-token"] * 2
     # It reads them from its log, and then gets their history from the others.
-    for lost in ([], ["version-2", "aviary-history"]):
+    losses = [[], ["version-2", "aviary-history"]]
+    # Since 0.2, members prove themselves in another way, so 0.1 gets no history from them.
+    for lost in losses[: 1 if old.view()["version"] == "0.1.0" else 2]:
         ensemble.wait_equal()
         old.kill()
         for name in lost:
