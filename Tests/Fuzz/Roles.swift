@@ -39,7 +39,7 @@ enum Roles {
         }
         let isAllowed =
             switch request.headers.first(where: { $0.name == "Authorization" })?.value {
-            case "Bearer nobody": isBelow("/livez", "/readyz", "/v1/whoami")
+            case "Bearer nobody": isBelow("/livez", "/readyz", "/v1/whoami", "/client")
             case "Bearer reader": ["GET", "HEAD"].contains(request.method) || isBelow("/v1/reads")
             // No request names the subtree of this client.
             case "Bearer tenant":
