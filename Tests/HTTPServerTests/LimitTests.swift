@@ -179,7 +179,8 @@ import Testing
             try other.send(String(repeating: get, count: 64))
             try eventually {
                 try client.send(get)
-                let isRefused = try client.response()?.status == 503
+                let response = try client.response()
+                let isRefused = response?.status == 503 && response?["x-code"] == "overloaded"
                 // While this answer was unread, all requests of the other may have been refused.
                 if !isRefused { try other.send(get) }
                 return isRefused

@@ -94,7 +94,7 @@ def examine(page, name):
         page.set_viewport_size(size)
         page.screenshot(path=SCREENSHOTS / f"{name}{suffix}.png", caret="initial")
         assert page.evaluate(too_wide) == []
-        if suffix in ("-phone", "-dark"):
+        if suffix == "-phone":
             continue
         found = Axe().run(page, options={"preload": False, "resultTypes": ["violations"]})
         assert found.violations_count == 0, found.generate_report()
