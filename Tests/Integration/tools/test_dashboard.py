@@ -68,6 +68,13 @@ def press(page, name):
     (dialog if dialog.count() else page).get_by_role("button", name=name, exact=True).click()
 
 
+def finish(page, *buttons):
+    """Presses buttons of dialogs, until none is open."""
+    for name in buttons:
+        page.get_by_role("dialog").get_by_role("button", name=name, exact=True).click()
+    expect(page.locator("dialog")).to_have_count(0)
+
+
 def type_value(page, text):
     expect(page.locator(".CodeMirror-focused")).to_be_visible()
     page.keyboard.press("Control+a")
@@ -169,7 +176,7 @@ def test_it_continues_with_another_node_when_the_leader_is_lost(make_ensemble, v
     press(page, "Edit")
     type_value(page, "edited")
     press(page, "Review")
-    press(page, "Save")
+    finish(page, "Save")
     expect(page.locator("pre.value")).to_have_text("edited")
     press(page, "History")
     expect(page.locator("del")).to_have_text(["- after", "- before"])
@@ -233,12 +240,13 @@ def test_create_edit_and_delete_by_keyboard(shared, visit):
     examine(page, "conflict")
     activate("Review")
     activate("Save")
+    finish(page)
     expect(page.locator("main pre.value")).to_have_text("mine")
     press(page, "Delete")
-    press(page, "Cancel")
+    finish(page, "Cancel")
     value_of(shared[2], "/keys/first").expect(200)
     press(page, "Delete")
-    press(page, "Delete")
+    finish(page, "Delete")
     expect(page.get_by_role("treeitem", name="first")).to_have_count(0)
     eventually(lambda: value_of(shared[2], "/keys/first").status == 404, "it is deleted")
 
@@ -251,7 +259,7 @@ def test_the_acl(shared, visit):
     press(page, "Edit ACL")
     page.get_by_label("write").uncheck()
     examine(page, "acl")
-    press(page, "Save")
+    finish(page, "Save")
     expect(page.locator("main table")).to_contain_text("read, create, delete, admin")
     assert "write" not in shared[1].http.get(acl("/guarded")).json[0]["perms"]
 
@@ -270,7 +278,7 @@ def test_history_difference_and_rollback(shared, visit):
     press(page, f"Roll back to {zxids[1]}")
     expect(page.get_by_role("dialog")).to_contain_text("creates 0, changes 1 and deletes 0")
     assert value_of(shared[1], "/app/config").json["timeout"] == 0
-    press(page, "Roll back")
+    finish(page, "Roll back")
     eventually(lambda: value_of(shared[1], "/app/config").json["timeout"] == 10, "it is restored")
 
 
@@ -348,12 +356,11 @@ def test_a_held_node(make_ensemble, visit):
     press(page, "Rescue these writes")
     expect(page.get_by_role("dialog")).to_contain_text(f"creates {LOST + 1} znodes")
     examine(page, "rescue")
-    press(page, "Rescue")
-    page.get_by_role("button", name="Close").click()
+    finish(page, "Rescue", "Close")
     value_of(ensemble[1], f"/lost/{LOST - 1}").expect(200)
     press(page, "Discard…")
     page.get_by_label("Reason").fill("not needed")
-    press(page, "Discard")
+    finish(page, "Discard")
     ensemble[3].wait_ready(60)
     expect(page.locator(".recovering .pill")).to_have_text(["healthy"] * 3)
 

@@ -12,7 +12,7 @@ from harness.client import acl, znode
 from harness.waiting import eventually
 from playwright.sync_api import expect
 
-from .test_dashboard import DESKTOP, examine, press, sign_in, type_value
+from .test_dashboard import DESKTOP, examine, finish, press, sign_in, type_value
 from .test_dashboard import visit as visit
 
 ODD = "<img src=x onerror=alert(1)> '\"&#?%"
@@ -50,13 +50,6 @@ def enter(node, visit):
 def document(node, path):
     answer = node.http.get("/v1/documents" + quote(path), **BOB)
     return answer.json if answer.status == 200 else None
-
-
-def finish(page, *buttons):
-    """Presses buttons of dialogs, until none is open."""
-    for name in buttons:
-        page.get_by_role("dialog").get_by_role("button", name=name, exact=True).click()
-    expect(page.get_by_role("dialog")).to_have_count(0)
 
 
 def test_keys_and_search_lead_through_the_subtree_of_the_token(node, top, enter):
