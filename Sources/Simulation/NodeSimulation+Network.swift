@@ -31,6 +31,10 @@ struct Network {
         }
     }
 
+    /// In one run. Without a limit, a flood of votes would make the run hang instead of fail.
+    static let mostNotifications: Int = 300_000
+
+    var notificationCount: Int = 0
     var connections: [Int: Connection] = [:]
     var lastConnection = 0
     var blocked: Set<Link> = []
@@ -70,6 +74,10 @@ extension NodeSimulation {
             "\(sender) tells \(receiver): \(notification.state), for \(notification.leader) with \(notification.zxid) of \(notification.peerEpoch), round \(notification.electionEpoch)"
         )
         network.lastNotifications[link] = notification
+        network.notificationCount += 1
+        if network.notificationCount > Network.mostNotifications {
+            return fail("the servers answer each other's votes without end")
+        }
         if isChaotic, random.oneIn(faults.lossRate) { return count(.notificationLost) }
         send(notification, on: link)
         if isChaotic, random.oneIn(faults.duplicationRate) {

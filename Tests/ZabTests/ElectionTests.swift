@@ -422,6 +422,22 @@ import Testing
         }
     }
 
+    /// Server 6 is never heard, so nothing tells whether it asks for a pause.
+    @Test func `a vote returns to a candidate only when its pause has ended`() {
+        var server = PeerHarness(of: Set(1...7), log: log(1, 1...1), accepted: 1, current: 1)
+        server.drain()
+        func answer(to voter: PeerID, for leader: PeerID, canLead: Bool) -> [PeerID] {
+            let vote = Vote(leader: leader, zxid: zxid(1, 2), peerEpoch: 1)
+            return hear(voter, for: vote, own: 2, reaching: [1, 4, 7], canLead: canLead, &server)
+                .notifications(to: 2).map(\.leader)
+        }
+        #expect(answer(to: 7, for: 7, canLead: false) == [7])
+        #expect(answer(to: 4, for: 4, canLead: true) == [4])
+        #expect(answer(to: 4, for: 6, canLead: true) == [6])
+        #expect(answer(to: 7, for: 7, canLead: false) == [])
+        #expect(answer(to: 7, for: 7, canLead: true) == [7])
+    }
+
     @Test func `a ZooKeeper server still looks for a leader if it does not repeat its vote`() {
         var server = PeerHarness(id: 3)
         server.hear(.looking, for: 2, from: 2)

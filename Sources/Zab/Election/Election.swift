@@ -44,6 +44,8 @@ struct Election: Sendable {
     private var received: [PeerID: Statement] = [:]
     /// Votes of servers that already follow or lead, from any round.
     private var outOfElection: [PeerID: Statement] = [:]
+    /// The round in which this server has left a candidate only because it prefers others.
+    private var passedOver: [PeerID: Int64] = [:]
 
     private var notificationInterval: Milliseconds
     private var repeatAt: Milliseconds
@@ -222,19 +224,27 @@ struct Election: Sendable {
         {
             if proposal != vote { propose(vote) }
         } else {
-            for vote in votes where isBetter(vote) { propose(vote) }
+            for vote in votes where isBetter(vote) {
+                if proposal.beats(vote, in: quorum) { passedOver[proposal.leader] = logicalClock }
+                propose(vote)
+            }
         }
     }
 
     /// Whether a vote beats the present one. If both candidates have the same history, but one of
     /// them asks the voters to prefer others (`Input.pause`), this candidate loses. ZooKeeper
     /// servers do not know this rule, so it does not apply to them.
+    ///
+    /// These two rules can form a circle. If 7 prefers others and nothing is known about 6, then 4
+    /// beats 7, 6 beats 4, and 7 beats 6. So the vote does not return to 7 in the same round.
     private func isBetter(_ vote: Vote) -> Bool {
         if (vote.peerEpoch, vote.zxid) == (proposal.peerEpoch, proposal.zxid),
-            let new = standings[vote.leader], let old = standings[proposal.leader],
-            new.canLead != old.canLead
+            let new = standings[vote.leader]
         {
-            return new.canLead && quorum.weight(of: vote.leader) != 0
+            if !new.canLead, passedOver[vote.leader] == logicalClock { return false }
+            if let old = standings[proposal.leader], new.canLead != old.canLead {
+                return new.canLead && quorum.weight(of: vote.leader) != 0
+            }
         }
         return vote.beats(proposal, in: quorum)
     }
