@@ -176,8 +176,9 @@ def test_a_follower_gets_its_commits_in_order_while_large_sessions_end(make_ense
             connection.ok(wire.MULTI, *wire.multi(*creates))
         return connection
 
-    writer, small = owner(ensemble[1], "/writer", 0), owner(ensemble[1], "/small", 11)
+    # The large one comes first, because the others send no pings while they wait.
     large = owner(ensemble.leader(), "/large", 30_000)
+    writer, small = owner(ensemble[1], "/writer", 0), owner(ensemble[1], "/small", 11)
     # While the leader ends the large session, the end of the small one and a write arrive.
     large.send(wire.CLOSE_SESSION)
     small.send(wire.CLOSE_SESSION)
