@@ -65,7 +65,7 @@ def run(make_ensemble, tmp_path):
     settings = {"http.wait.max": "50ms", "http.request.timeout": "3s"}
     ensemble = make_ensemble(settings=settings).wait_sessions()
     member = ensemble.followers()[0]
-    member.http.post("/v1/snapshots").expect(201)
+    member.take_snapshot()
     (tmp_path / "schemathesis.toml").write_text(CONFIGURATION)
     statuses = tmp_path / "statuses"
 

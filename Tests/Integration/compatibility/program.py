@@ -148,7 +148,7 @@ def _administration(call):
     call("PUT /v1/quotas/bank", {"maxZnodes": 5, "maxBytes": 100})
     call("GET /v1/quotas/bank")
     call("DELETE /v1/quotas/bank")
-    call.values["zxid"] = call("POST /v1/snapshots").json["zxid"]
+    call.values["zxid"] = call("POST /v1/snapshots").expect(201).json["zxid"]
     for name in ("snapshots", "snapshots/{zxid}", "cluster", "cluster/members", "node", "whoami"):
         call(f"GET /v1/{name}")
     for name in ("watchers", "recovery", "recovery/report", "problems/no-node"):
@@ -252,4 +252,6 @@ def settle(ensemble):
         "the leader has heard from all members",
     )
     eventually(lambda: all(peer["hears"] for peer in leader.view()["peers"]), "all hear others")
+    # While the backup's snapshot is written, a request for another one gets 409.
+    eventually(lambda: leader.metric("aviary_backups_total"), "the first backup is taken")
     return leader

@@ -366,7 +366,7 @@ def test_only_a_few_downloads_run_at_once(node, kind):
     small = "/v1/tree/0"
     large = "/v1/tree/"
     if kind == "snapshot":
-        large = node.http.post("/v1/snapshots").expect(201).headers["Location"]
+        large = node.take_snapshot().headers["Location"]
     # Finished downloads do not count.
     for _ in range(40):
         node.http.get(large if kind == "snapshot" else small).expect(200)
@@ -489,7 +489,7 @@ def test_earlier_children_do_not_each_keep_a_copy_of_their_acl(make_ensemble):
         at = create(node, *(f"/p/{n}" for n in range(start, start + 50)), acl=acl).zxid
     for number in range(1_500):
         node.http.put(znode(f"/p/{number}"), "x").expect(200)
-    node.http.post("/v1/snapshots").expect(200, 201)
+    node.take_snapshot()
     # After a restart, the history is only on the disk.
     node.stop()
     before = node.start().wait_ready().process.peak_memory_bytes()

@@ -1087,7 +1087,7 @@ class TestThePreviousValue:
             assert b"previous" not in member.http.get(events("/p", since=since, include="value")).body
 
         check()
-        member.http.post("/v1/snapshots").expect(201)
+        member.take_snapshot()
         member.stop()
         member.start().wait_ready()
         check()

@@ -28,7 +28,7 @@ def test_one_is_taken_under_load_downloaded_and_opened(ensemble, tmp_path):
     with Load(ensemble, count=4) as load:
         for member in ensemble:
             before = load.acknowledged
-            taken = member.http.post("/v1/snapshots").expect(201)
+            taken = member.take_snapshot()
             address = taken.headers["Location"]
             assert address == f"/v1/snapshots/{taken.json['zxid']}"
             eventually(lambda b=before, l=load: l.acknowledged > b, "writes go on")
@@ -57,7 +57,7 @@ def test_the_same_zxid_is_the_same_state_on_every_node(ensemble):
     found = set()
     for member in ensemble:
         member.http.get(znode("/quiet"), Aviary_Min_Zxid=zxid).expect(200)
-        found.add((member.http.post("/v1/snapshots").expect(201).json["digest"]))
+        found.add((member.take_snapshot().json["digest"]))
     assert len(found) == 1
 
 

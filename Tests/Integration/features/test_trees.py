@@ -56,7 +56,7 @@ def fill(http, top="/app", seed=1, count=300):
 
 
 def snapshot(member):
-    taken = member.http.post("/v1/snapshots").expect(201)
+    taken = member.take_snapshot()
     return member.http.get(taken.headers["Location"]).expect(200).body
 
 

@@ -143,6 +143,15 @@ class AviaryMember(ClientPort):
         found = re.findall(rf"^{name}(?:{{[^}}]*}})? (\S+)", text, re.MULTILINE)
         return sum(map(float, found)) if found else None
 
+    def take_snapshot(self):
+        """Returns the answer. Waits if the node has begun a snapshot by itself."""
+
+        def unless_running():
+            answer = self.http.post("/v1/snapshots")
+            return answer.status != 409 and answer
+
+        return eventually(unless_running, "no other snapshot is written").expect(201)
+
     def digest_mismatches(self):
         """How often a transaction led elsewhere than its leader or its log had said."""
         count = self.metric("aviary_digest_mismatches_total")

@@ -91,7 +91,7 @@ def test_logs_that_are_added_too_late_are_reported(node, zookeeper, has_snapshot
     node.serve().http.put("/v1/znodes/new").expect(201)
     assert "would be missing" in node.process.output()
     if has_snapshot:
-        node.http.post("/v1/snapshots").expect(201)
+        node.take_snapshot()
     node.stop()
     copy(zookeeper, node.data / "version-2", "logs")
     assert aviary.run("data", "check", node.data).returncode == 1

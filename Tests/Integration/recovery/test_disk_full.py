@@ -246,7 +246,7 @@ def test_a_node_whose_reserve_is_used_up_leaves_and_comes_back_by_itself(small, 
     full = leader if who == "leader" else ensemble.followers()[0]
     others = [member for member in ensemble if member is not full]
     full.http.put(znode("/kept"), "before").expect(201)
-    full.http.post("/v1/snapshots").expect(201)
+    full.take_snapshot()
 
     names = [f"/long/{number:04}-{'x' * 240}" for number in range(1_200)]
     full.http.put(znode("/long")).expect(201)
@@ -367,7 +367,7 @@ def test_old_snapshots_go_before_a_new_one_fills_the_disk(make_ensemble):
         member.http.put(znode("/small")).expect(200)
         member.disk.fill(leaving=36 << 20)
         start = len(member.process.output())
-        member.http.post("/v1/snapshots").expect(201)
+        member.take_snapshot()
         eventually(lambda: "wrote snapshot" in member.process.output()[start:], "it is logged")
         assert "purged" in member.process.output()[start:].partition("wrote snapshot")[0]
 
@@ -522,7 +522,7 @@ def test_the_newest_log_makes_room_although_no_client_can_write(make_ensemble):
     with alone(make_ensemble, "256m") as member:
         for _ in range(14):
             member.http.put(znode("/large"), bytes(500_000)).expect(200, 201)
-        member.http.post("/v1/snapshots").expect(201)
+        member.take_snapshot()
         (log,) = member.log_files()
         member.disk.fill(leaving=1 << 20)
         eventually(lambda: not log.exists(), "the log is purged")

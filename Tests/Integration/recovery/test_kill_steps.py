@@ -272,7 +272,7 @@ def test_in_a_trunc_that_a_java_leader_orders(make_ensemble, request):
         kills.write(20)
         # If the victim has joined while the leader had no quorum yet, its first snapshot does not
         # say where it ends. A cut would set this snapshot aside, and the victim would need a SNAP.
-        victim.wait_ready().http.post("/v1/snapshots").expect(201)
+        victim.wait_ready().take_snapshot()
         for older in victim.snapshot_files()[:-1]:
             older.unlink()
 

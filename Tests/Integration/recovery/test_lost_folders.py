@@ -216,7 +216,7 @@ def test_a_log_that_is_lost_makes_no_quorum_with_a_member_that_was_away(make_ens
     leader, (victim, away) = ensemble.leader(), ensemble.followers()
     write(ensemble, "/before")
     ensemble.wait_equal()
-    victim.http.post("/v1/snapshots").expect(201)
+    victim.take_snapshot()
     away.kill()
     write(ensemble, "/acknowledged")
     victim.kill()

@@ -53,7 +53,7 @@ def test_large_values_are_read_whatever_the_setting_is(make_served):
     client.create("/large", value)
     assert client.ok(wire.GET_DATA, "/large", False)[0] == value
     node.http.put(znode("/http"), value[: 8 << 20]).expect(201)
-    node.http.post("/v1/snapshots").expect(201)
+    node.take_snapshot()
     ensemble.kill()
     for member in ensemble:
         member.configure({"jute.maxbuffer": None})
