@@ -107,6 +107,29 @@ def test_every_operation_is_there_and_none_is_missing(contract, http):
     assert listed == allowed
 
 
+@pytest.mark.parametrize(
+    "cause, status",
+    [
+        ("Aviary-Fence", "412"),
+        ("Aviary-Session", "410"),
+        ("Idempotency-Key", "422"),
+        ("If-Match", "412"),
+        ("requestBody", "413"),
+        ("timeout", "503"),
+    ],
+)
+def test_an_operation_lists_the_refusal_of_what_it_takes(contract, cause, status):
+    listed = {}
+    for path, item in contract.document["paths"].items():
+        for method in item.keys() - {"parameters"}:
+            operation = item[method]
+            parameters = item.get("parameters", []) + operation.get("parameters", [])
+            if cause in [*operation, *(contract.resolve(each)["name"] for each in parameters)]:
+                listed[method, path] = operation["responses"]
+    assert listed
+    assert [name for name, statuses in listed.items() if status not in statuses] == []
+
+
 def test_every_code_of_a_problem_is_listed_and_explained(contract, http):
     source = (ROOT / "Sources/Gateway/ProblemCode.swift").read_text()
     codes = re.findall(r'static let \w+ = ProblemCode\(\s*"([^"]+)"', source)
