@@ -9,8 +9,9 @@ SHELL := /bin/bash
 
 RELEASE := .build/release/aviary
 # The executable must run without Swift installed.
+BUILD_PLAIN := swift build -c release --static-swift-stdlib
 # Debug builds and `make mutations` check exclusive access to memory, which is slow.
-BUILD_RELEASE := swift build -c release --static-swift-stdlib -Xswiftc -enforce-exclusivity=unchecked
+BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked
 ANNOUNCE_FIRST_BUILD = [[ -e $(RELEASE) ]] || \
 	echo "The first build takes about 10 minutes on two cores. Later builds are faster."
 PREFIX ?= /usr/local
@@ -147,8 +148,8 @@ test-upgrade: release ## Build each release, and replace its nodes one by one un
 		folder="$(CURDIR)/.build/earlier/$$commit"
 		mkdir -p "$$folder"
 		git archive "$$commit" | tar -x -C "$$folder"
-		swift build --product aviary --package-path "$$folder"
-		AVIARY_OLD_BINARY="$$folder/.build/debug/aviary" $(INTEGRATION) -m old_binary Tests/Integration
+		$(BUILD_PLAIN) --product aviary --package-path "$$folder"
+		AVIARY_OLD_BINARY="$$folder/$(RELEASE)" $(INTEGRATION) -m old_binary Tests/Integration
 	done
 
 .PHONY: test-applications
