@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+import time
 from pathlib import Path
 
 from .client import Client
@@ -145,12 +146,13 @@ class AviaryMember(ClientPort):
 
     def take_snapshot(self):
         """Returns the answer. Waits if the node has begun a snapshot by itself."""
-
-        def unless_running():
-            answer = self.http.post("/v1/snapshots")
-            return answer.status != 409 and answer
-
-        return eventually(unless_running, "no other snapshot is written").expect(201)
+        # `eventually` would also hide a broken connection.
+        deadline = time.monotonic() + 30
+        while (answer := self.http.post("/v1/snapshots")).status == 409:
+            answer.problem(409, "snapshot-running")
+            assert time.monotonic() < deadline, "the other snapshot does not end"
+            time.sleep(0.02)
+        return answer.expect(201)
 
     def digest_mismatches(self):
         """How often a transaction led elsewhere than its leader or its log had said."""
