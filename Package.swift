@@ -250,6 +250,7 @@ let package = Package(
             name: "TLSTesting", dependencies: ["TLS"], path: "Tests/TLSTesting",
             swiftSettings: strict),
         .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
+        .testTarget(name: "AviaryKitTests", dependencies: ["AviaryKit"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(name: "TextTests", dependencies: ["Jute", "Text"], swiftSettings: strict),
         .testTarget(

@@ -29,6 +29,21 @@ public struct AviaryError: Error, CustomStringConvertible {
         self.outcome = outcome ?? (kind == .outcomeUnknown ? .unknown : .notApplied)
     }
 
+    /// For a success or a redirect that no node has sent, such as a maintenance page. A proxy may have
+    /// passed the request on nevertheless.
+    init(foreign answer: Answer, from endpoint: Endpoint, to request: Request) {
+        let reason =
+            "the answer (status \(answer.status)) has no header Aviary-Node, "
+            + "so it comes from a proxy or another server"
+        if request.isRepeatable {
+            self.init(.unavailable, reason, outcome: .unknown)
+            (isTemporary, hasReachedNode) = (request.file == nil, true)
+        } else {
+            self.init(
+                .outcomeUnknown, "\(endpoint): \(reason); the write may or may not have happened")
+        }
+    }
+
     /// Reads the problem document of an answer.
     init(_ answer: Answer, from endpoint: Endpoint, _ wording: (any Wording)?) {
         guard let problem = try? answer.decoded(as: ProblemDocument.self) else {

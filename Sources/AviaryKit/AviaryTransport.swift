@@ -44,6 +44,9 @@ public struct AviaryAnswer: Sendable {
         headers.first { $0.name.lowercased() == name.lowercased() }?.value
     }
 
+    /// False for the page of a proxy or of another server. Such a page confirms nothing.
+    package var isFromNode: Bool { header("Aviary-Node") != nil }
+
     public var tag: String? { header("ETag") }
 
     /// The last transaction of the state that was read, or the transaction of a write.

@@ -59,7 +59,7 @@ public final class EnsembleClient: Sendable {
     /// - Parameters:
     ///   - request: The request.
     ///   - limit: Replaces the timeout of the client.
-    /// - Returns: An answer with a status below 400.
+    /// - Returns: A node's answer with a status below 400.
     /// - Throws: The node's problem, or the reasons why no node could answer.
     public func send(_ request: AviaryRequest, within limit: Duration? = nil)
         async throws(AviaryError) -> AviaryAnswer
@@ -197,6 +197,9 @@ public final class EnsembleClient: Sendable {
         }
         for _ in 0..<4 {
             let answer = try await ask(request, endpoint, patience: request.patience ?? usual)
+            guard answer.isFromNode else {
+                throw AviaryError(foreign: answer, from: endpoint, to: request)
+            }
             if isWrite { lastWrite.withLock { [endpoint] in $0 = (endpoint, .now) } }
             guard answer.status == 307 else { return answer }
             // Another node has an older part of the history. The credentials go there too, so the

@@ -131,7 +131,7 @@ final class Exchange: ChannelInboundHandler {
             answer = Answer(
                 status: Int(head.status.code), headers: Array(head.headers))
         case .body(let buffer):
-            guard let sink = request.sink, answer.status == 200 else {
+            guard let sink = request.sink, answer.status == 200, answer.isFromNode else {
                 return answer.body += buffer.readableBytesView
             }
             stage = .transferring

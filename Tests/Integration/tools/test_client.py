@@ -440,6 +440,7 @@ class TestTrouble:
         class Redirect(BaseHTTPRequestHandler):
             def do_GET(self):
                 self.send_response(307)
+                self.send_header("Aviary-Node", "9")
                 self.send_header("Location", "https://127.0.0.1:1" + self.path)
                 self.send_header("Content-Length", "0")
                 self.end_headers()

@@ -1,0 +1,45 @@
+import AviaryKit
+import Synchronization
+
+/// A transport whose answers come from a function. The addresses are `a` and `b`.
+final class Script: AviaryTransport {
+    typealias Reply = Result<AviaryAnswer, TransportFailure>
+
+    private let reply: @Sendable (AviaryRequest, _ host: String) -> Reply
+    private let log = Mutex<[String]>([])
+
+    init(_ reply: @escaping @Sendable (AviaryRequest, _ host: String) -> Reply) {
+        self.reply = reply
+    }
+
+    /// The method and host of each request, without the probes.
+    var sent: [String] { log.withLock { $0 } }
+
+    /// A client that asks each address once.
+    func client() -> EnsembleClient {
+        EnsembleClient(
+            ["a", "b"].compactMap { AviaryEndpoint($0) }, credentials: [:], transport: self,
+            timeout: .zero, wording: nil, report: { _ in })
+    }
+
+    func send(_ request: AviaryRequest, to endpoint: AviaryEndpoint, patience: Duration) async
+        -> Reply
+    {
+        if request.target.hasPrefix("/v1/") {
+            log.withLock { $0.append("\(request.method) \(endpoint.host)") }
+        }
+        return reply(request, endpoint.host)
+    }
+}
+
+extension Script.Reply {
+    static let lost = failure(TransportFailure(stage: .sent, reason: "no answer in time"))
+
+    static func node(_ body: String = "{}") -> Self {
+        .success(AviaryAnswer(status: 200, headers: [("aviary-node", "1")], body: Array(body.utf8)))
+    }
+
+    static func page(_ status: Int) -> Self {
+        .success(AviaryAnswer(status: status, headers: [("Location", "https://login/v1/")]))
+    }
+}

@@ -1,0 +1,30 @@
+"""The commands, behind a proxy that begins to answer everything itself."""
+
+import pytest
+from harness import aviary
+from harness.nginx import nginx
+from harness.processes import Process
+from harness.waiting import eventually
+
+
+@pytest.mark.parametrize("page", ["200 'back soon'", "302 /login"])
+def test_a_page_confirms_nothing(make_ensemble, tmp_path, page):
+    (node,) = make_ensemble(["aviary"])
+    location = f"""location / {{
+        if (-f {tmp_path}/closed) {{ return {page}; }}
+        proxy_pass http://127.0.0.1:{node.seat.http};
+    }}"""
+    with nginx(tmp_path / "nginx", location) as proxy:
+        env = {**aviary.environment(), "AVIARY_ENDPOINTS": f"127.0.0.1:{proxy.seat.http}"}
+        lock = [aviary.binary(), "lock", "/l", "--session-timeout", "6s", "--"]
+        work = ["sh", "-c", "touch closed; exec sleep 600"]
+        holder = Process("lock", lock + work, tmp_path / "log", env, tmp_path).start()
+        try:
+            eventually((tmp_path / "closed").exists, "the lock is held")
+            for command, status in {"set /k v": 74, "get /k": 69, "export /": 69}.items():
+                ended = aviary.run(*command.split(), "--timeout", "500ms", env=env)
+                assert (ended.returncode, ended.stdout) == (status, ""), ended
+                assert "proxy" in ended.stderr
+            assert holder.wait(30) == 76
+        finally:
+            holder.kill()
