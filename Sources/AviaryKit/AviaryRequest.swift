@@ -16,6 +16,8 @@ public struct AviaryRequest: Sendable {
     public private(set) var isRepeatable: Bool
     /// For how long the node may be silent. Nil for the client's default.
     public var patience: Duration?
+    /// After this time, the nodes may soon forget the request's key. It is then no longer sent.
+    var keyExpiry: ContinuousClock.Instant?
     /// Replaces the body, and is read while it is sent. `onSent` gets the size of each piece.
     package var file: (descriptor: Int32, size: Int?, onSent: @Sendable (Int) -> Void)?
     /// Gets the body of an answer with status 200, piece by piece, instead of `Answer.body`.

@@ -12,6 +12,8 @@ public final class EnsembleClient: Sendable {
     private let wording: (any Wording)?
     /// Hears of trouble that the client deals with by itself.
     let report: @Sendable (String) -> Void
+    /// The clock for the age of keys. It goes on while the process is stopped or the machine sleeps.
+    private let now: @Sendable () -> ContinuousClock.Instant
     /// For how long a request is tried again.
     private let timeout: Duration
     /// The same, if no node accepts a connection. The address is then probably wrong.
@@ -37,9 +39,10 @@ public final class EnsembleClient: Sendable {
 
     package init(
         _ endpoints: [Endpoint], credentials: [String: String], transport: any AviaryTransport,
-        timeout: Duration?, wording: (any Wording)?, report: @escaping @Sendable (String) -> Void
+        timeout: Duration?, wording: (any Wording)?, report: @escaping @Sendable (String) -> Void,
+        now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
     ) {
-        (self.endpoints, self.credentials) = (endpoints, credentials)
+        (self.endpoints, self.credentials, self.now) = (endpoints, credentials, now)
         (self.transport, self.wording, self.report) = (transport, wording, report)
         self.timeout = timeout ?? .seconds(10)
         timeoutWithoutNodes = timeout ?? .seconds(2)
@@ -51,7 +54,7 @@ public final class EnsembleClient: Sendable {
         if let token { credentials["Authorization"] = "Bearer " + token }
         return EnsembleClient(
             [endpoint], credentials: credentials, transport: transport, timeout: timeout,
-            wording: wording, report: report)
+            wording: wording, report: report, now: now)
     }
 
     /// Returns the first answer that is not a temporary failure.
@@ -64,7 +67,8 @@ public final class EnsembleClient: Sendable {
     public func send(_ request: AviaryRequest, within limit: Duration? = nil)
         async throws(AviaryError) -> AviaryAnswer
     {
-        var mayBeApplied = false
+        var (request, mayBeApplied) = (request, false)
+        if request.key != nil { request.keyExpiry = now() + Self.keyLifetime * 1.5 }
         let limit = request.key != nil && timeout > Self.keyLifetime ? Self.keyLifetime : limit
         do {
             return try await firstAnswer(to: request, within: limit, &mayBeApplied)
@@ -74,7 +78,7 @@ public final class EnsembleClient: Sendable {
             }
             guard mayBeApplied, let key = request.key else { throw error }
             error.outcome = .notApplied
-            if try await cancel(key) { throw error }
+            if try await cancel(key, before: request.keyExpiry) { throw error }
         }
         do {
             return try await firstAnswer(to: request, within: limit, &mayBeApplied)
@@ -84,17 +88,22 @@ public final class EnsembleClient: Sendable {
         }
     }
 
-    /// For how long a write with a key is repeated at most. Nodes keep a key for ten minutes.
+    /// For how long a write with a key is repeated at most. The last round and the cancellation get
+    /// half as much time again. Nodes keep a key for ten minutes.
     private static let keyLifetime = Duration.seconds(300)
 
     /// Makes sure that no copy of a write is applied later.
     ///
     /// - Returns: False if a copy is applied already.
-    private func cancel(_ key: String) async throws(AviaryError) -> Bool {
+    private func cancel(_ key: String, before expiry: ContinuousClock.Instant?)
+        async throws(AviaryError) -> Bool
+    {
+        var request = Request(.DELETE, "/v1/outcomes/" + key).repeatable()
+        request.keyExpiry = expiry
         do {
-            _ = try await send(
-                Request(.DELETE, "/v1/outcomes/" + key).repeatable(),
-                within: min(timeout, .seconds(5)))
+            _ = try await send(request, within: min(timeout, .seconds(5)))
+            // A node that has forgotten an applied write also accepts its cancellation.
+            try requireValidKey(request)
             return true
         } catch  where error.code == "already-committed" {
             return false
@@ -103,6 +112,13 @@ public final class EnsembleClient: Sendable {
                 .outcomeUnknown,
                 "the write may or may not have happened (see /v1/outcomes/\(key)): \(error)")
         }
+    }
+
+    private func requireValidKey(_ request: Request) throws(AviaryError) {
+        guard let expiry = request.keyExpiry, now() > expiry else { return }
+        throw AviaryError(
+            .unavailable, "the write began too long ago to be sent safely; was this program paused?"
+        )
     }
 
     /// Asks the nodes in turn. Sets `mayBeApplied` if the outcome of an attempt is unknown.
@@ -225,6 +241,7 @@ public final class EnsembleClient: Sendable {
         guard request.headers.allSatisfy({ ($0 + $1).utf8.allSatisfy { $0 >= 0x20 } }) else {
             throw AviaryError(.usage, "a token, a user, a tag or a fence must be one line")
         }
+        try requireValidKey(request)
         var failure: AviaryError
         switch await transport.send(request, to: endpoint, patience: patience) {
         case .success(var answer):

@@ -16,10 +16,11 @@ final class Script: AviaryTransport {
     var sent: [String] { log.withLock { $0 } }
 
     /// A client that asks each address once.
-    func client() -> EnsembleClient {
+    func client(now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }) -> EnsembleClient
+    {
         EnsembleClient(
             ["a", "b"].compactMap { AviaryEndpoint($0) }, credentials: [:], transport: self,
-            timeout: .zero, wording: nil, report: { _ in })
+            timeout: .zero, wording: nil, report: { _ in }, now: now)
     }
 
     func send(_ request: AviaryRequest, to endpoint: AviaryEndpoint, patience: Duration) async
