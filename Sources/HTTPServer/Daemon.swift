@@ -434,7 +434,7 @@ private func completed(
         grant.takeBackIfUnsent(on: current.socket)
     }
     if let reply = current.pooledReply.take(), code == .REQUEST_TERMINATED_COMPLETED_OK {
-        current.loop.replies.giveBack(reply)
+        current.loop.replies?.giveBack(reply)
     }
     current.requestEnded()
 }

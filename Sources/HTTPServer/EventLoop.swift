@@ -54,7 +54,8 @@ final class EventLoop: @unchecked Sendable {
     private(set) var hangupsSeenAt = Uptime.now
     /// The memory for the fields of the next `RawHead`.
     var spareFields: [RawHead.Field] = []
-    let replies = ReplyPool()
+    /// Nil if each answer gets a new object of the library.
+    let replies: ReplyPool?
     /// A socket that is not connected. When a connection leaves libmicrohttpd (see
     /// `Connection+Outside.swift`), the library's descriptor is changed to refer to this socket. So
     /// when the library closes its descriptor, the client stays connected.
@@ -100,6 +101,7 @@ final class EventLoop: @unchecked Sendable {
         self.handler = handler
         self.counters = counters
         hasTLS = configuration.tls != nil
+        replies = ReplyPool(configuration)
         admission = Admission(configuration, counters)
         gate = FramingGate(
             limits: (configuration.headLimitBytes, configuration.headerFieldLimit),

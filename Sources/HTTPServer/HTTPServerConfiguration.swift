@@ -49,6 +49,8 @@ package struct HTTPServerConfiguration: Sendable {
     package var drainTime = Duration.zero
     /// How long `stop` then waits for answers to be sent.
     package var stopGrace: Duration = .seconds(2)
+    /// The versions of libmicrohttpd with which answers use the `ReplyPool`.
+    package var librariesWithReplyPool: [String] = ReplyPool.testedLibraries
 
     package init() {}
 }

@@ -7,12 +7,21 @@ private import Glibc
 /// header field. But most answers have the shape of an earlier one: the same names, and values and a
 /// body of the same lengths. They overwrite its bytes. Used only on the loop's thread.
 final class ReplyPool {
+    /// The library does not promise that its copies of header fields may be changed.
+    /// `scripts/with-each-library` tests these versions.
+    static let testedLibraries: [String] = ["0.9.75", "1.0.1"]
+
     private var buckets: [[PooledReply]] = Array(repeating: [], count: 256)
     private var count: Int = 0
     /// The library would format the date for each answer.
     private var date: [UInt8] = []
     private var second: Int = 0
     private static let mostReplies: Int = 1_024
+
+    /// Nil if the pool is not tested with the library that is loaded.
+    init?(_ configuration: HTTPServerConfiguration) {
+        if !configuration.librariesWithReplyPool.contains(Daemon.libraryVersion) { return nil }
+    }
 
     /// Nil if the answer is not of a kind that is worth keeping.
     func take(for response: borrowing HTTPResponse) -> PooledReply? {

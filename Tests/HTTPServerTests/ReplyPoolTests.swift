@@ -1,11 +1,29 @@
-import HTTPServer
+import Glibc
 import Testing
 
+@testable import HTTPServer
+
 @Suite struct ReplyPoolTests {
-    @Test func `an answer of the same size has nothing of an earlier one, not even its date`()
-        throws
-    {
-        try withServer { server, _ in
+    @Test func `only a listed library gets a pool`() {
+        var configuration = HTTPServerConfiguration()
+        configuration.librariesWithReplyPool = [HTTPServer.libraryVersion]
+        #expect(ReplyPool(configuration) != nil)
+        configuration.librariesWithReplyPool = [HTTPServer.libraryVersion + "0"]
+        #expect(ReplyPool(configuration) == nil)
+    }
+
+    @Test(.enabled(if: getenv("AVIARY_TEST_NEWER_LIBRARY") != nil))
+    func `the newer library under test is the listed one`() {
+        #expect(HTTPServer.libraryVersion == ReplyPool.testedLibraries.last)
+    }
+
+    @Test(arguments: [ReplyPool.testedLibraries, []])
+    func `an answer of the same size has nothing of an earlier one, not even its date`(
+        libraries: [String]
+    ) throws {
+        try withServer {
+            $0.librariesWithReplyPool = libraries
+        } _: { server, _ in
             let client = try Client(port: server.port)
             var dates: Set<String> = []
             try eventually {

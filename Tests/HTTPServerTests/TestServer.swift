@@ -12,6 +12,7 @@ extension HTTPServerConfiguration {
     static func forTests() throws -> Self {
         var configuration = Self()
         if usesTLS { configuration.tls = TLSProfile(try TestAuthority().context("server"), .none) }
+        if getenv("AVIARY_TEST_NO_REPLY_POOL") != nil { configuration.librariesWithReplyPool = [] }
         return configuration
     }
 }

@@ -34,7 +34,7 @@ extension Connection {
             Grant(takeBack: $0, earlierBytes: acknowledgedByteCount(socket))
         }
         guard let stream = response.stream else {
-            pooledReply = loop.replies.take(for: response)
+            pooledReply = loop.replies?.take(for: response)
             return pooledReply.map { handle.queue($0, status: status) } ?? handle.queue(response)
         }
         if isHead {
