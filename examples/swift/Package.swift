@@ -9,7 +9,7 @@ guard let url = Context.environment["AVIARY_REPOSITORY"] else {
 let package = Package(
     name: "LiveConfig",
     platforms: [.macOS(.v15)],
-    dependencies: [.package(url: url, from: "0.3.0")],
+    dependencies: [.package(url: url, branch: "main")],
     targets: [
         .executableTarget(
             name: "LiveConfig", dependencies: [.product(name: "AviaryClient", package: "aviary")])

@@ -42,7 +42,7 @@ def install(folder):
         ignore=shutil.ignore_patterns(".*", "Package.resolved", "aviary-data", "__pycache__"),
     )
     git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.invalid"]
-    for words in ("init -q", "add .", "commit -qm all", f"tag {VERSION}"):
+    for words in ("init -qb main", "add .", "commit -qm all"):
         run(repository, *git, *words.split())
     node, wheel, source, swift = (folder / name for name in ("node", "wheel", "source", "swift"))
 
@@ -57,7 +57,7 @@ def install(folder):
     )
     run(folder, *pip, "wheel", *offline, repository / "clients/python")
     run(folder, *pip, "install", *offline, "-t", wheel, *folder.glob("*.whl"))
-    url = f"git+{repository.as_uri()}@{VERSION}#subdirectory=clients/python"
+    url = f"git+{repository.as_uri()}#subdirectory=clients/python"
     run(folder, *pip, "install", *offline, "-t", source, url)
     (wheel / "driver.py").write_text(_blocking((DRIVERS / "driver_asyncio.py").read_text()))
 
