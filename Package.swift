@@ -23,6 +23,7 @@ let optimized = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
+let atomics = Target.Dependency.product(name: "Atomics", package: "swift-atomics")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let deque = Target.Dependency.product(name: "DequeModule", package: "swift-collections")
 let arguments = Target.Dependency.product(
@@ -34,12 +35,17 @@ let package = Package(
     platforms: [.macOS(.v15)],
     products: [.library(name: "AviaryClient", targets: ["AviaryClient"])],
     dependencies: [
-        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
-        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-        .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.1"),
-        .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
+        .package(
+            url: "https://github.com/apple/swift-argument-parser", .upToNextMinor(from: "1.8.2")),
+        .package(url: "https://github.com/apple/swift-collections", .upToNextMinor(from: "1.6.0")),
+        .package(url: "https://github.com/apple/swift-log", .upToNextMinor(from: "1.16.2")),
+        .package(url: "https://github.com/apple/swift-nio", .upToNextMinor(from: "2.101.2")),
+        .package(
+            url: "https://github.com/hummingbird-project/swift-mustache",
+            .upToNextMinor(from: "2.1.1")),
+        .package(url: "https://github.com/jpsim/Yams", .upToNextMinor(from: "6.2.2")),
+        // Only SwiftNIO imports this one. It is listed to bound its version.
+        .package(url: "https://github.com/apple/swift-atomics", .upToNextMinor(from: "1.3.0")),
     ],
     targets: [
         // MARK: Pure: no clock, socket or thread.
@@ -85,7 +91,7 @@ let package = Package(
         // Connections between servers: election and quorum ports, and HTTP. Decides nothing.
         .target(
             name: "PeerTransport",
-            dependencies: ["Jute", "TLS", nioCore, nioHTTP1, nioPosix, logging],
+            dependencies: ["Jute", "TLS", nioCore, nioHTTP1, nioPosix, atomics, logging],
             swiftSettings: strict),
         // Everything on disk: log, snapshots, epochs, history, backups. The disk is an interface.
         .target(
