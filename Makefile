@@ -241,7 +241,8 @@ docs: build ## Write the generated reference pages, openapi/aviary.json, and the
 	.build/debug/aviary config reference >docs/reference/settings.md
 
 lint: ## Run the linters and the type checkers of all languages.
-	@swift format lint --strict --parallel -r $(SOURCES)
+	@scripts/require-swift
+	swift format lint --strict --parallel -r $(SOURCES)
 	# The simulation cannot run threads and real clocks. The compiler keeps NIO out.
 	if grep -rnE 'import (Dispatch|Foundation|Glibc)|(Continuous|Suspending)Clock|\bTask\b' \
 		Sources/{NodeCore,Replica,Zab,ClientProtocol}; then exit 1; fi

@@ -5,9 +5,10 @@
 
 FROM swift:6.3-bookworm AS build
 WORKDIR /source
+COPY Package.* ./
 COPY scripts scripts
 RUN scripts/install-dependencies package
-COPY Package.* Makefile LICENSE *.md ./
+COPY Makefile LICENSE *.md ./
 COPY CMicroHTTPD CMicroHTTPD
 COPY Benchmarks Benchmarks
 COPY openapi openapi
