@@ -11,9 +11,8 @@ RELEASE := .build/release/aviary
 # The executable must run without Swift installed.
 BUILD_PLAIN := swift build -c release --static-swift-stdlib
 # Debug builds and `make mutations` check exclusive access to memory, which is slow.
-BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked
-ANNOUNCE_FIRST_BUILD = [[ -e $(RELEASE) ]] || \
-	echo "The first build takes about 10 minutes on two cores. Later builds are faster."
+BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked \
+	-Xswiftc -gline-tables-only
 PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks examples/swift/Sources examples/swift/Package.swift Package.swift
 # Tests that wait for real connections, and tests that depend on real time.

@@ -14,11 +14,15 @@ let strict: [SwiftSetting] = [
 let library = Array(strict.dropFirst())
 
 /// For targets with many small functions that each request calls. No milder option inlines `package`
-/// declarations in other targets. For all targets, it would make the build much longer.
+/// declarations in other targets. Each importer optimizes again all the code that it can reach, so the
+/// large entry points of these targets are marked `@export(interface)`, which hides their bodies.
 let inlined = strict + [.unsafeFlags(["-enable-cmo-everything"], .when(configuration: .release))]
 
 /// For what everything that is read and written goes through: without it, tests take twice as long.
 let optimized = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+
+/// For settings and the start of a node. Optimizing them would take four times as long.
+let unoptimized = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
@@ -202,7 +206,7 @@ let package = Package(
                 "CDeflate",
                 "CJemalloc", "CProcess", "Kerberos", "Text", arguments, logging, nioCore, nioPosix,
             ],
-            swiftSettings: strict),
+            swiftSettings: unoptimized),
 
         // Memory and time of a million znodes.
         .executableTarget(

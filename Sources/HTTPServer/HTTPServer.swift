@@ -12,6 +12,7 @@ package final class HTTPServer: Sendable {
     private let counters: Counters
     private let running = Mutex<(port: Int, loops: [EventLoop])?>(nil)
 
+    @export(interface)
     package init(_ configuration: HTTPServerConfiguration, handler: any HTTPHandler) {
         self.configuration = configuration
         self.handler = handler
@@ -38,6 +39,7 @@ package final class HTTPServer: Sendable {
     /// Listens and starts the loops.
     ///
     /// - Throws: The reason, as a text for the user. No loop is running then.
+    @export(interface)
     package func start() throws(HTTPServerError) {
         let (socket, port) = try listen(on: configuration.address, port: configuration.port)
         defer { close(socket) }
@@ -74,6 +76,7 @@ package final class HTTPServer: Sendable {
     ///
     /// - Precondition: Do not call this on the thread of an event loop, because it waits for these
     ///   threads.
+    @export(interface)
     package func stop() {
         stop(running.withLock { $0.take()?.loops } ?? [])
     }

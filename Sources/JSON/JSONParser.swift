@@ -26,17 +26,20 @@ package struct JSONParser {
     ///
     /// - Returns: The value.
     /// - Throws: An error with the position of the wrong byte.
+    @export(interface)
     package static func parse(_ bytes: [UInt8]) throws(JSONError) -> JSONValue {
         try whole(JSONParser(bytes: bytes))
     }
 
     /// Like `parse`, but each number, boolean and array becomes a string with its exact text.
+    @export(interface)
     package static func document(_ bytes: [UInt8], mostMembers: Int) throws(JSONError) -> JSONValue
     {
         try whole(JSONParser(bytes: bytes, membersLeft: mostMembers))
     }
 
     /// Whether `document` makes exactly this text of a number, a boolean or an array.
+    @export(interface)
     package static func isLiteral(_ text: [UInt8]) -> Bool {
         guard let first = text.first, beginsLiteral(first), text[text.count - 1] > 0x20 else {
             return false

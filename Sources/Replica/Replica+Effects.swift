@@ -111,6 +111,7 @@ extension Replica {
 
     /// Requests a snapshot. It is written as soon as this node's own disk has all of the served
     /// state.
+    @export(interface)
     package func requestSnapshot() {
         snapshots.demand()
         snapshotIfDue()
@@ -131,6 +132,7 @@ extension Replica {
     // MARK: Inputs of the protocol
 
     /// Tells the protocol what has happened, and performs the effects.
+    @export(interface)
     package func step(_ input: Input, now: Milliseconds) {
         if case .notification(let message, let sender) = input {
             kinds.heard(message, from: sender, applied: served.read { $0.lastApplied })
@@ -139,12 +141,14 @@ extension Replica {
         settle(now)
     }
 
+    @export(interface)
     package func logged(through zxid: Zxid, generation: Int, now: Milliseconds) {
         step(.logged(through: zxid, generation: generation), now: now)
         snapshotIfDue()
     }
 
     /// Called when the served state differs from the state of a quorum at the same zxid.
+    @export(interface)
     package func distrust(_ reason: String, now: Milliseconds) {
         counted.repairs += 1
         digests.distrust()
@@ -161,6 +165,7 @@ extension Replica {
     /// - Returns: How many bytes of the chunk come after the state; nil if the state is not
     ///   complete yet.
     @discardableResult
+    @export(interface)
     package func receiveSnapshot(_ chunk: [UInt8], now: Milliseconds) -> Int? {
         defer { settle(now) }
         do {
@@ -175,6 +180,7 @@ extension Replica {
         }
     }
 
+    @export(interface)
     package func finishSnapshot(now: Milliseconds) {
         do {
             guard let input = try incoming?.finish(replacing: served, consensus) else { return }

@@ -37,6 +37,7 @@ extension Replica {
     ///
     /// - Returns: The cxid of the transaction that will answer the request; nil if the request was
     ///   not sent, because the leader's role is ending.
+    @export(interface)
     package func relay(
         _ operation: Operation, session: SessionID, identities: [Identity], now: Milliseconds
     ) -> Int32? {
@@ -61,6 +62,7 @@ extension Replica {
     /// writes of the session's earlier connections are applied too, or never will be.
     ///
     /// - Returns: The cxid of that transaction; nil if nothing was sent.
+    @export(interface)
     package func takeOver(_ session: SessionID, now: Milliseconds) -> Int32? {
         guard canRelay else { return nil }
         // A ZooKeeper leader does not report that a session has moved, so it is asked each time.

@@ -39,6 +39,7 @@ extension Replica {
     }
 
     /// The operations that create what Aviary itself needs, and the tree lacks.
+    @export(interface)
     package func missingSystemZnodes() -> [Operation] {
         SystemZnodes.missing(in: served, using: &random)
     }

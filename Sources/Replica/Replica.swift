@@ -110,6 +110,7 @@ package final class Replica {
     ///     up to this zxid. So only later digests can be compared (docs/internals/files.md, "Fuzzy
     ///     snapshots").
     ///   - sinceSnapshot: How much of the log was applied after the snapshot.
+    @export(interface)
     package init(
         peer: Peer, served: ServedTree, options: Options, environment: any ReplicaEnvironment,
         random: any RandomNumberGenerator & Sendable, clock: Int64, exactAfter: Zxid = .zero,
@@ -149,6 +150,7 @@ package final class Replica {
     var nextHousekeeping: Milliseconds = 0
 
     /// Must be called at `nextDeadline` or earlier.
+    @export(interface)
     package func tick(now: Milliseconds) {
         used.look(now: now, longest: Int64(options.tickMs) / 2)
         peer.step(.tick, now: now)
@@ -232,6 +234,7 @@ package final class Replica {
     package var gatewaySession: SessionID? { gateway.live }
 
     /// Ends everything that waits, because the node stops.
+    @export(interface)
     package func stop() {
         isStopping = true
         for write in writes.takeAll() {

@@ -2,6 +2,7 @@ import Jute
 
 extension Peer {
     /// Handles one input. The driver must then perform the effects of `takeEffects()`.
+    @export(interface)
     package mutating func step(_ input: Input, now: Milliseconds) {
         state.now = now
         switch input {

@@ -12,6 +12,7 @@ extension Peer {
     ///   - restoredAt: The zxid with which the last restore began this history.
     ///   - isCommitted: False if the name is only in an uncommitted transaction. Such a name is not
     ///     sent to other servers.
+    @export(interface)
     package mutating func know(
         _ ensemble: EnsembleID, replacing replaced: [EnsembleID] = [], restoredAt: Zxid? = nil,
         isCommitted: Bool = true

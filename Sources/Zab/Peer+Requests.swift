@@ -9,6 +9,7 @@ extension Peer {
     ///
     /// - Returns: False if this server is not synchronized with a leader. In this case, nothing is
     ///   sent.
+    @export(interface)
     package mutating func forward(
         _ request: ForwardedRequest, identities: [Identity]?
     ) -> Bool {
@@ -28,6 +29,7 @@ extension Peer {
     ///     this as true.
     /// - Returns: False if this server is not synchronized with a leader. In this case, nothing is
     ///   sent.
+    @export(interface)
     package mutating func revalidate(
         _ touch: SessionTouch, takesOver: Bool
     ) -> Bool {
@@ -53,6 +55,7 @@ extension Peer {
     /// Begins a linearizable read. Later, the effect `readConfirmed` or `readsAbandoned` ends it.
     ///
     /// - Returns: True if this server is an established leader. Otherwise, no read begins.
+    @export(interface)
     package mutating func confirmRead(_ token: ReadToken, now: Milliseconds) -> Bool {
         var begun = false
         state.now = now

@@ -60,6 +60,7 @@ package struct Peer: Sendable {
     ///     administrator's approval.
     ///   - startNumber: A new random number for each start.
     ///   - now: The time.
+    @export(interface)
     package init(
         id: PeerID, ensemble: Ensemble, memberships: Memberships? = nil,
         clusterName: String? = nil, timing: Timing, history: History,
@@ -373,6 +374,7 @@ package struct Peer: Sendable {
     /// - Parameter isBeforeLongWork: Whether the learners should wait for the next heartbeat until
     ///   `syncLimit` is over.
     /// - Returns: The effects that send the heartbeats.
+    @export(interface)
     package func heartbeatsWhileBusy(isBeforeLongWork: Bool = false) -> [NetworkEffect] {
         switch role {
         case .following(let learner):

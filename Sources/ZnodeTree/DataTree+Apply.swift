@@ -12,6 +12,7 @@ extension DataTree {
     ///     that ends. Such transactions can take long as a whole.
     /// - Returns: The result of each operation, and the changes.
     /// - Source: docs/internals/files.md, "Fuzzy snapshots".
+    @export(interface)
     package mutating func apply(_ record: TxnRecord, afterStep: () -> Void = {}) -> TxnResult {
         var result = TxnResult(header: record.header, author: record.author)
         if case .multi(let txns) = record.txn {

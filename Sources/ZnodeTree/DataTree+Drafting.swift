@@ -19,6 +19,7 @@ extension DataTree {
     ///   - acl: The ACL. It may be empty, unlike in a transaction.
     /// - Returns: False if nothing was changed, because the parent is missing or is an ephemeral.
     @discardableResult
+    @export(interface)
     package mutating func place(
         _ path: ZnodePath, _ mode: ZnodeMode, data: [UInt8]?, acl: [ACL]
     ) -> Bool {
@@ -49,6 +50,7 @@ extension DataTree {
 
     /// Creates the missing ancestors of a path, so that `place` can create the znode. If an
     /// ancestor is an ephemeral, it becomes persistent, because an ephemeral cannot have children.
+    @export(interface)
     package mutating func placeAncestors(of path: ZnodePath) {
         let missing = sequence(first: path, next: \.parent).dropFirst().prefix { ancestor in
             find(ancestor).map { store[$0.number].flags.contains(.ephemeral) } ?? true
@@ -59,6 +61,7 @@ extension DataTree {
         }
     }
 
+    @export(interface)
     package mutating func removeLeaf(_ znode: ZnodeID) {
         removeLeaf(znode.number)
     }

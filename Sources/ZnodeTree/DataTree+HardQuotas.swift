@@ -14,6 +14,7 @@ package struct HardLimits: Equatable, Sendable {
 extension DataTree {
     /// The quota of exactly this subtree; nil if it has none. Limits that cannot be read count as
     /// no limits.
+    @export(interface)
     package func quota(of subject: ZnodePath) -> (limits: HardLimits, usage: QuotaValues)? {
         guard let limits = values(Quotas.limitsName, of: subject) else { return nil }
         return (limits.hard, values(Quotas.statsName, of: subject) ?? QuotaValues())
@@ -34,6 +35,7 @@ extension DataTree {
 
     /// A subtree above or below `subject` that has a quota. Such quotas do not work together,
     /// because a change counts only for the inner one.
+    @export(interface)
     package func quotaOverlapping(_ subject: ZnodePath) -> ZnodePath? {
         if let outer = subject.parent.flatMap(subtreeWithQuota) { return outer }
         guard let folder = find(Quotas.folder(of: subject)) else { return nil }
@@ -50,6 +52,7 @@ extension DataTree {
     }
 
     /// The operations that give a subtree hard limits. Its soft limits stay.
+    @export(interface)
     package func operations(toSet limits: HardLimits, for subject: ZnodePath) -> [Operation] {
         let folder = Quotas.folder(of: subject)
         var operations = sequence(first: folder, next: \.parent).prefix { find($0) == nil }
@@ -70,6 +73,7 @@ extension DataTree {
     }
 
     /// The operations that delete the znodes of a quota, and the parents that are then empty.
+    @export(interface)
     package func operations(toRemoveQuotaOf subject: ZnodePath) -> [Operation] {
         let (limits, stats) = Quotas.znodes(of: subject)
         var paths = [limits, stats].filter { find($0) != nil }

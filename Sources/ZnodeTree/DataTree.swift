@@ -38,6 +38,7 @@ package struct DataTree: Sendable {
     var quotas = SubtreeTable<Void>()
 
     /// The tree of a new ensemble, with the built-in znodes.
+    @export(interface)
     package init(options: Options = Options()) {
         self.init(bareRootWith: options)
         insertBuiltIn(SystemPath.zookeeper, acl: ACLTable.open)
@@ -62,6 +63,7 @@ package struct DataTree: Sendable {
     ///   - mzxid: The version of the configuration.
     ///   - mtime: The wall clock, in milliseconds since 1970.
     /// - Source: docs/internals/semantics.md, "Built-in znodes".
+    @export(interface)
     package mutating func setConfig(text: [UInt8], mzxid: Zxid = .zero, mtime: Int64) {
         if store.find(Self.configPath[...]) == nil { insertConfig() }
         guard let number = store.find(Self.configPath[...]) else { return }

@@ -63,6 +63,7 @@ package struct TreeDifference: Sendable {
     ///   - targetTree: The target.
     ///   - path: The root of the subtree in both trees.
     ///   - rules: Which changes are allowed.
+    @export(interface)
     package init(
         from currentTree: DataTree, to targetTree: DataTree, at path: ZnodePath, _ rules: Rules
     ) {
@@ -187,6 +188,7 @@ package struct TreeDifference: Sendable {
     ///
     /// - Parameter index: Below `stepCount`.
     /// - Returns: The operation.
+    @export(interface)
     package func step(_ index: Int) -> Step {
         guard index >= removals.count else {
             let entry = removals[removals.count - 1 - index]

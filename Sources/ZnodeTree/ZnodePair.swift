@@ -17,6 +17,7 @@ extension DataTree {
     ///   - hidden: Subtrees to leave out.
     /// - Returns: The pairs, parents before children, siblings in the order of their names' bytes.
     ///   Empty if neither tree has `top`.
+    @export(interface)
     package func paired(
         with other: DataTree, at top: ZnodePath, without hidden: [ZnodePath]
     ) -> [ZnodePair] {

@@ -4,6 +4,7 @@ import ZnodeTree
 
 extension Replica {
     /// Waits until the served tree has every write that any node acknowledged before this call.
+    @export(interface)
     package func linearize(
         deadline: Milliseconds, now: Milliseconds, complete: @escaping ReadCompletion
     ) {
@@ -13,6 +14,7 @@ extension Replica {
         settle(now)
     }
 
+    @export(interface)
     package func wait(
         for zxid: Zxid, deadline: Milliseconds, now: Milliseconds,
         complete: @escaping ReadCompletion

@@ -47,6 +47,7 @@ package struct Repair: Sendable {
     ///   - quorum: The quorum of the members.
     ///   - now: The time.
     /// - Returns: The repair that must begin now; nil if there is none.
+    @export(interface)
     package mutating func compare(
         _ own: [Zxid: UInt64], with others: [PeerID: Report], quorum: QuorumVerifier,
         now: Milliseconds

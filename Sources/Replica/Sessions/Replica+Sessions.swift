@@ -177,6 +177,7 @@ extension Replica {
     ///   - silence: How long ago this node last noticed the client. The session's timeout begins at
     ///     that time.
     ///   - now: The time.
+    @export(interface)
     package func touch(
         _ session: SessionID, silentFor silence: Milliseconds = 0, now: Milliseconds
     ) {
@@ -190,6 +191,7 @@ extension Replica {
     }
 
     /// Lets a session live for at least `timeoutMs` from now on.
+    @export(interface)
     package func renew(_ session: SessionID, for timeoutMs: Int32, now: Milliseconds) {
         if status.role == .leading {
             // Before it is established, nothing is lost: it then gives each session a whole timeout.
@@ -214,6 +216,7 @@ extension Replica {
     ///
     /// A leader that was replaced, but does not know this yet, would confirm sessions that have
     /// ended. So an answer counts only if a quorum still follows the leader after the answer.
+    @export(interface)
     package func keepAlive(
         _ session: SessionID, deadline: Milliseconds, now: Milliseconds,
         complete: @escaping @Sendable (Bool?) -> Void

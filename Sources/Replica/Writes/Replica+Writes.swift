@@ -13,6 +13,7 @@ extension Replica {
     ///   - deadline: When the write stops waiting for a leader and a quorum.
     ///   - now: The time.
     ///   - complete: Called exactly once, on this thread.
+    @export(interface)
     package func submit(
         _ write: Write, _ caller: Caller, cameAfter: Zxid? = nil, deadline: Milliseconds,
         now: Milliseconds, complete: @escaping WriteCompletion

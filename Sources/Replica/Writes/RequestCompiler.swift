@@ -94,6 +94,7 @@ package struct RequestCompiler: Sendable {
 
     /// Turns a write into a request. Every write of this node's clients passes through this method.
     /// So this is also the place where entries of locks are protected from other writes.
+    @export(interface)
     package func compile(_ write: Write) throws(Refusal) -> Compiled {
         let compiled = try request(for: write)
         if !caller.mayWriteEntries,

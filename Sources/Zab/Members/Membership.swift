@@ -22,6 +22,7 @@ package struct Membership: Equatable, Sendable {
 
     /// - Throws: If there is no voter, if an address is used twice, or if the groups do not fit the
     ///   voters.
+    @export(interface)
     package init(
         servers: some Sequence<Server>, groups: [Int64: [PeerID]] = [:],
         weights: [PeerID: Int64] = [:], version: Zxid = .zero
@@ -45,6 +46,7 @@ package struct Membership: Equatable, Sendable {
     }
 
     /// This membership with other servers. A joining server replaces the one with its id.
+    @export(interface)
     package func changed(
         joining: [Server] = [], leaving: [PeerID] = []
     ) throws(MembershipError) -> Membership {
@@ -118,6 +120,7 @@ extension Membership {
     }
 
     /// Reads a text like `text`. Commas may separate the lines, and the version may be missing.
+    @export(interface)
     package init(parsing text: [UInt8]) throws(MembershipError) {
         var lines = MembershipLines()
         try lines.read(text)
@@ -139,11 +142,13 @@ package struct MembershipLines: Sendable {
 
     package var isEmpty: Bool { servers.isEmpty && groups.isEmpty && weights.isEmpty }
 
+    @export(interface)
     package func membership() throws(MembershipError) -> Membership {
         try Membership(servers: servers.values, groups: groups, weights: weights, version: version)
     }
 
     /// Reads lines that are separated by newlines or commas.
+    @export(interface)
     package mutating func read(_ text: [UInt8]) throws(MembershipError) {
         // Splitting text with many combining characters would take minutes.
         guard text.allSatisfy({ $0 < 0x80 }) else {
@@ -169,6 +174,7 @@ package struct MembershipLines: Sendable {
     /// Reads one line `server.N`, `group.G` or `weight.N`.
     ///
     /// - Returns: False for another key.
+    @export(interface)
     package mutating func read(_ key: String, _ value: String) throws(MembershipError) -> Bool {
         let parts = key.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 2, Self.families.contains(String(parts[0])) else { return false }

@@ -27,6 +27,7 @@ package struct Memberships: Equatable, Sendable {
     /// Each former leader can have left one uncommitted change.
     private static let mostRumors = 8
 
+    @export(interface)
     package init(committed: Membership, announced: Membership? = nil) {
         self.committed = committed
         announce(announced)
@@ -62,6 +63,7 @@ package struct Memberships: Equatable, Sendable {
     /// The member that has the number of this server and other addresses; nil if there is none. A
     /// removed machine may come back after another one has got its number. It must not count as
     /// that member, because it lacks what that member has acknowledged.
+    @export(interface)
     package func displacing(_ server: Server) -> Server? {
         let listed = ([committed] + pending).compactMap { $0[server.id] }
         return hasChanged && !listed.contains(where: server.hasAddresses) ? listed.first : nil
@@ -73,6 +75,7 @@ package struct Memberships: Equatable, Sendable {
     }
 
     /// Records that a membership is committed. An older one is ignored.
+    @export(interface)
     package mutating func commit(_ membership: Membership) {
         guard membership.version > committed.version else { return }
         committed = membership
@@ -128,6 +131,7 @@ extension Membership {
 
     /// Reads the text of another server; nil if there is none, or if it is not valid. A node that
     /// stands alone sends an empty text.
+    @export(interface)
     package init?(ifValid text: [UInt8]?) {
         guard let text, let membership = try? Membership(parsing: text) else { return nil }
         self = membership

@@ -21,12 +21,14 @@ extension PeerState {
 extension Peer {
     /// Tells the protocol that a membership is committed. Called with the membership in a leader's
     /// state, before this state replaces the log.
+    @export(interface)
     package mutating func know(committed membership: Membership) {
         state.updateMembers { $0.commit(membership) }
     }
 
     /// Like `know(committed:)`, for the state of a ZooKeeper leader. That state also contains the
     /// uncommitted end of the leader's log.
+    @export(interface)
     package mutating func know(announced membership: Membership) {
         state.updateMembers { members in
             if membership.version > members.newest.version { members.announce(membership) }
@@ -106,6 +108,7 @@ extension Peer {
     ///   - membership: The new members.
     ///   - now: The time.
     /// - Throws: `.reconfigDisabled`, `.reconfigInProgress` or `.newConfigNoQuorum`.
+    @export(interface)
     package func checkChange(to membership: Membership, now: Milliseconds) throws(ErrorCode) {
         guard let known = state.memberships,
             withReadOnlyLeader({ $0.hasStaticLearner }) == false
@@ -130,6 +133,7 @@ extension Peer {
     }
 
     /// Whether this leader can hand its role to a server: a voter that runs Aviary, and follows.
+    @export(interface)
     package func canHandOver(to successor: PeerID, now: Milliseconds) -> Bool {
         guard state.mayLead(successor) else { return false }
         return withReadOnlyLeader { leader in

@@ -62,6 +62,7 @@ package enum QuorumVerifier: Equatable, Sendable {
 
     /// How many servers in `live` can fail without a loss of the quorum, no matter which ones fail.
     /// 0 if `live` itself is not a quorum.
+    @export(interface)
     package func failureTolerance(of live: Set<PeerID>) -> Int {
         guard isQuorum(live) else { return 0 }
         switch self {
@@ -102,6 +103,7 @@ package struct Ensemble: Equatable, Sendable {
     /// they could change. ZooKeeper servers with this file still tell this version to their leader.
     var fileVersion: Zxid
 
+    @export(interface)
     package init(quorum: QuorumVerifier, configText: [UInt8] = [], fileVersion: Zxid = .zero) {
         self.quorum = quorum
         self.configText = configText

@@ -67,6 +67,7 @@ package enum AccessPolicy {
     /// - Returns: The ACL to store.
     /// - Throws: `.invalidACL` for an empty or too large list, an unknown scheme, an id that its
     ///   scheme does not allow or that has a character above U+FFFF, and `auth` without an authenticated identity.
+    @export(interface)
     package static func resolve(
         _ acl: [ACL], for identities: [Identity]
     ) throws(ErrorCode) -> [ACL] {

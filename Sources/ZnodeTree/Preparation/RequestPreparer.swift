@@ -96,6 +96,7 @@ package struct RequestPreparer: Sendable {
     ///   - tree: The applied tree. Prepared transactions that it does not have yet are outstanding.
     ///   - afterStep: Called after each operation of a multi, which can take long as a whole.
     /// - Returns: The record to propose, never longer than 2,097,150 bytes and `extraBytes`.
+    @export(interface)
     package mutating func prepare(
         _ input: Input, zxid: Zxid, time: Int64, tree: DataTree, afterStep: () -> Void = {}
     ) -> TxnRecord {

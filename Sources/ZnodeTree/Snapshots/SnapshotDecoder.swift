@@ -45,6 +45,7 @@ package struct SnapshotDecoder: Sendable {
 
     /// Decodes the bytes after the previous piece. If they are not valid, the batch ends with the
     /// error.
+    @export(interface)
     package mutating func decode(_ piece: UnsafeRawBufferPointer) -> SnapshotBatch {
         var bytes = exchange(&rest, with: [])
         bytes.append(contentsOf: piece)

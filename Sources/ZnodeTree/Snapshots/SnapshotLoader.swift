@@ -53,6 +53,7 @@ package struct SnapshotLoader: Sendable {
         builder = TreeBuilder(options: options)
     }
 
+    @export(interface)
     package mutating func consume(_ bytes: [UInt8]) throws(SnapshotError) -> Progress {
         try bytes.span.withUnsafeBytes { bytes throws(SnapshotError) in try self.consume(bytes) }
     }
@@ -63,6 +64,7 @@ package struct SnapshotLoader: Sendable {
     /// - Returns: Whether the snapshot is complete, and how many bytes follow it.
     /// - Throws: An error if the snapshot is not valid. After an error, the loader must not be used
     ///   any more.
+    @export(interface)
     package mutating func consume(
         _ piece: UnsafeRawBufferPointer
     ) throws(SnapshotError) -> Progress {
@@ -70,6 +72,7 @@ package struct SnapshotLoader: Sendable {
     }
 
     /// The tree, after `consume` has returned `complete`; see `TreeBuilder.finish`.
+    @export(interface)
     package consuming func finish(lastApplied: Zxid) throws(SnapshotError) -> DataTree {
         try builder.finish(lastApplied: lastApplied)
     }

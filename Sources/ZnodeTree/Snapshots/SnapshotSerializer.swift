@@ -21,6 +21,7 @@ package struct SnapshotSerializer: Sendable {
     /// The path of the znode that was written last.
     private var path: [UInt8] = []
 
+    @export(interface)
     package init(view: DataTree) {
         self.view = view
         sessions = view.sessions[...]
@@ -31,6 +32,7 @@ package struct SnapshotSerializer: Sendable {
     ///
     /// - Parameter maxBytes: The approximate size of a chunk. A large record may make it longer.
     /// - Returns: The bytes after the previous chunk.
+    @export(interface)
     package mutating func next(maxBytes: Int = 1 << 16) -> [UInt8]? {
         if case .done = phase { return nil }
         var writer = JuteWriter(reserving: maxBytes)

@@ -18,6 +18,7 @@ package struct TreeBuilder: Sendable {
     private var previousPath: [UInt8] = []
 
     /// - Parameter options: The same options that the decoder has.
+    @export(interface)
     package init(options: DataTree.Options) {
         tree = DataTree(bareRootWith: options)
     }
@@ -26,6 +27,7 @@ package struct TreeBuilder: Sendable {
     ///
     /// - Returns: Whether the snapshot is complete, and how many bytes follow it.
     /// - Throws: The first error in the snapshot.
+    @export(interface)
     package mutating func add(
         _ batch: SnapshotBatch
     ) throws(SnapshotError) -> SnapshotLoader.Progress {
@@ -45,6 +47,7 @@ package struct TreeBuilder: Sendable {
     /// - Parameter lastApplied: The zxid of the snapshot.
     /// - Returns: The tree. Data that snapshots do not contain, such as quotas, are computed.
     /// - Throws: `.incomplete` if the end has not been read.
+    @export(interface)
     package consuming func finish(lastApplied: Zxid) throws(SnapshotError) -> DataTree {
         guard case .complete = phase else { throw .incomplete }
         endOrder()
