@@ -58,6 +58,7 @@ let package = Package(
         .target(
             name: "Jute", dependencies: ["CDeflate", "CNettle"], swiftSettings: optimized,
             // With inlining across targets, several of them export the same specialized function.
+            // test_symbols.py checks that there are no other duplicates.
             linkerSettings: [
                 .unsafeFlags(["-Xlinker", "-zmuldefs"], .when(configuration: .release))
             ]),
