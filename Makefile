@@ -8,6 +8,8 @@ SHELL := /bin/bash
 .PHONY: run build release test bench bench-quick lint format clean help
 
 RELEASE := .build/release/aviary
+# `make run` and `make test` share this build.
+BUILD_DEBUG := swift build --explicit-target-dependency-import-check error $(DEBUG_FLAGS)
 # The executable must run without Swift installed.
 BUILD_PLAIN := swift build -c release --static-swift-stdlib
 # Debug builds and `make mutations` check exclusive access to memory, which is slow.
@@ -41,17 +43,22 @@ RELEASES := b223883 2af00509
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run
-	$(ANNOUNCE_FIRST_BUILD)
-	$(BUILD_RELEASE) --product aviary
-	exec $(RELEASE) local --nodes 3
+	[[ -e .build/debug/aviary ]] || echo "The first build takes 2 to 6 minutes on two cores."
+	$(BUILD_DEBUG) --product aviary
+	echo 'This build is not optimized. For full speed, use `make run-release`.'
+	exec .build/debug/aviary local --nodes 3
+
+.PHONY: run-release
+run-release: release ## The same with the optimized executable, which takes longer to build.
+	@exec $(RELEASE) local --nodes 3
 
 build: ## Build everything for debugging, tests included.
 	@scripts/install-dependencies run
-	swift build --build-tests --explicit-target-dependency-import-check error
+	$(BUILD_DEBUG) --build-tests
 
 release: ## Build the executable for use: .build/release/aviary.
 	@scripts/install-dependencies run
-	$(ANNOUNCE_FIRST_BUILD)
+	[[ -e $(RELEASE) ]] || echo "The first optimized build takes 5 to 17 minutes on two cores."
 	$(BUILD_RELEASE) --product aviary
 
 .PHONY: package
