@@ -39,7 +39,7 @@ CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basi
 TOGETHER = $(MAKE) --no-print-directory --jobs 2
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
 # The versions from which upgrades are tested.
-RELEASES := b223883 2af00509
+RELEASES := b223883 2af00509 4cecbe40
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run

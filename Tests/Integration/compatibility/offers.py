@@ -25,7 +25,7 @@ def text_of(offers):
 
 
 def recorded(release, kind="offers"):
-    """`kind` can also be `withdrawn`."""
+    """`kind` can also be `withdrawn` or `functions`."""
     file = FOLDER / f"{release}.{kind}"
     text = file.read_text() if file.exists() else ""
     lines = (line.split(" => ") for line in text.splitlines() if not line.startswith("#"))

@@ -48,6 +48,7 @@ def requests(member):
     call = Caller(member.http)
     for part in (_znodes, _transactions, _past, _sessions, _administration, _first_release):
         part(call)
+    _documents(call)
     return call.seen + list(_stream(member, call.values["first"]))
 
 
@@ -123,6 +124,20 @@ def _past(call):
     lines = call("GET /v1/tree/app").text
     call("PUT /v1/tree/copy?dryRun", lines)
     call("PUT /v1/tree/copy?prune", lines)
+
+
+def _documents(call):
+    call("PUT /v1/documents/site", {"web": {"one": "10.0.0.7:80"}, "limit": 5})
+    call("GET /v1/documents/site?values=json")
+    call("PUT /v1/documents/site", {})
+    changes = {"limit": 6, "new": "a"}
+    tag = call("PATCH /v1/documents/site?dryRun", changes).etag
+    zxid = call("PATCH /v1/documents/site", changes, If_Match=tag).zxid
+    call("PATCH /v1/documents/site", changes, If_Match=tag)
+    for is_dry in (True, False, False):
+        call("POST /v1/undo", {"zxid": zxid, "dryRun": is_dry})
+    for target in ("documents/site", "search/site?name=o*", "sizes/site", "targets/site"):
+        call(f"GET /v1/{target}")
 
 
 def _sessions(call):
@@ -205,6 +220,14 @@ _COMMANDS = """
     rm -r /cli/jobs
     rm -f /cli/jobs
     get /cli/a --token wrong-token
+    diff /doc {document}
+    apply /doc {document} -y --json
+    diff /doc {document} --prune
+    get /doc --recursive --json
+    get /doc --recursive --format env |
+    exec /doc -- printenv DB_HOST |
+    find /doc host |
+    du /doc --json
     members list --json
     config check {config}
     config check {config} --tick-time never
@@ -220,6 +243,8 @@ def commands(member, data):
     values["before"] = member.http.put("/v1/znodes/cli").expect(201).zxid
     values["lines"] = member.folder / "tree.ndjson"
     values["lines"].write_text('{"path":"/","text":"imported"}\n')
+    values["document"] = member.folder / "document.yaml"
+    values["document"].write_text("db:\n  host: a\n")
     for line in _COMMANDS.strip().splitlines():
         words = line.removesuffix("|").split()
         ended = aviary.run(
@@ -254,4 +279,8 @@ def settle(ensemble):
     eventually(lambda: all(peer["hears"] for peer in leader.view()["peers"]), "all hear others")
     # While the backup's snapshot is written, a request for another one gets 409.
     eventually(lambda: leader.metric("aviary_backups_total"), "the first backup is taken")
+    eventually(
+        lambda: leader.view().get("process", {}).get("backupAgeMs") is not None,
+        "the node has measured the backup's age",
+    )
     return leader

@@ -1,6 +1,7 @@
 """Collects all that an executable offers.
 
 After a release, in the folder above: `AVIARY_BINARY=… python -m compatibility.record COMMIT`.
+If the release was built in another checkout, add the path of that checkout.
 """
 
 import sys
@@ -10,7 +11,7 @@ from pathlib import Path
 from harness import aviary, earlier
 from harness.ensemble import Ensemble
 
-from . import declared, program
+from . import declared, functions, program
 from .offers import text_of
 
 
@@ -45,7 +46,8 @@ def _enable_all_metrics(ensemble):
         )
 
 
-def main(release):
+def main(release, checkout=aviary.ROOT):
+    (earlier.FOLDER / f"{release}.functions").write_text(text_of(functions.collect(Path(checkout))))
     with tempfile.TemporaryDirectory() as folder:
         ensemble = Ensemble(Path(folder), ["aviary"] * 3, client_ports=True)
         try:

@@ -7,12 +7,12 @@ import pytest
 from harness.access import bearer
 from harness.aviary import AviaryMember, binary
 from harness.client import znode
-from harness.earlier import EPHEMERAL, SOMEBODY, TOP, read, runs, unpack
+from harness.earlier import DOCUMENT, EPHEMERAL, LARGE, LARGE_VALUE, SOMEBODY, TOP, read, runs, unpack
 from harness.ensemble import Seat
 from harness.load import Load
 from harness.waiting import eventually
 
-VERSIONS = ["b223883", "2af00509"]
+VERSIONS = ["b223883", "2af00509", "4cecbe40"]
 
 # The history of these folders gets older with every day.
 SETTINGS = {"history.retention.time": "9000d"}
@@ -43,6 +43,11 @@ def check(http, expected):
     assert known(read(http), expected["answers"]) == expected["answers"]
     for target, answer in expected.get("others", {}).items():
         assert known(http.get(target).expect(200).json, answer) == answer, target
+    if document := expected.get("document"):
+        assert http.get(DOCUMENT).expect(200).etag == document["tag"]
+        http.post("/v1/undo", {"zxid": document["patch"]}).expect(200)
+        assert http.get(DOCUMENT).json == document["before"]
+        assert http.get(znode(LARGE, raw=True)).body == LARGE_VALUE
     token = expected["session"]["token"]
     http.put(znode(EPHEMERAL, mode="ephemeral"), "y", Aviary_Session=token).expect(200)
     created = http.post(znode(TOP, name="number-", sequential=True)).expect(201)
@@ -57,7 +62,8 @@ def check(http, expected):
 @pytest.mark.parametrize("number", [1, 2, 3])
 def test_a_folder_is_read_alone(earlier, tmp_path, number):
     folder, expected = earlier
-    member = AviaryMember(Seat.take(number), tmp_path / "alone", [], SETTINGS)
+    settings = SETTINGS | expected.get("settings", {})
+    member = AviaryMember(Seat.take(number), tmp_path / "alone", [], settings)
     take_over(member, folder / str(number))
     # With this file, a member refuses to start without the others.
     (member.data / "version-2/aviary.voters").unlink(missing_ok=True)
@@ -69,7 +75,7 @@ def test_a_folder_is_read_alone(earlier, tmp_path, number):
 
 def test_an_ensemble_goes_on(earlier, make_ensemble):
     folder, expected = earlier
-    ensemble = make_ensemble(settings=SETTINGS, start=False)
+    ensemble = make_ensemble(settings=SETTINGS | expected.get("settings", {}), start=False)
     for member in ensemble:
         take_over(member, folder / str(member.id))
     ensemble.start().wait_ready()

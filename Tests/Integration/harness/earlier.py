@@ -11,6 +11,7 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from .access import admin_token, bearer
 from .client import acl, children, znode
 from .ensemble import Ensemble
 
@@ -21,6 +22,8 @@ SETTINGS = {"preAllocSize": 1, "disk.reserve": 0, "snapCount": 40}
 
 TOP = "/all"
 EPHEMERAL = f"{TOP}/ephemeral"
+DOCUMENT = "/v1/documents/document"
+LARGE, LARGE_VALUE, LARGE_SETTINGS = "/large", b"x" * (3 << 20), {"jute.maxbuffer": 4 << 20}
 SOMEBODY = "Basic " + base64.b64encode(b"somebody:secret").decode()
 
 
@@ -81,6 +84,20 @@ def read_history_and_quota(http):
     return {target: http.get(target).expect(200).json for target in targets}
 
 
+def write_with_author(member):
+    """Writes a large record and a document. Returns the document's states, and answers by target."""
+    http, author = member.http, bearer(admin_token(member))
+    http.put(znode(LARGE), LARGE_VALUE, **author).expect(201)
+    before = {"db": {".": "own", "host": "a", "pool": "20"}, "key": {"/base64": "/w=="}}
+    http.put(DOCUMENT, before, **author).expect(200)
+    changes = json.dumps({"db": {"host": None, "pool": 30}, "list": [1, 2]})
+    patch = http.request("PATCH", DOCUMENT, changes, author).expect(200).zxid
+    history = "/v1/history?path=/document&scope=subtree"
+    answers = {target: http.get(target).expect(200).json for target in (DOCUMENT, history)}
+    assert {line["author"] for line in answers[history]["transactions"]} == {"admin-token"}
+    return {"before": before, "patch": patch, "tag": http.get(DOCUMENT).etag}, answers
+
+
 def unpack(version, folder):
     """The data of members 1 to 3, in folders of these names. Returns what they must say."""
     with tarfile.open(FOLDER / f"{version}.tar.gz") as archive:
@@ -91,15 +108,17 @@ def unpack(version, folder):
 
 
 def _make(version, executable, folder):
-    ensemble = Ensemble(folder, ["aviary"] * 3, SETTINGS)
+    ensemble = Ensemble(folder, ["aviary"] * 3, SETTINGS | LARGE_SETTINGS)
     for member in ensemble:
         runs(member, executable)
     try:
         ensemble.start().wait_ready().wait_sessions()
         session = fill(ensemble)
-        others = read_history_and_quota(ensemble.leader().http)
+        document, others = write_with_author(ensemble.leader())
+        others |= read_history_and_quota(ensemble.leader().http)
         ensemble.wait_equal()
         expected = {"session": session, "answers": read(ensemble[1].http), "others": others}
+        expected |= {"document": document, "settings": LARGE_SETTINGS}
     finally:
         ensemble.kill()
     (folder / "expected.json").write_text(json.dumps(expected))

@@ -1,0 +1,110 @@
+"""The public types and functions of the three clients, as offers.
+
+A new parameter with a default only adds a fact. A new one without a default changes `needs`.
+"""
+
+import dataclasses
+import importlib
+import inspect
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import typing
+from pathlib import Path
+from unittest import mock
+
+
+def collect(checkout):
+    """`checkout` has a debug build."""
+    for client in (python, javascript, swift):
+        for subject, fact in client(checkout):
+            yield f"{client.__name__} {subject}", re.sub(r"\s+", "", fact)
+
+
+def python(checkout):
+    with mock.patch("sys.path", [str(checkout / "clients/python"), *sys.path]):
+        package = importlib.import_module("aviary")
+    for name in package.__all__:
+        kind = getattr(package, name)
+        fields = dataclasses.fields(kind) if dataclasses.is_dataclass(kind) else ()
+        assigned = re.findall(r"self\.([a-z]\w*)(?::.*)? = ", inspect.getsource(kind))
+        for field in [*(each.name for each in fields), *assigned, *kind.__annotations__]:
+            yield name, field
+        for key, member in inspect.getmembers(kind):
+            # Programs get sessions and locks, and do not make them.
+            if re.match("_[a-z]", key) or key == "__init__" and name in ("Lock", "Session"):
+                continue
+            if isinstance(member, property):
+                yield name, key
+            elif inspect.isfunction(member) and re.match("[a-z]|__(init|a?enter|a?exit)", key):
+                yield from ((f"{name}.{key}", fact) for fact in python_function(member))
+
+
+def python_function(function):
+    is_async = inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function)
+    yield "async" if is_async else "plain"
+    needed = []
+    for place, each in enumerate(inspect.signature(function).parameters.values()):
+        if each.kind == each.VAR_KEYWORD:
+            for options in typing.get_args(each.annotation):
+                yield from options.__annotations__
+        elif each.kind != each.VAR_POSITIONAL:
+            yield each.name
+            if each.kind != each.KEYWORD_ONLY:
+                yield f"${place}={each.name}"
+            if each.default is each.empty:
+                needed.append(each.name)
+            else:
+                yield f"{each.name}/default={each.default!r}"
+    yield f"needs({','.join(needed)})"
+
+
+def javascript(checkout):
+    """From the declared types. Another test compares them with the code."""
+    types = checkout / "clients/javascript/types/client.d.ts"
+    command = ["node", Path(__file__).with_name("exports.cjs"), types]
+    variables = os.environ | {"NODE_PATH": "/usr/share/nodejs"}
+    return json.loads(subprocess.check_output(command, env=variables))
+
+
+def swift(checkout):
+    info = json.loads(subprocess.check_output(["swiftc", "-print-target-info"]))
+    tool = Path(info["paths"]["runtimeResourcePath"]).parents[1] / "bin/swift-symbolgraph-extract"
+    with tempfile.TemporaryDirectory() as folder:
+        options = ["-target", info["target"]["triple"], "-skip-synthesized-members"]
+        options += ["-I", checkout / ".build/debug/Modules", "-I", checkout / "Sources/CCurl"]
+        options += ["-module-cache-path", checkout / ".build/debug/ModuleCache"]
+        for module in ("AviaryKit", "AviaryClient"):
+            command = [tool, "-module-name", module, "-output-dir", folder, *options]
+            subprocess.run(command, check=True)
+        for file in Path(folder).iterdir():
+            for symbol in json.loads(file.read_text())["symbols"]:
+                parts = symbol["declarationFragments"]
+                text = "".join(p["spelling"] for p in parts if p["kind"] != "internalParam")
+                yield from swift_declaration(".".join(symbol["pathComponents"]), text)
+
+
+def swift_declaration(name, text):
+    if not re.search(r"\b(func|init)\b", text):
+        yield name, text
+        return
+    head, _, rest = text.replace("->", "→").partition("(")
+    parameters, depth = [""], 0
+    characters = iter(rest)
+    for character in characters:
+        depth += (character in "([{<") - (character in ")]}>")
+        if depth < 0:
+            break
+        if character == "," and depth == 0:
+            parameters.append("")
+        else:
+            parameters[-1] += character
+    parameters = [each.strip() for each in parameters if each]
+    # The needed parameters tell overloads apart.
+    needed = ",".join(each.replace(" ", "") for each in parameters if " = " not in each)
+    subject = f"{name.partition('(')[0]}({needed})"
+    yield subject, f"{head}(){''.join(characters)}"
+    yield from ((subject, each) for each in parameters if " = " in each)
