@@ -31,7 +31,7 @@ PYTEST = "$$(scripts/python)" -m pytest
 INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
 WORKERS := --dist loadfile --numprocesses
-QUICK := -m 'not long and not timing and not old_binary and not applications'
+QUICK := -m 'not long and not timing and not old_binary and not applications and not image'
 CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
 	$(WORKERS) 2 $(QUICK) Tests/Integration/{contract,compatibility} \
 	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
@@ -122,7 +122,7 @@ more-processes:
 
 .PHONY: test-all
 test-all: test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
-test-all: test-applications
+test-all: test-applications test-sanitizers test-image
 
 .PHONY: test-long
 test-long: release ## Long faults, real timeouts and floods. `TESTS='-k …'` selects some.
@@ -163,6 +163,19 @@ test-applications: release ## Kafka, Patroni, Spark, zk-shell, ZooKeeper 3.9, Ke
 	@scripts/install-applications
 	$(INTEGRATION) -m '' -o faulthandler_timeout=900 \
 		Tests/Integration/{applications,zookeeper_clients/test_kerberos.py}
+
+.PHONY: test-sanitizers
+test-sanitizers: ## The HTTP server's and the gateway's tests, under the address and thread sanitizers.
+	@scripts/install-dependencies run
+	for sanitizer in $(or $(SANITIZERS),address thread); do
+		scripts/sanitize "$$sanitizer" --skip '$(SPEED_TESTS)'
+	done
+
+.PHONY: test-image
+test-image: ## Build docker/Dockerfile with buildah, and run three nodes from it. Needs root.
+	@scripts/install-dependencies image
+	swift package resolve
+	"$$(scripts/python basic)" -m pytest -s -m image -o faulthandler_timeout=0 Tests/Integration/image
 
 .PHONY: cost
 cost: release ## Count what a request costs, and fail at 5 % above the baseline. Options: `COST=…`.

@@ -335,3 +335,12 @@ if Context.environment["AVIARY_MICROBENCHMARKS"] != nil {
             path: "Benchmarks/HotPaths",
             plugins: [.plugin(name: "BenchmarkPlugin", package: "benchmark")]))
 }
+
+// `make test-sanitizers` builds only the tests that it runs. The executable is left out, because its
+// allocator would replace that of a sanitizer.
+if Context.environment["AVIARY_SANITIZED"] != nil {
+    package.targets.removeAll {
+        [.test, .executable].contains($0.type)
+            && !["GatewayTests", "HTTPServerTests"].contains($0.name)
+    }
+}

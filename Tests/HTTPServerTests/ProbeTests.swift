@@ -291,6 +291,8 @@ import Testing
 
 /// Makes `free` overwrite memory, so that a later use of it ends the process. 0 turns this off.
 private func fillFreedMemory(with byte: Int32) -> Bool {
+    // The address sanitizer has its own allocator, which `scripts/sanitize` tells to do this.
+    if dlsym(nil, "__asan_init") != nil { return true }
     // Swift's Glibc module lacks `mallopt`.
     typealias SetOption = @convention(c) (Int32, Int32) -> Int32
     let perturb: Int32 = -6  // M_PERTURB
