@@ -4,14 +4,14 @@ import PackageDescription
 // The manifest is the architecture: a target may import only what it lists here, and the list
 // only ever points down. ARCHITECTURE.md explains the layers.
 
-let strict: [SwiftSetting] = [
-    .treatAllWarnings(as: .error),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-]
+/// Only CI sets this variable. A newer compiler's warning must not break a user's build.
+let failsOnWarnings: Bool = Context.environment["AVIARY_WARNINGS_AS_ERRORS"] != nil
 
-/// A newer compiler's warnings must not break the builds of other packages.
-let library = Array(strict.dropFirst())
+let strict: [SwiftSetting] =
+    [
+        .enableUpcomingFeature("InternalImportsByDefault"),
+        .enableUpcomingFeature("MemberImportVisibility"),
+    ] + (failsOnWarnings ? [.treatAllWarnings(as: .error)] : [])
 
 /// For targets with many small functions that each request calls. No milder option inlines `package`
 /// declarations in other targets. Each importer optimizes again all the code that it can reach, so the
@@ -127,10 +127,10 @@ let package = Package(
         // MARK: The public client. It imports nothing of the node.
 
         // Retries, sessions, locks and typed requests, over any transport.
-        .target(name: "AviaryKit", swiftSettings: library),
+        .target(name: "AviaryKit", swiftSettings: strict),
         // The same with a transport. The executable has its own.
         .target(
-            name: "AviaryClient", dependencies: ["AviaryKit", "CCurl"], swiftSettings: library),
+            name: "AviaryClient", dependencies: ["AviaryKit", "CCurl"], swiftSettings: strict),
         .systemLibrary(name: "CCurl", providers: [.apt(["libcurl4-openssl-dev"])]),
 
         // MARK: The program.
