@@ -9,7 +9,7 @@ SHELL := /bin/bash
 
 RELEASE := .build/release/aviary
 # `make run` and `make test` share this build.
-BUILD_DEBUG := swift build --explicit-target-dependency-import-check error $(DEBUG_FLAGS)
+BUILD_DEBUG := swift build --explicit-target-dependency-import-check error
 # The executable must run without Swift installed.
 BUILD_PLAIN := swift build -c release --static-swift-stdlib
 # Debug builds and `make mutations` check exclusive access to memory, which is slow.
@@ -43,7 +43,7 @@ RELEASES := b223883 2af00509 4cecbe40
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run
-	[[ -e .build/debug/aviary ]] || echo "The first build takes 2 to 6 minutes on two cores."
+	[[ -e .build/debug/aviary ]] || echo "The first build takes a few minutes."
 	$(BUILD_DEBUG) --product aviary
 	echo 'This build is not optimized. For full speed, use `make run-release`.'
 	exec .build/debug/aviary local --nodes 3
@@ -58,7 +58,7 @@ build: ## Build everything for debugging, tests included.
 
 release: ## Build the executable for use: .build/release/aviary.
 	@scripts/install-dependencies run
-	[[ -e $(RELEASE) ]] || echo "The first optimized build takes 5 to 17 minutes on two cores."
+	[[ -e $(RELEASE) ]] || echo "The first optimized build takes five minutes or more on two cores."
 	$(BUILD_RELEASE) --product aviary
 
 .PHONY: package
@@ -98,10 +98,9 @@ unit-computing:
 unit-waiting:
 	@$(UNIT) --filter '$(WAITING_TESTS)' --skip '$(TIMED_TESTS)'
 
-.PHONY: test-more more-builds more-libraries more-seeds more-processes
+.PHONY: test-more more-builds more-libraries more-seeds more-debug-seeds more-processes
 test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.
-	@$(TOGETHER) more-builds more-libraries
-	$(TOGETHER) more-seeds more-processes
+	@$(MAKE) --no-print-directory --jobs 3 more-processes more-seeds more-debug-seeds
 	$(MAKE) --no-print-directory cost
 
 more-builds:
@@ -112,12 +111,14 @@ more-libraries:
 	scripts/with-each-library $(UNIT) --filter HTTPServerTests
 	$(SWIFT_TEST) --filter $(JAVA_TESTS)
 
-more-seeds:
+more-seeds: more-builds
 	@nice -n 19 .build/release/Simulate --first 1 --seeds 750
-	nice -n 19 $(UNIT) --filter ^SimulationTests
+
+more-debug-seeds:
+	@nice -n 19 $(UNIT) --filter ^SimulationTests
 	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
-more-processes:
+more-processes: more-builds more-libraries
 	@$(INTEGRATION) $(WORKERS) 4 $(QUICK) Tests/Integration
 
 .PHONY: test-all
