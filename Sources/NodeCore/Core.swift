@@ -153,7 +153,7 @@ package final class Core {
         guard let replica else { return }
         flush()
         let now = now
-        if statusWriter.isDue(now) {
+        if statusWriter.isDue(now) || statusWriter.extraBytes != replica.extraBytes {
             for input in room.review(replica, now: now) { step(input) }
             publishStatus()
         }

@@ -28,6 +28,9 @@ final class Site: Sendable {
         server.withLock { $0.server }?.statistics
     }
 
+    /// By how much a transaction may exceed the default limit with the present members.
+    var agreedExtraBytes: Int { options.extraBytes == 0 ? 0 : node.status.extraBytes }
+
     /// Sends the queued answers.
     func flush() { server.withLock { $0.server }?.flush() }
 

@@ -79,7 +79,7 @@ private struct WriteRefusals {
                 path: path)
         case .tooLarge(let bytes, let operations):
             return .transactionTooLarge(
-                operations: operations, bytes: bytes, extra: call.site.options.extraBytes,
+                operations: operations, bytes: bytes, extra: call.site.agreedExtraBytes,
                 path: path)
         case .sessionExpired: return node.sessionOver(call.session)
         case .fenceLost: return Problem(.fenceLost, path: call.fence?.lock)

@@ -80,7 +80,8 @@ struct ZnodeWrites: Sendable {
     ) -> Reply {
         .lane(.reading, isBegun: isCurrent) { () throws(Problem) in
             let compiler = RequestCompiler(
-                tree: node.served.view(), leaderTakesGuards: true, for: call.caller)
+                tree: node.served.view(), leaderTakesGuards: true,
+                extraBytes: call.site.agreedExtraBytes, for: call.caller)
             do throws(RequestCompiler.Refusal) {
                 _ = try compiler.compile(write)
             } catch {

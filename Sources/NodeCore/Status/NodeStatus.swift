@@ -53,6 +53,8 @@ package struct NodeStatus: Sendable {
     package var parkedWrites: Int
     package var sessions: Int
     package var counters: Replica.Counters
+    /// See `Replica.extraBytes`.
+    package var extraBytes: Int = 0
 
     package var role: Status.Role { protocolStatus.role }
     /// The ids of all members except this node.

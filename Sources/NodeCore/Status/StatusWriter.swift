@@ -7,6 +7,8 @@ import ZnodeTree
 struct StatusWriter {
     private var nextPublication: Milliseconds = 0
     private(set) var hasServed = false
+    /// The limit in the last status.
+    private(set) var extraBytes: Int = 0
     private var leaderlessSince: Milliseconds?
     /// When the last message arrived from each server (in an election, or as an earlier leader),
     /// from each learner, and from the leader.
@@ -37,7 +39,7 @@ struct StatusWriter {
         _ settings: NodeSettings, connected: Set<PeerID>, now: Milliseconds
     ) -> NodeStatus {
         let (hasLeft, served) = (!participation.isActive, replica.served)
-        nextPublication = now + 250
+        (nextPublication, extraBytes) = (now + 250, replica.extraBytes)
         let peer = replica.peer
         var protocolStatus = replica.status
         if hasLeft { protocolStatus.leave() }
@@ -67,7 +69,8 @@ struct StatusWriter {
             leaderlessFor: leaderlessSince.map { .milliseconds(now - $0) },
             receivedBytes: replica.receivedBytes, integrity: peer.state.integrity,
             pendingWrites: replica.pendingCount, parkedWrites: replica.parkedCount,
-            sessions: served.read { $0.sessionCount }, counters: replica.counters)
+            sessions: served.read { $0.sessionCount }, counters: replica.counters,
+            extraBytes: extraBytes)
     }
 
     private func heardAt(

@@ -31,7 +31,8 @@ extension PendingWrite {
         {
             return .readFirst
         }
-        guard others.takeTime(toList: self, in: compiler.tree) else {
+        guard others.takeTime(toList: self, in: compiler.tree, extraBytes: compiler.extraBytes)
+        else {
             return .end(.unavailable(.busy))
         }
         let new: RequestCompiler.Compiled

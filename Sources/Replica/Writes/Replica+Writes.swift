@@ -68,7 +68,8 @@ extension Replica {
             return end(write, .refused(.init(.sessionMoved)))
         }
         let compiler = RequestCompiler(
-            tree: served.view(), leaderTakesGuards: isAviaryLeading, for: write.caller)
+            tree: served.view(), leaderTakesGuards: isAviaryLeading, extraBytes: extraBytes,
+            for: write.caller)
         switch write.plan(
             with: consume compiler, after: refusal, mostAttempts: options.maximumAttempts,
             among: &writes)

@@ -80,14 +80,17 @@ package struct RequestCompiler: Sendable {
     package let tree: DataTree
     /// Whether the leader checks guards. Only an Aviary leader does.
     package let leaderTakesGuards: Bool
+    /// See `Replica.extraBytes`.
+    let extraBytes: Int
     private let caller: Caller
 
     /// - Parameters:
     ///   - tree: The committed state.
     ///   - leaderTakesGuards: Whether the leader checks guards.
+    ///   - extraBytes: By how much a request may exceed the default limit.
     ///   - caller: The client.
-    package init(tree: DataTree, leaderTakesGuards: Bool, for caller: Caller) {
-        self.tree = tree
+    package init(tree: DataTree, leaderTakesGuards: Bool, extraBytes: Int = 0, for caller: Caller) {
+        (self.tree, self.extraBytes) = (tree, extraBytes)
         self.leaderTakesGuards = leaderTakesGuards
         self.caller = caller
     }
@@ -281,7 +284,7 @@ package struct RequestCompiler: Sendable {
         let children = Int(tree.stat(of: top).numChildren)
         if children > 0 { try requireDelete(below: top) }
         let least = children * (tree.path(of: top).bytes.count + Self.deleteBytes)
-        guard least <= juteMaximumLength else {
+        guard least <= juteMaximumLength + extraBytes else {
             throw Refusal(.tooLarge(bytes: least, operations: children))
         }
         var operations: [Operation] = []
@@ -292,7 +295,7 @@ package struct RequestCompiler: Sendable {
             let path = tree.path(of: znode)
             operations.append(.delete(path: path, version: -1))
             bytes += path.bytes.count + Self.deleteBytes
-            guard bytes <= juteMaximumLength else {
+            guard bytes <= juteMaximumLength + extraBytes else {
                 throw Refusal(.tooLarge(bytes: bytes, operations: operations.count))
             }
             return true

@@ -165,7 +165,7 @@ struct WritesInFlight {
     /// subtree of thousands of waiting deletes large, and all of them are then compiled again.
     ///
     /// - Returns: False if the write needs much time, and none is left.
-    mutating func takeTime(toList write: PendingWrite, in tree: DataTree) -> Bool {
+    mutating func takeTime(toList write: PendingWrite, in tree: DataTree, extraBytes: Int) -> Bool {
         guard case .delete(let path, _, recursive: true) = write.write, let top = tree.find(path)
         else { return true }
         // A forbidden delete lists nothing. It must not use up the time of other clients.
@@ -176,7 +176,7 @@ struct WritesInFlight {
         let isUsedUp = listedBytes >= Self.mostListedBytes
         let bytes = tree.pathBytes(
             below: path, extra: RequestCompiler.deleteBytes,
-            limit: isUsedUp ? Self.uncountedBytes : juteMaximumLength)
+            limit: isUsedUp ? Self.uncountedBytes : juteMaximumLength + extraBytes)
         guard bytes > Self.uncountedBytes else { return true }
         listedBytes += bytes
         return !isUsedUp
