@@ -40,9 +40,10 @@ struct PrometheusText: Sendable {
     }
 
     private static func escaped(_ value: String) -> String {
-        // `replacing` is slow even if it finds nothing, and few values need it.
         guard value.utf8.contains(where: "\\\"\n".utf8.contains) else { return value }
-        return value.replacing("\\", with: #"\\"#).replacing("\"", with: #"\""#)
-            .replacing("\n", with: #"\n"#)
+        // By scalars, because a quote and a combining accent after it are one character.
+        return value.unicodeScalars.map {
+            $0 == "\n" ? #"\n"# : $0 == "\\" || $0 == "\"" ? "\\\($0)" : String($0)
+        }.joined()
     }
 }
