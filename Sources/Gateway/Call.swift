@@ -149,6 +149,11 @@ final class Call: Sendable {
         answerMemory.withLock { $0 = memory }
     }
 
+    /// Ends a long request whose client has lost the rights with which the request began.
+    func requireCurrentRights() throws(Problem) {
+        try site.authenticator.requireCurrent(credentials)
+    }
+
     /// Refuses a client that is not an administrator. For requests about a session or a lock that
     /// the client does not own.
     func requireAdministrator() throws(Problem) {

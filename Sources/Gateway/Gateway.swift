@@ -25,6 +25,7 @@ package final class Gateway: HTTPHandler {
     private let freshness: Freshness
     /// The methods of `handlers`, in the order of `Resource.all` and of its operations.
     private let methods: [[(method: HTTPMethod, run: Resource.Operation.Run)]]
+    private let sessionRights = SessionRights()
     private let requestIDs = RequestIDs()
     private let tasks = PeriodicTasks()
 
@@ -81,6 +82,14 @@ package final class Gateway: HTTPHandler {
     /// statistics.
     package func attach(_ server: HTTPServer) {
         site.attach(server)
+    }
+
+    /// Replaces the content of `http.tokens`, and ends the waits of clients whose rights have changed.
+    ///
+    /// - Returns: The earlier content.
+    package func replace(_ principals: Principals) -> Principals {
+        defer { node.waits.recheck(nil) }
+        return authenticator.replace(principals)
     }
 
     // MARK: HTTPHandler
@@ -215,6 +224,10 @@ package final class Gateway: HTTPHandler {
     /// Chooses the thread on which an admitted request goes on.
     private func schedule(_ call: Call) throws(Problem) -> Reply {
         if let session = call.session {
+            // A client may always end its session.
+            if call.method != .delete || call.match.resource.address != "/v1/sessions/{id}" {
+                try sessionRights.require(session, call)
+            }
             node.touch(session)
             // Another node may have opened the session a moment ago. Wait until this node knows it.
             guard node.served.read({ $0.timeout(of: session) != nil }) else {

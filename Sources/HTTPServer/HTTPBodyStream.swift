@@ -119,6 +119,10 @@ package final class HTTPBodyStream: Sendable {
         suspended?.resumeLater(flush: flush)
     }
 
+    /// Breaks the connection off, so that the client sees that the body is incomplete. May be called
+    /// from any thread, on which the action of `onClosed` then runs.
+    package func abort() { close() }
+
     /// Sets the action that is called when the connection has taken all written bytes and has room
     /// for more. If nothing has been written yet, the action is called too, and can write the first
     /// piece. The action runs on the loop's thread, and must not block this thread. It can write

@@ -174,7 +174,7 @@ final class Security: Sendable {
                 let content = try Security.content(of: tokensFile)
                 guard exchange(&last, with: content) != content else { return }
                 let new = Principals(parsing: content)
-                let names = new.changedNames(since: gateway.authenticator.replace(new))
+                let names = new.changedNames(since: gateway.replace(new))
                 report("tokens were read again; changed: \(names.joined(separator: ", "))")
                 for mistake in new.mistakes.prefix(10) {
                     report("\(tokensFile): \(mistake); it gives no rights", hasFailed: true)

@@ -14,11 +14,14 @@ extension HTTPBodyStream {
     /// one.
     ///
     /// - Parameters:
+    ///   - call: The request. If its client loses its rights, the body is broken off.
     ///   - slot: Is kept until the body has ended.
     ///   - next: Makes a piece, on a separate queue. An empty piece ends the body.
-    func send(in slot: Slots.Slot, _ next: @escaping @Sendable () -> [UInt8]) {
+    func send(to call: Call, in slot: Slots.Slot, _ next: @escaping @Sendable () -> [UInt8]) {
+        let (authenticator, credentials) = (call.site.authenticator, call.credentials)
         onDrained {
             Self.writing.async {
+                guard authenticator.isCurrent(credentials) else { return self.abort() }
                 let piece = withExtendedLifetime(slot, next)
                 if piece.isEmpty { self.finish() } else { self.write(piece) }
             }
@@ -30,11 +33,12 @@ extension HTTPBodyStream {
     /// - Parameters:
     ///   - file: The file, which stays open until all of it is sent.
     ///   - sizeBytes: The size of the file.
+    ///   - call: The request.
     ///   - slot: Is kept until the body has ended.
-    convenience init(_ file: any DiskFile, sizeBytes: Int, in slot: Slots.Slot) {
+    convenience init(_ file: any DiskFile, sizeBytes: Int, to call: Call, in slot: Slots.Slot) {
         self.init(lengthBytes: sizeBytes)
         let sent = Mutex(0)
-        send(in: slot) {
+        send(to: call, in: slot) {
             let start = sent.withLock { $0 }
             do throws(StorageError) {
                 let piece = try file.read(min(Self.pieceBytes, sizeBytes - start), at: start)

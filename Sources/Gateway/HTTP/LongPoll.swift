@@ -122,6 +122,7 @@ final class LongPoll: Sendable {
         let id = try node.beginWait(call, kind, interests, for: call.wait, proceed)
         state.withLock { ($0.wait, $0.interests) = (id, interests) }
         do throws(Problem) {
+            try call.requireCurrentRights()
             if let found = try attemptAndFollow(.anything) {
                 claim()
                 return try found.made()
@@ -224,6 +225,13 @@ final class LongPoll: Sendable {
     }
 
     private func answerHere(_ occasion: Occasion) {
+        do {
+            try call.requireCurrentRights()
+        } catch {
+            guard claim() else { return }
+            manner.onLeave?()
+            return pending.fail(error)
+        }
         do throws(Problem) {
             guard let found = try attemptAndFollow(occasion) else {
                 precondition(!occasion.isLast, "the last attempt answers")

@@ -77,7 +77,7 @@ struct Snapshots: Sendable {
         headers.add("Repr-Digest", "sha-256=:\(Base64.encode(entry.sha256.bytes)):")
         return HTTPResponse(
             status: 200, headers: headers,
-            stream: HTTPBodyStream(file, sizeBytes: entry.sizeBytes, in: slot))
+            stream: HTTPBodyStream(file, sizeBytes: entry.sizeBytes, to: call, in: slot))
     }
 
     /// Reads files on a separate queue, then answers.

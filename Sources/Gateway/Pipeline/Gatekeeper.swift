@@ -19,7 +19,7 @@ final class Gatekeeper: Sendable {
         self.site = site
         budget = RequestBudget(options.budget)
         gate = OriginCheck(hosts: options.hosts, origins: options.origins, hasTLS: options.hasTLS)
-        authenticator = Authenticator(options.access)
+        authenticator = site.authenticator
         rateLimit = options.access.requestsPerSecond.map(RateLimit.init)
     }
 

@@ -66,7 +66,7 @@ final class Responder: Sendable {
         do throws(Problem) {
             guard var response = try perform(make(), call) else { return nil }
             if call.wait != nil, call.method == .get || call.method == .head {
-                try auditor.authenticator.requireCurrent(call.credentials)
+                try call.requireCurrentRights()
             }
             finish(&response, call)
             return response

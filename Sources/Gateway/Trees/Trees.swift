@@ -82,7 +82,7 @@ struct Trees: Sendable {
             TreeExport(tree: tree, path: path, depth: depth, only: only, pending: [(top, 0)]))
         let stream = HTTPBodyStream()
         let slot = if let own = try slot(for: call) { own } else { try downloads.take() }
-        stream.send(in: slot) { lines.withLock { $0.next() } }
+        stream.send(to: call, in: slot) { lines.withLock { $0.next() } }
         return HTTPResponse(status: 200, headers: headers, stream: stream)
     }
 

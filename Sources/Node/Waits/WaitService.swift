@@ -199,10 +199,10 @@ package final class WaitService: Sendable {
         }
     }
 
-    /// Tells all waiters of one kind to check again.
-    package func recheck(_ kind: String) {
+    /// Tells all waiters of one kind to check again; nil for every kind.
+    package func recheck(_ kind: String?) {
         tell { state in
-            for (id, waiter) in state.waiters where waiter.description.kind == kind {
+            for (id, waiter) in state.waiters where kind == nil || waiter.description.kind == kind {
                 signal(id, .anything, &state)
             }
         }
