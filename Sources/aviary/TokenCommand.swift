@@ -70,5 +70,16 @@ struct TokenCommand: ParsableCommand {
         }
         try file.write(
             contentsOf: Data(((content.last ?? 0x0A) == 0x0A ? "\(line)\n" : "\n\(line)\n").utf8))
+        guard
+            Principals(parsing: Array(content) + Array("\n\(line)".utf8)).hasSeveralRights(
+                for: name)
+        else { return }
+        let warning = """
+            aviary: warning: \(path) already has the name \(name) with other rights. Tokens with one \
+            name share their idempotency keys and limits, and look the same in the history. Give each \
+            team its own name.
+
+            """
+        try FileHandle.standardError.write(contentsOf: Data(warning.utf8))
     }
 }

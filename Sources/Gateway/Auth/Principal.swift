@@ -113,6 +113,12 @@ package struct Principals: Equatable, Sendable {
         return Set(all.filter { self[$0.proof] != earlier[$0.proof] }.map(\.name)).sorted()
     }
 
+    /// Whether lines with this name give different rights.
+    package func hasSeveralRights(for name: String) -> Bool {
+        let grants = byProof.values.filter { $0.name == name }.map(\.grants)
+        return grants.contains { $0 != grants.first }
+    }
+
     package subscript(proof: Principal.Proof) -> Principal? { byProof[proof] }
 
     private static func principal(_ words: [[UInt8]]) throws(Mistake) -> Principal {

@@ -173,9 +173,12 @@ struct Outcomes: Sendable {
                     // fill the memory if many of them waited for another thread.
                     pending.resumeAndFlush { () throws(Problem) in
                         switch result {
-                        case .success(let changes): .now(answer(receipt(changes)))
+                        case .success(let changes):
+                            let receipt = receipt(changes)
+                            try receipt.requireSubtrees(of: call.credentials)
+                            return .now(answer(receipt))
                         case .failure(.interrupted): throw Problem(.abandoned)
-                        case .failure: .now(answer(nil))
+                        case .failure: return .now(answer(nil))
                         }
                     }
                 }

@@ -53,6 +53,14 @@ struct Receipt: Sendable {
 
     var status: Int { kind == .deletion ? 204 : written?.kind == .created ? 201 : 200 }
 
+    /// Tokens with the same name share their keys, but may have different subtrees.
+    func requireSubtrees(of credentials: Credentials) throws(Problem) {
+        if changes.allSatisfy({ credentials.role(at: $0.path) >= .read }) { return }
+        var problem = Problem(.forbidden, "This key belongs to a write outside your subtrees.")
+        problem.outcome = .unknown
+        throw problem
+    }
+
     /// The size of one operation's result, roughly.
     static let resultBytes = 512
 
