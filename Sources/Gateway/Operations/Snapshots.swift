@@ -52,7 +52,7 @@ struct Snapshots: Sendable {
         guard case .snapshot(let zxid) = call.match.target else { throw Problem(.noSnapshot) }
         let condition = try ReadCondition(headers: call.headers)
         // Take the slot first, because the open file may wait in a queue.
-        let slot = try downloads.take()
+        let slot = try downloads.take(for: call.credentials)
         return whenRead(call, { () throws(StorageError) in try snapshots.open(zxid) }) {
             found throws(Problem) in
             guard let (entry, file) = found else { throw Problem(.noSnapshot) }

@@ -1,25 +1,41 @@
 import Synchronization
 
 /// Limits how many requests of one kind are in progress.
+///
+/// One client must not shut the others out. So when all slots are taken, as many again are kept for
+/// names that have none.
 final class Slots: Sendable {
     /// It is free again when this object is released.
     final class Slot: Sendable {
         private let slots: Slots
+        private let name: String?
 
-        fileprivate init(_ slots: Slots) { self.slots = slots }
+        fileprivate init(_ slots: Slots, _ name: String?) {
+            (self.slots, self.name) = (slots, name)
+        }
 
-        deinit { slots.used.subtract(1, ordering: .relaxed) }
+        deinit {
+            slots.holders.withLock { [name] holders in
+                if let place = holders.firstIndex(of: name) { holders.remove(at: place) }
+            }
+        }
     }
 
     private let most: Int
     private let refusal: String
-    private let used = Atomic(0)
+    /// The name for each slot that is taken; nil for an anonymous client.
+    private let holders: Mutex<[String?]> = Mutex([])
 
     init(_ most: Int, else refusal: String) { (self.most, self.refusal) = (most, refusal) }
 
-    func take() throws(Problem) -> Slot {
-        let (count, slot) = (used.add(1, ordering: .relaxed).newValue, Slot(self))
-        guard count <= most else { throw Problem(.busy, refusal) }
-        return slot
+    func take(for credentials: Credentials) throws(Problem) -> Slot {
+        let name = credentials.principal?.name
+        try holders.withLock { holders throws(Problem) in
+            guard holders.count < (holders.contains(name) ? most : 2 * most) else {
+                throw Problem(.busy, refusal)
+            }
+            holders.append(name)
+        }
+        return Slot(self, name)
     }
 }

@@ -81,14 +81,17 @@ struct Trees: Sendable {
         let lines = Mutex(
             TreeExport(tree: tree, path: path, depth: depth, only: only, pending: [(top, 0)]))
         let stream = HTTPBodyStream()
-        let slot = if let own = try slot(for: call) { own } else { try downloads.take() }
+        let slot =
+            if let own = try slot(for: call) { own } else {
+                try downloads.take(for: call.credentials)
+            }
         stream.send(to: call, in: slot) { lines.withLock { $0.next() } }
         return HTTPResponse(status: 200, headers: headers, stream: stream)
     }
 
     /// Nil for an administrator.
     private func slot(for call: Call) throws(Problem) -> Slots.Slot? {
-        call.credentials.role == .admin ? nil : try owners.take()
+        call.credentials.role == .admin ? nil : try owners.take(for: call.credentials)
     }
 
     /// Tells the server to write the body of `PUT /v1/tree/{path}` to a file, because the body can

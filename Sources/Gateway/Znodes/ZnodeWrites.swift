@@ -62,7 +62,7 @@ struct ZnodeWrites: Sendable {
                     "A deletion with atomic=false supports neither conditions nor Idempotency-Key.")
             }
             let removal = SubtreeRemoval(path: path, call: call, node: node)
-            let slot = try removals.take()
+            let slot = try removals.take(for: call.credentials)
             return .task { () throws(Problem) in
                 defer { withExtendedLifetime(slot) {} }
                 return try await removal.run()
