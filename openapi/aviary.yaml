@@ -647,7 +647,8 @@ paths:
       description: |
         Each leaf with an address is a target: `host:port`, an HTTP URL, or JSON with `address` or
         `host`, `port` and optional `labels`. Other leaves are left out, and a missing folder gives
-        an empty list. ACLs and limits apply as for a document.
+        an empty list. Znodes that an ACL hides from you are left out with their children, and so are
+        those below the 30th level. More than 20,000 znodes or 16 MiB give 413.
       parameters:
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/maxStale'

@@ -55,16 +55,19 @@ struct SubtreeSurvey: Sendable {
         }
     }
 
-    /// The answer does not name the hidden znode, because its parent may be hidden too.
     func requireReadable(by credentials: Credentials) throws(Problem) {
-        guard acls.allSatisfy(credentials.mayRead) else {
-            throw Problem(
-                .forbidden, "An ACL hides this subtree, or a part of it, from you.", path: path)
-        }
+        guard acls.allSatisfy(credentials.mayRead) else { throw .hiddenPart(of: path) }
     }
 
     func requireDocument(for credentials: Credentials) throws(Problem) {
         try requireReadable(by: credentials)
         guard isWithinLimits else { throw Problem(.documentTooLarge, path: path) }
+    }
+}
+
+extension Problem {
+    /// The answer does not name the hidden znode, because its parent may be hidden too.
+    static func hiddenPart(of path: ZnodePath) -> Problem {
+        Problem(.forbidden, "An ACL hides this subtree, or a part of it, from you.", path: path)
     }
 }

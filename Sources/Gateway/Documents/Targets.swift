@@ -15,39 +15,66 @@ struct Targets: Sendable {
         try SystemPath.requireOrdinary(call.path)
         return try freshness.whenFresh(call) { () throws(Problem) in
             let tree = node.served.view()
-            try SubtreeSurvey(call.path, in: tree, .document).requireDocument(for: call.credentials)
-            var json = JSONWriter()
-            // After an error, Prometheus would keep the targets of a folder that is gone.
-            json.array { json in
-                if let top = tree.find(call.path) { write(below: top, in: tree, to: &json) }
+            let list = try TargetList(call.path, in: tree, for: call.credentials)
+            return .now(call.response(zxid: tree.lastApplied, list.body))
+        }
+    }
+}
+
+/// Finds the targets that a client may read. Several teams share a folder of services, so what is
+/// hidden, too deep or too large for a registration is left out, and does not fail the list.
+private struct TargetList {
+    private(set) var body: [UInt8] = []
+    private let tree: DataTree
+    private var access: ReadAccess
+    /// What was looked at.
+    private var (znodes, bytes): (Int, Int) = (0, 0)
+
+    init(_ path: ZnodePath, in tree: DataTree, for credentials: Credentials) throws(Problem) {
+        (self.tree, access) = (tree, ReadAccess(credentials))
+        guard access.allows(tree.acl(of: path) ?? []) else { throw .hiddenPart(of: path) }
+        var json = JSONWriter()
+        // After an error, Prometheus would keep the targets of a folder that is gone.
+        json.array { json in
+            if let top = tree.find(path) { write(below: top, level: 1, to: &json) }
+        }
+        guard isWithinLimits(json) else { throw Problem(.documentTooLarge, path: path) }
+        body = json.bytes + [0x0A]
+    }
+
+    private func isWithinLimits(_ json: JSONWriter) -> Bool {
+        znodes <= Document.mostZnodes && max(bytes, json.bytes.count) <= Document.mostBytes
+    }
+
+    private mutating func write(below folder: ZnodeID, level: Int, to json: inout JSONWriter) {
+        tree.forEachOwnChild(of: folder) { child in
+            znodes += 1
+            guard access.allows(tree.acl(of: child)) else { return isWithinLimits(json) }
+            let stat = tree.stat(of: child)
+            if stat.numChildren > 0 {
+                if level < Document.mostLevels { write(below: child, level: level + 1, to: &json) }
+            } else if stat.dataLength <= ShortWork.bytes {
+                bytes += Int(stat.dataLength)
+                write(child, in: folder, to: &json)
             }
-            guard json.bytes.count <= Document.mostBytes else {
-                throw Problem(.documentTooLarge, path: call.path)
-            }
-            return .now(call.response(zxid: tree.lastApplied, json.bytes + [0x0A]))
+            return isWithinLimits(json)
         }
     }
 
-    private func write(below folder: ZnodeID, in tree: DataTree, to json: inout JSONWriter) {
-        tree.forEachOwnChild(of: folder) { child in
-            if tree.stat(of: child).numChildren > 0 {
-                write(below: child, in: tree, to: &json)
-            } else if let target = Registration(tree.data(of: child) ?? []) {
-                json.object { json in
-                    json.member("targets", [target.address])
-                    json.object("labels") { json in
-                        json.member("__scheme__", ifPresent: target.scheme)
-                        json.member("__meta_aviary_path", tree.path(of: child))
-                        json.member("__meta_aviary_service", utf8: tree.name(of: folder))
-                        json.member("__meta_aviary_name", utf8: tree.name(of: child))
-                        for (name, value) in target.labels {
-                            json.key(text: "__meta_aviary_label_" + name)
-                            json.string(utf8: value)
-                        }
-                    }
+    private func write(_ leaf: ZnodeID, in folder: ZnodeID, to json: inout JSONWriter) {
+        guard let target = Registration(tree.data(of: leaf) ?? []) else { return }
+        json.object { json in
+            json.member("targets", [target.address])
+            json.object("labels") { json in
+                json.member("__scheme__", ifPresent: target.scheme)
+                json.member("__meta_aviary_path", tree.path(of: leaf))
+                json.member("__meta_aviary_service", utf8: tree.name(of: folder))
+                json.member("__meta_aviary_name", utf8: tree.name(of: leaf))
+                for (name, value) in target.labels {
+                    json.key(text: "__meta_aviary_label_" + name)
+                    json.string(utf8: value)
                 }
             }
-            return json.bytes.count <= Document.mostBytes
         }
     }
 }
@@ -59,7 +86,6 @@ private struct Registration {
     private(set) var labels: [(name: String, value: [UInt8])] = []
 
     init?(_ value: [UInt8]) {
-        guard value.count <= ShortWork.bytes else { return nil }
         // A value that is not JSON is an address.
         if case .object(let object)? = try? JSONParser.parse(value) {
             guard let host = (object["address"] ?? object["host"])?.text else { return nil }

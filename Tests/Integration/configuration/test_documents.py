@@ -106,7 +106,7 @@ def test_an_acl_hides_the_whole_document(node, http, root, top):
         http.put(document(top, dryRun=True), {}),
         http.patch(document(top), {"open": "2"}, If_Match=tag),
         http.patch(document(top), {"keys": {"k": "2", "l": "3"}}),
-        http.get("/v1/targets" + top),
+        http.get(f"/v1/targets{top}/keys"),
     ):
         answer.problem(403, "forbidden")
     with node.client(headers=basic("ann", "secret")) as ann:
