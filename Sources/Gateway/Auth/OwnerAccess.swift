@@ -12,19 +12,18 @@ struct OwnerAccess {
         .forbidden, "This concerns znodes that you do not own, or may not read.")
 
     private let isAdministrator: Bool
-    private var access: RememberedAccess
+    private var access: ReadAccess
 
     init(_ credentials: Credentials) {
         isAdministrator = credentials.role == .admin
-        access = RememberedAccess(for: credentials.identities)
+        access = ReadAccess(credentials)
     }
 
     /// Whether the client may read the znode before and after the change, and in `tree`.
     mutating func shows(_ change: Change, now tree: DataTree? = nil) -> Bool {
         isAdministrator
-            || [change.znode.acl, change.replaced.acl, tree?.acl(of: change.path)].allSatisfy {
-                acl in
-                acl.map { access.allows(.read, by: $0) } ?? true
+            || [change.znode.acl, change.replaced.acl ?? change.znode.acl].allSatisfy {
+                access.allowsPast(of: change.path, then: $0, now: tree?.acl(of: change.path))
             }
     }
 

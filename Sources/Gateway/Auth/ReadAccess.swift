@@ -80,6 +80,12 @@ struct ReadAccess {
 
     mutating func allows(_ acl: [ACL]) -> Bool { access.allows(.read, by: acl) }
 
+    /// The rule for the past of a path: the ACL of that moment must allow the read. If the path exists
+    /// now, its present ACL must allow it too, even if the znode was deleted and created again.
+    mutating func allowsPast(of path: ZnodePath, then: [ACL], now: [ACL]?) -> Bool {
+        allows(then) && now.map { allows($0) } != false && path != SystemPath.secret
+    }
+
     mutating func refusal(
         by acl: [ACL], _ path: ZnodePath
     ) -> ProblemCode {

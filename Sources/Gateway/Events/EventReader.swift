@@ -109,16 +109,6 @@ struct EventReader: Sendable {
         }
     }
 
-    /// Nil if the event's znode was deleted. A later znode with the same path must not hide it.
-    private func presentACL(of event: Event) -> [ACL]? {
-        source.node.served.read { tree in
-            guard let znode = tree.find(event.path),
-                tree.stat(of: znode).czxid == event.znode.stat.czxid
-            else { return nil }
-            return tree.acl(of: znode)
-        }
-    }
-
     /// - Returns: Nil if the read is too slow for `isQuick`.
     private func batch(
         _ transactions: [HistoricTransaction], _ through: Zxid, _ cursor: EventCursor,
@@ -126,7 +116,7 @@ struct EventReader: Sendable {
     ) -> EventBatch? {
         var batch = EventBatch(next: cursor)
         var progress = progress
-        var access = RememberedAccess(for: credentials.identities)
+        var access = ReadAccess(credentials)
         var (bytes, examinedBytes) = (0, 0)
         let mostBytes = partsTransactions ? EventReader.longestPiece : longestBatch
         var isFull: Bool { batch.events.count >= limit || bytes >= mostBytes }
@@ -141,14 +131,12 @@ struct EventReader: Sendable {
             transaction.forEachEvent(from: start, &progress, where: filter.mayMatch) { event in
                 examinedBytes += event.path.bytes.count
                 guard !isTooSlow, filter.matches(event) else { return !isTooSlow }
-                let acls = [event.znode.acl, presentACL(of: event)]
-                examinedBytes += acls.reduce(0) { $0 + ShortWork.work(toCheck: $1 ?? []) }
+                let present = source.node.served.read { $0.acl(of: event.path) }
+                examinedBytes +=
+                    ShortWork.work(toCheck: event.znode.acl)
+                    + ShortWork.work(toCheck: present ?? [])
                 if isTooSlow { return false }
-                // The ACL that the znode had at the time of the event must allow reading. If the
-                // znode still exists, its present ACL must allow this too.
-                if event.path != SystemPath.secret,
-                    acls.allSatisfy({ $0.map { access.allows(.read, by: $0) } ?? true })
-                {
+                if access.allowsPast(of: event.path, then: event.znode.acl, now: present) {
                     var event = event
                     previousBytes += event.previous?.data?.count ?? 0
                     if previousBytes > HistoricTransaction.mostPreviousBytes {

@@ -95,10 +95,8 @@ extension PastReads {
         _ name: [UInt8], _ past: PastZnode, _ presentACL: [ACL]?, _ path: ZnodePath, _ call: Call
     ) -> ListedChild {
         let attributes = past.attributes
-        let isReadable =
-            call.credentials.mayRead(attributes.acl)
-            && presentACL.map { call.credentials.mayRead($0) } ?? true
-            && path != SystemPath.secret
+        var access = ReadAccess(call.credentials)
+        let isReadable = access.allowsPast(of: path, then: attributes.acl, now: presentACL)
         return ListedChild(
             name: name, state: ZnodeState(attributes), data: isReadable ? past.data ?? [] : nil)
     }

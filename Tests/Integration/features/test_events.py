@@ -502,13 +502,13 @@ class TestPermissions:
         page = batch(http, events(base, scope="subtree", since=since, include="value"))
         assert told(page["events"]) == [("acl", base + "/opened")]
 
-    def test_a_private_znode_hides_nothing_of_an_earlier_one_with_its_path(self, http, base):
+    def test_a_private_znode_hides_an_earlier_one_with_its_path(self, http, base):
         since = now(http)
         http.put(znode(base + "/a"), b"open").expect(201)
         http.delete(znode(base + "/a")).expect(204)
         create_private(http, base + "/a", "bob:secret", "secret")
         page = batch(http, events(base, scope="subtree", since=since))
-        assert told(page["events"]) == [("created", base + "/a"), ("deleted", base + "/a")]
+        assert page["events"] == []
 
     def test_a_private_change_does_not_answer_a_strangers_wait(self, node, http, base):
         create_private(http, base + "/bobs", "bob:secret", "1")
