@@ -108,7 +108,7 @@ extension PendingWrite {
         let failing = result.results.firstIndex { $0.code == error } ?? 0
         var refusal = WriteOutcome.Refusal(.noSpace, zxid: result.zxid)
         if error == .marshallingError {
-            refusal.reason = .tooLarge(compiled.operation)
+            refusal.reason = RequestSize(compiled.operation).refusal
         } else if failing == 0, compiled.isKeyed, error == .nodeExists || error == .noNode {
             // The parent of the records is missing only just after an upgrade.
             refusal.reason = error == .nodeExists ? .keyUsed : .contended
@@ -135,23 +135,5 @@ extension PendingWrite {
             }
         }
         return .end(.refused(refusal))
-    }
-}
-
-extension WriteOutcome.Reason {
-    static func tooLarge(_ operation: Operation) -> WriteOutcome.Reason {
-        let count = if case .multi(let operations) = operation { operations.count } else { 1 }
-        return .tooLarge(bytes: operation.body.count, operations: count)
-    }
-}
-
-extension ForwardedRequest {
-    /// The transaction will be larger than the request: it also has a header, a digest and the type
-    /// of each operation, and names of sequential znodes get ten digits. A ZooKeeper leader does not
-    /// check the size of a transaction. If it wrote one that is too large, it could not read its own
-    /// log any more.
-    func fits(_ operation: Operation, extraBytes: Int) -> Bool {
-        let operations = if case .multi(let all) = operation { all.count } else { 1 }
-        return body.count + 64 + 10 * operations <= juteMaximumLength + extraBytes
     }
 }

@@ -101,8 +101,9 @@ extension Replica {
         } else {
             let request = ForwardedRequest(
                 session: key.session, cxid: key.cxid, code: operation.code, body: operation.body)
-            guard request.fits(operation, extraBytes: extraBytes) else {
-                return end(write, .refused(.init(.tooLarge(operation))))
+            let size = RequestSize(operation, bytes: request.body.count)
+            guard size.fits(extraBytes: extraBytes) else {
+                return end(write, .refused(.init(size.refusal)))
             }
             isSent = consensus.forward(request, of: identities)
         }

@@ -332,16 +332,14 @@ package struct RequestCompiler: Sendable {
         _ path: ZnodePath, _ condition: Condition, _ operation: (Int32) -> Operation
     ) throws(Refusal) -> Compiled {
         var compiled = Compiled(operation: operation(condition.version))
-        if condition.mzxids == nil, condition.czxid == nil, condition.unchangedSince == nil {
-            return compiled
-        }
+        let needsGuard =
+            condition.czxid != nil || condition.pzxid != nil || condition.unchangedSince != nil
+        if condition.mzxids == nil, !needsGuard { return compiled }
         let stat = tree.stat(of: path)
         let tag = condition.mzxids?.first { $0 == stat?.mzxid } ?? condition.mzxids?.first
         if condition.mzxids != nil, tag == nil { throw Refusal(.conditionFailed) }
         guard leaderTakesGuards else {
-            guard condition.czxid == nil, condition.unchangedSince == nil else {
-                throw Refusal(.needsAviaryLeader)
-            }
+            if needsGuard { throw Refusal(.needsAviaryLeader) }
             if tag != nil {
                 // A ZooKeeper leader cannot check the ETag. So this node compares the tag with its
                 // own tree, and the leader checks the version of the znode.
@@ -352,7 +350,8 @@ package struct RequestCompiler: Sendable {
             return compiled
         }
         let fields = [
-            ("mzxid", tag), ("czxid", condition.czxid), ("unchanged", condition.unchangedSince),
+            ("mzxid", tag), ("czxid", condition.czxid), ("pzxid", condition.pzxid),
+            ("unchanged", condition.unchangedSince),
         ]
         let guards = fields.compactMap { field, zxid in
             zxid.map { Operation.check(path: guardPath(field, $0, path), version: -1) }

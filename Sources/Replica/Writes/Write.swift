@@ -56,6 +56,8 @@ package struct Condition: Equatable, Sendable {
     package var version: Int32 = -1
     /// The transaction that created the znode. The ETag of an ACL contains this zxid.
     package var czxid: Zxid?
+    /// The last transaction that created or deleted a child.
+    package var pzxid: Zxid?
     /// No transaction after this zxid may have changed anything at or below the znode.
     package var unchangedSince: Zxid?
 
