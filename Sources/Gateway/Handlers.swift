@@ -47,8 +47,9 @@ struct Handlers: Sendable {
         // Each download keeps a copy of the tree, or an open file, for as long as its client likes.
         let downloads = Slots(32, else: "Too many exports and snapshots are being sent.")
         let watch = ClusterWatch(site, members, keeper.gate, counts)
+        let runner = ChangeRunner(node: node, lanes: responder.lanes, metrics: counts)
         znodeReads = ZnodeReads(node: node, freshness: freshness, past: past)
-        znodeWrites = ZnodeWrites(node: node)
+        znodeWrites = ZnodeWrites(node: node, runner: runner)
         children = Children(node: node, freshness: freshness, past: past)
         documentReads = DocumentReads(
             node: node, freshness: freshness, past: past,
@@ -60,8 +61,8 @@ struct Handlers: Sendable {
         acls = ACLs(node: node, freshness: freshness)
         multiReads = MultiReads(node: node, freshness: freshness)
         outcomes = Outcomes(node: node, members: members)
-        quotas = QuotaLimits(node: node, freshness: freshness)
-        sessions = Sessions(node: node, site: site)
+        quotas = QuotaLimits(node: node, freshness: freshness, runner: runner)
+        sessions = Sessions(node: node, site: site, runner: runner)
         locks = Locks(
             node: node, freshness: freshness, budget: keeper.budget,
             withdrawals: Withdrawals(node, timeout: options.requestTimeout))

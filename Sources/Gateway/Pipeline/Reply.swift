@@ -62,25 +62,6 @@ enum Reply: Sendable {
             }
         }
     }
-
-    /// Sends a transaction that was made from the served tree, and ignores ACLs. If the znodes have
-    /// changed since then, the answer is `contended`.
-    static func submitAsAdministrator(
-        _ steps: [TransactionStep], _ call: Call,
-        answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
-    ) -> Reply {
-        let changed: [ErrorCode] = [.noNode, .nodeExists, .notEmpty]
-        let reasons = changed.map(WriteOutcome.Reason.code) + [.conditionFailed, .missingParent]
-        return .submit(.transaction(steps), call.administrator, timeout: call.timeLeft) {
-            outcome throws(Problem) in
-            switch outcome {
-            case .committed(let committed): return .now(try answer(committed.zxid))
-            case .refused(let refusal) where reasons.contains(refusal.reason):
-                throw Problem(.contended)
-            default: throw call.problem(outcome, nil)
-            }
-        }
-    }
 }
 
 extension NodeInterface {

@@ -2,7 +2,7 @@ import Dispatch
 
 /// The queues for work that is too long for the HTTP threads and the replica's thread.
 final class WorkLanes: Sendable {
-    enum Name { case parsing, reading, walking }
+    enum Name { case parsing, reading, walking, editing, comparing }
 
     /// Begins requests whose URLs have long queries, one at a time.
     let queries = DispatchQueue(label: "aviary.queries", qos: .utility)
@@ -14,12 +14,18 @@ final class WorkLanes: Sendable {
 
     /// Searches and measures subtrees of any size, one at a time.
     let walking = DispatchQueue(label: "aviary.walks", qos: .utility)
+    /// Plans the writes of documents and undos.
+    let editing = DispatchQueue(label: "aviary.edits", qos: .userInitiated)
+    /// Compares trees of any size, and reads uploaded ones.
+    let comparing = DispatchQueue(label: "aviary.trees", qos: .utility)
 
     subscript(name: Name) -> DispatchQueue {
         switch name {
         case .parsing: parsing
         case .reading: reading
         case .walking: walking
+        case .editing: editing
+        case .comparing: comparing
         }
     }
 }

@@ -9,6 +9,7 @@ import ZnodeTree
 struct Sessions: Sendable {
     let node: any NodeInterface
     let site: Site
+    let runner: ChangeRunner
 
     /// `POST /v1/sessions`.
     func openSession(_ call: Call) throws(Problem) -> Reply {
@@ -149,17 +150,22 @@ struct Sessions: Sendable {
     /// the next call, so that sessions continue. With `revoke`, it is invalid immediately.
     func replaceSecret(_ call: Call) throws(Problem) -> Reply {
         let isRevoked = try call.query.flag("revoke")
-        return .current { () throws(Problem) in
-            // The version is read first. So the write fails if the key changes in between.
-            let version = node.served.read { $0.stat(of: SystemPath.secret)?.version }
-            let earlier = try node.sessionKey()
-            let new = (0..<ServedTree.secretBytes).map { _ in UInt8.random(in: .min ... .max) }
-            let set = Operation.setData(
-                path: SystemPath.secret, data: isRevoked ? new : new + earlier,
-                version: version ?? 0)
-            return .submitAsAdministrator([TransactionStep(set)], call) {
-                call.done(zxid: $0)
+        return .task { () throws(Problem) in
+            // A second attempt would replace another administrator's new secret, and so end all sessions.
+            let done = try await runner.run(
+                call, as: call.administrator, on: .reading, .attempts(1)
+            ) {
+                basis throws(Problem) in
+                // The version is older than the key. So the write fails if the key changes in between.
+                let version = basis.tree.stat(of: SystemPath.secret)?.version ?? 0
+                let earlier = try node.sessionKey()
+                let new = (0..<ServedTree.secretBytes).map { _ in UInt8.random(in: .min ... .max) }
+                let data = isRevoked ? new : new + earlier
+                return PlannedWrite([
+                    .setData(path: SystemPath.secret, data: data, version: version)
+                ])
             }
+            return call.done(zxid: done.last.zxid)
         }
     }
 }

@@ -10,6 +10,7 @@ import ZnodeTree
 struct QuotaLimits: Sendable {
     let node: any NodeInterface
     let freshness: Freshness
+    let runner: ChangeRunner
 
     /// `GET /v1/quotas/{path}`.
     func readQuota(_ call: Call) throws(Problem) -> Reply {
@@ -18,14 +19,14 @@ struct QuotaLimits: Sendable {
         }
     }
 
-    private func quota(_ call: Call) throws(Problem) -> HTTPResponse {
+    private func quota(_ call: Call, written: Zxid? = nil) throws(Problem) -> HTTPResponse {
         let (quota, zxid) = node.served.read { ($0.quota(of: call.path), $0.lastApplied) }
         guard let quota else {
             let outer = node.served.read { $0.subtreeWithQuota(around: call.path) }
             throw Problem(
                 .noQuota, outer.map { "The quota of \($0) applies here." }, path: call.path)
         }
-        return call.json(zxid: zxid) { json in
+        return call.json(zxid: written ?? zxid) { json in
             json.member("path", call.path)
             json.member("maxZnodes", quota.limits.znodes)
             json.member("maxBytes", quota.limits.bytes)
@@ -57,8 +58,8 @@ struct QuotaLimits: Sendable {
                 throw Problem(.quotaOverlap, "\(other) has a quota already.", path: path)
             }
             return tree.operations(toSet: limits, for: path)
-        } answer: { _ throws(Problem) in
-            try self.quota(call)
+        } answer: { zxid throws(Problem) in
+            try self.quota(call, written: zxid)
         }
     }
 
@@ -83,11 +84,13 @@ struct QuotaLimits: Sendable {
         _ call: Call, plan: @escaping @Sendable (DataTree) throws(Problem) -> [Operation],
         answer: @escaping @Sendable (Zxid) throws(Problem) -> HTTPResponse
     ) -> Reply {
-        .current { () throws(Problem) in
-            .lane(.reading) { () throws(Problem) in
-                let steps = try plan(node.served.view()).map { TransactionStep($0) }
-                return .submitAsAdministrator(steps, call, answer: answer)
+        .task { () throws(Problem) in
+            let done = try await runner.run(
+                call, as: call.administrator, on: .reading, .untilDeadline
+            ) {
+                basis throws(Problem) in PlannedWrite(try plan(basis.tree))
             }
+            return try answer(done.last.zxid)
         }
     }
 }

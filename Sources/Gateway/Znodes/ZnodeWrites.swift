@@ -9,6 +9,7 @@ import ZnodeTree
 /// Writes to `/v1/znodes`.
 struct ZnodeWrites: Sendable {
     let node: any NodeInterface
+    let runner: ChangeRunner
     private let removals = Slots(
         SubtreeRemoval.mostAtOnce, else: "Too many deletions with atomic=false are running.")
 
@@ -61,11 +62,13 @@ struct ZnodeWrites: Sendable {
                     .badRequest,
                     "A deletion with atomic=false supports neither conditions nor Idempotency-Key.")
             }
-            let removal = SubtreeRemoval(path: path, call: call, node: node)
             let slot = try removals.take(for: call.credentials)
             return .task { () throws(Problem) in
                 defer { withExtendedLifetime(slot) {} }
-                return try await removal.run()
+                let done = try await runner.run(
+                    call, as: call.caller, on: .walking, .attempts(16),
+                    SubtreeRemoval(path: path).next)
+                return call.done(zxid: done.last.zxid)
             }
         }
         let write = Write.delete(path, condition, recursive: recursive)
@@ -99,84 +102,5 @@ struct ZnodeWrites: Sendable {
             }
             return .write(write)
         }
-    }
-
-}
-
-/// Deletes a subtree in several transactions, children before their parents. This also works if the
-/// subtree is too large for one transaction.
-///
-/// Each transaction is made from the present tree, so other clients can create and delete znodes in
-/// the subtree at the same time. If a transaction fails because of such a change, the deletion
-/// continues with the new state of the tree. After any other failure the deletion stops, and znodes
-/// that are already deleted stay deleted.
-struct SubtreeRemoval: Sendable {
-    let path: ZnodePath
-    let call: Call
-    let node: any NodeInterface
-
-    /// Each deletion keeps the paths of its next transaction in memory.
-    static let mostAtOnce = 32
-    private static let largestStep = 1_000
-    private static let largestStepBytes = 512 << 10
-    /// A *collision* is a transaction that fails because another client has changed the subtree.
-    /// The deletion stops after this many collisions in a row.
-    private static let mostCollisions = 16
-
-    func run() async throws(Problem) -> HTTPResponse {
-        var collisions = 0
-        var hasRemoved = false
-        while true {
-            let steps = nextSteps()
-            let outcome = await node.submitted(.transaction(steps), call.caller, call)
-            switch outcome {
-            case .committed(let committed) where steps.last?.operation.path == path:
-                return call.done(zxid: committed.zxid)
-            case .committed:
-                collisions = 0
-                hasRemoved = true
-            case .refused(let refusal)
-            where [.code(.noNode), .code(.notEmpty)].contains(refusal.reason)
-                && node.exists(path):
-                // Another client has created or deleted znodes in the subtree. Try again with the
-                // present tree.
-                collisions += 1
-            default:
-                throw problem(outcome, hasRemoved)
-            }
-            guard collisions < SubtreeRemoval.mostCollisions else {
-                throw problem(.refused(.init(.contended)), hasRemoved)
-            }
-        }
-    }
-
-    /// The problem to report. It is about the whole subtree, because the client does not know that
-    /// the deletion consists of several transactions.
-    private func problem(_ outcome: WriteOutcome, _ hasRemoved: Bool) -> Problem {
-        var problem = call.problem(outcome, path)
-        if hasRemoved, problem.outcome == .notApplied {
-            problem.outcome = .applied
-            problem.detail += " A part of the subtree is already deleted."
-        }
-        return problem
-    }
-
-    /// Deletions of the next znodes, children before their parents. The root of the subtree comes
-    /// last.
-    private func nextSteps() -> [TransactionStep] {
-        let tree = node.served.view()
-        guard let root = tree.find(path) else {
-            return [TransactionStep(.delete(path: path, version: -1))]
-        }
-        var steps: [TransactionStep] = []
-        var bytes = 0
-        tree.forEachFromLeaves(to: root) { znode in
-            let path = tree.path(of: znode)
-            bytes += path.bytes.count
-            steps.append(TransactionStep(.delete(path: path, version: -1)))
-            return steps.count < SubtreeRemoval.largestStep
-                && bytes < SubtreeRemoval.largestStepBytes
-        }
-        return steps
     }
 }

@@ -1,0 +1,167 @@
+import Dispatch
+import HTTPServer
+import Jute
+import Node
+import Replica
+import Storage
+import ZnodeTree
+
+/// Carries out every change that a node plans from its own tree.
+///
+/// - Source: ARCHITECTURE.md, "The life of a planned write".
+struct ChangeRunner: Sendable {
+    /// For how long a change is planned again after other clients' writes.
+    enum Patience {
+        case untilDeadline
+        /// For changes that may take longer than a request. Each applied write resets the count.
+        case attempts(Int)
+    }
+
+    typealias Planner<Plan> = @Sendable (PlanBasis) throws(Problem) -> Plan
+
+    let node: any NodeInterface
+    let lanes: WorkLanes
+    let metrics: RequestMetrics
+
+    /// The plan that `run` would carry out now, or its refusal.
+    func preview<Plan: PlannedChange>(
+        _ call: Call, as caller: Caller, on lane: WorkLanes.Name, _ planner: @escaping Planner<Plan>
+    ) async throws(Problem) -> Plan {
+        try await node.linearized(call)
+        return try await lanes[lane].run { () throws(Problem) in
+            if caller.hasLeft() { throw Problem(.abandoned) }
+            return try plan(call, caller, ChangeProgress(), planner)
+        }
+    }
+
+    /// Plans from the newest state, and submits. Plans again after another client's write.
+    /// `willApply` gets the next step of a plan, and can end the change.
+    ///
+    /// - Returns: The last plan, what all plans have applied, and the last transaction. A change
+    ///   without differences commits an empty one.
+    func run<Plan: PlannedChange>(
+        _ call: Call, as caller: Caller, on lane: WorkLanes.Name, _ patience: Patience,
+        _ planner: @escaping Planner<Plan>,
+        willApply: (Plan, _ step: Int) throws(Problem) -> Void = { _, _ in }
+    ) async throws(Problem) -> (plan: Plan, progress: ChangeProgress, last: WriteOutcome.Committed)
+    {
+        let deadline = ContinuousClock.now + call.timeLeft
+        // Once is enough. A leader's refusal is a transaction, so it brings this node up to date too.
+        try await node.linearized(call)
+        var progress = ChangeProgress()
+        do throws(Problem) {
+            while true {
+                let plan = try await lanes[lane].run { [progress] () throws(Problem) in
+                    try patience.require(after: progress.collisions, isLate: .now > deadline)
+                    return try self.plan(call, caller, progress, planner)
+                }
+                guard try await apply(plan, call, caller, &progress, willApply) else {
+                    progress.collisions += 1
+                    // Without a pause, the clients of the leader would win each time.
+                    let longest = min(200, 2 << min(progress.collisions, 8))
+                    try await pause(.milliseconds(Int.random(in: 0...longest)), caller)
+                    continue
+                }
+                if !plan.isPartial, let last = progress.last { return (plan, progress, last) }
+            }
+        } catch {
+            throw progress.explaining(error)
+        }
+    }
+
+    /// Before anything is changed, all writes of the plan are rehearsed.
+    private func plan<Plan: PlannedChange>(
+        _ call: Call, _ caller: Caller, _ progress: ChangeProgress, _ planner: Planner<Plan>
+    ) throws(Problem) -> Plan {
+        let basis = call.planBasis(progress)
+        let plan = try planner(basis)
+        if progress.hasBegun { return plan }
+        var rehearsal = Rehearsal(on: basis.tree, for: caller, extraBytes: basis.extraBytes)
+        for planned in plan.writes {
+            do {
+                try rehearsal.run(planned.write)
+            } catch {
+                throw call.problem(.refused(error), planned.path(of: error))
+            }
+        }
+        return plan
+    }
+
+    /// - Returns: False if the plan is out of date.
+    private func apply<Plan: PlannedChange>(
+        _ plan: Plan, _ call: Call, _ caller: Caller, _ progress: inout ChangeProgress,
+        _ willApply: (Plan, Int) throws(Problem) -> Void
+    ) async throws(Problem) -> Bool {
+        var step = 0
+        while let planned = plan.write(at: step) ?? (progress.hasBegun ? nil : .empty) {
+            try willApply(plan, step)
+            let isFirst = !progress.hasBegun && progress.collisions == 0
+            guard
+                let committed = try await submit(
+                    planned, call, caller, since: isFirst ? call.receivedAt : .now)
+            else { return false }
+            progress.add(planned, committed, in: node.served.view())
+            step += planned.steps
+        }
+        return true
+    }
+
+    /// - Returns: Nil if the write is out of date.
+    private func submit(
+        _ planned: PlannedWrite, _ call: Call, _ caller: Caller, since start: Uptime
+    )
+        async throws(Problem) -> WriteOutcome.Committed?
+    {
+        try call.requireCurrentRights()
+        var caller = caller
+        // ZooKeeper's transactions cannot hold a change of an ACL beside the record of a key.
+        if case .setACL = planned.write { caller.key = nil }
+        let submitted = call.asksEnsemble()
+        let outcome = await node.submitted(planned.write, caller, call)
+        metrics.countWrite(received: start, submitted: submitted)
+        guard case .refused(let refusal) = outcome else {
+            return try call.committed(planned.write, outcome)
+        }
+        switch refusal.reason {
+        case .code(.noNode), .code(.nodeExists), .code(.notEmpty), .code(.noChildrenForEphemerals),
+            .conditionFailed, .missingParent:
+            return nil
+        case .code(.throttledOp)
+        where call.credentials.role == .admin && planned.counts.created > 0:
+            // The leader takes a break between the quotas of an import, because it counts their znodes.
+            try await pause(.seconds(1), caller)
+            return try await submit(planned, call, caller, since: .now)
+        case .noSpace, .needsAviaryLeader:
+            // A full disk and a ZooKeeper leader refuse guards, but not an empty transaction.
+            guard planned.changesNothing, planned.write != PlannedWrite.empty.write else { break }
+            return try await submit(.empty, call, caller, since: .now)
+        default: break
+        }
+        throw call.problem(outcome, planned.path(of: refusal))
+    }
+
+    private func pause(_ duration: Duration, _ caller: Caller) async throws(Problem) {
+        if caller.hasLeft() { throw Problem(.abandoned) }
+        do { try await Task.sleep(for: duration) } catch { throw Problem(.stopping) }
+    }
+}
+
+extension ChangeRunner.Patience {
+    /// Refuses another attempt if the patience is over.
+    func require(after collisions: Int, isLate: Bool) throws(Problem) {
+        switch self {
+        case .untilDeadline where isLate:
+            throw collisions == 0 ? .queuedTooLong : Problem(.contended)
+        case .attempts(let most) where collisions >= most: throw Problem(.contended)
+        case .untilDeadline, .attempts: break
+        }
+    }
+}
+
+extension Call {
+    func planBasis(_ progress: ChangeProgress = ChangeProgress()) -> PlanBasis {
+        PlanBasis(
+            tree: site.node.served.view(), credentials: credentials, options: site.options,
+            extraBytes: site.agreedExtraBytes, progress: progress)
+    }
+}

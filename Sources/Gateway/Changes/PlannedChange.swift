@@ -1,0 +1,121 @@
+import JSON
+import Jute
+import Replica
+import ZnodeTree
+
+/// All that a planner may know.
+struct PlanBasis: Sendable {
+    let tree: DataTree
+    let credentials: Credentials
+    var options = GatewayOptions()
+    /// See `Site.agreedExtraBytes`.
+    var extraBytes: Int = 0
+    /// What earlier plans of the same request have applied.
+    var progress = ChangeProgress()
+
+    func fits(_ write: Write) -> Bool { Rehearsal.fits(write, in: tree, extraBytes: extraBytes) }
+
+    func tooLarge(_ size: RequestSize, path: ZnodePath? = nil) -> Problem {
+        .transactionTooLarge(
+            operations: size.operations, bytes: size.bytes, extra: extraBytes, path: path,
+            zxid: tree.lastApplied)
+    }
+}
+
+/// The writes that a planner has made from one state of the tree. Their conditions fail if that state
+/// is out of date.
+protocol PlannedChange: Sendable {
+    /// The write that begins with this step; nil at the end. A large plan makes its writes one at a
+    /// time, to save memory.
+    func write(at step: Int) -> PlannedWrite?
+    /// Whether another plan must follow this one.
+    var isPartial: Bool { get }
+}
+
+extension PlannedChange {
+    var isPartial: Bool { false }
+
+    var writes: some Sequence<PlannedWrite> {
+        sequence(state: 0) { step -> PlannedWrite? in
+            let next = write(at: step)
+            step += next?.steps ?? 0
+            return next
+        }
+    }
+}
+
+/// One transaction. It can be a whole plan.
+struct PlannedWrite: PlannedChange {
+    var write: Write
+    /// How many steps of its plan it covers.
+    var steps: Int = 1
+    var counts = ChangeCounts()
+    var isPartial: Bool = false
+
+    /// Gives a change without differences a zxid of its own.
+    static let empty = PlannedWrite([])
+
+    func write(at step: Int) -> PlannedWrite? { step == 0 ? self : nil }
+
+    var changesNothing: Bool {
+        guard case .transaction(let steps) = write else { return false }
+        return steps.allSatisfy { $0.operation.code == .check }
+    }
+
+    /// The znode that a refusal is about.
+    func path(of refusal: WriteOutcome.Refusal) -> ZnodePath? {
+        guard case .transaction(let steps) = write else { return write.path }
+        return refusal.operationIndex.flatMap { steps.dropFirst($0).first?.operation.path }
+    }
+}
+
+extension PlannedWrite {
+    init(_ operations: [Operation]) {
+        self.init(write: .transaction(operations.map { TransactionStep($0) }))
+    }
+}
+
+struct ChangeCounts: Sendable {
+    var (created, changed, deleted, acl): (Int, Int, Int, Int) = (0, 0, 0, 0)
+
+    var members: KeyValuePairs<StaticString, Int> {
+        ["created": created, "changed": changed, "deleted": deleted, "acl": acl]
+    }
+}
+
+/// What a change has applied so far.
+struct ChangeProgress: Sendable {
+    private(set) var counts = ChangeCounts()
+    /// Its last transaction.
+    private(set) var last: WriteOutcome.Committed?
+    /// A parent whose counter is below the numbers of its restored children.
+    private(set) var disorderedQueue: ZnodePath?
+    /// How many plans in a row were out of date.
+    var collisions: Int = 0
+
+    var hasBegun: Bool { last != nil }
+
+    mutating func add(_ write: PlannedWrite, _ committed: WriteOutcome.Committed, in tree: DataTree)
+    {
+        counts.created += write.counts.created
+        counts.changed += write.counts.changed
+        counts.deleted += write.counts.deleted
+        counts.acl += write.counts.acl
+        (last, collisions) = (committed, 0)
+        let overtaken = committed.changes.last {
+            $0.kind == .created && tree.mayBeOvertaken($0.path)
+        }
+        disorderedQueue = overtaken?.path.parent ?? disorderedQueue
+    }
+
+    /// Adds to a failure what was applied before it.
+    func explaining(_ failure: Problem) -> Problem {
+        guard let last else { return failure }
+        var problem = failure
+        if problem.outcome == .notApplied { problem.outcome = .applied }
+        problem.zxid = last.zxid
+        problem.detail += " A part of the change has been applied."
+        for (name, count) in counts.members { problem.members.append(("\(name)", count)) }
+        return problem
+    }
+}
