@@ -71,7 +71,8 @@ struct Handlers: Sendable {
             source: EventSource(site, members, authenticator))
         history = HistoryPages(node: node, freshness: freshness, past: past)
         trees = Trees(
-            node: node, freshness: freshness, past: past, downloads: downloads, options: options,
+            node: node, freshness: freshness, past: past, runner: runner, downloads: downloads,
+            options: options,
             disk: disk, logger: logger)
         cluster = Cluster(
             node: node, freshness: freshness, watch: watch, members: members, metrics: counts,

@@ -12,6 +12,8 @@ package struct HardLimits: Equatable, Sendable {
 }
 
 extension DataTree {
+    package var hasQuotas: Bool { !quotas.isEmpty }
+
     /// The quota of exactly this subtree; nil if it has none. Limits that cannot be read count as
     /// no limits.
     @export(interface)

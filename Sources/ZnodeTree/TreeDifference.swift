@@ -89,6 +89,17 @@ package struct TreeDifference: Sendable {
         for pair in pairs {
             entries.append(compare(pair, below: pair.parent.map { entries[$0] }, holding, rules))
         }
+        // A leader checks a quota after each operation.
+        if currentTree.hasQuotas {
+            writes = writes.filter(shrinks) + writes.filter { !shrinks($0) }
+        }
+    }
+
+    private func shrinks(_ entry: Entry) -> Bool {
+        guard let now = entry.current, let then = entry.target, !entry.isRecreated else {
+            return false
+        }
+        return targetTree.stat(of: then).dataLength < currentTree.stat(of: now).dataLength
     }
 
     package var create: [Entry] { writes.filter { $0.current == nil } }

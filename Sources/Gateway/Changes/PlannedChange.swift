@@ -119,3 +119,13 @@ struct ChangeProgress: Sendable {
         return problem
     }
 }
+
+extension Caller {
+    /// This client, for writes that may copy or restore a queue. New jobs then get higher numbers than
+    /// the written ones.
+    var restoring: Caller {
+        var caller = self
+        caller.identities.append(.restorer)
+        return caller
+    }
+}

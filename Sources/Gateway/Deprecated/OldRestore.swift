@@ -1,3 +1,4 @@
+import Dispatch
 import HTTPServer
 import JSON
 import Jute
@@ -42,12 +43,14 @@ struct OldRestore {
                 throw Problem(.needsAviaryLeader)
             }
             // What cannot be imported is refused before a session is closed.
-            _ = try await change(.root, to: target, call).compare()
+            _ = try await trees.runner.lanes.comparing.run { () throws(Problem) in
+                try change(.root, to: target).compare(call.planBasis())
+            }
             let restore = RestoreRecord.Restore(
                 node: node.id, snapshot: target.lastApplied, startedAt: Node.wallClock)
             try record.begin(restore)
-            try await run(target, call)
-            var response = call.json(status: 202, zxid: node.servedZxid) { json in
+            let zxid = try await run(target, call)
+            var response = call.json(status: 202, zxid: zxid) { json in
                 restore.write(to: &json)
                 json.member("warning", Self.warning)
             }
@@ -56,7 +59,11 @@ struct OldRestore {
         }
     }
 
-    private func run(_ target: DataTree, _ call: Call) async throws(Problem) {
+    /// - Returns: The last transaction of the restore.
+    private func run(_ target: DataTree, _ call: Call) async throws(Problem) -> Zxid {
+        // The restore goes on without the client's connection and session.
+        var (caller, last) = (call.administrator.restoring, Zxid.zero)
+        (caller.session, caller.hasLeft) = (nil, { false })
         do throws(Problem) {
             try await closeSessions(call)
             // Quotas go first and return last, because they could refuse what is restored.
@@ -64,10 +71,15 @@ struct OldRestore {
                 (SystemPath.quota, DataTree()), (.root, target), (SystemPath.quota, target),
             ]
             for (path, tree) in steps {
-                var progress = TreeChange.Progress()
-                _ = try await change(path, to: tree, call).apply(&progress)
+                last = try await trees.runner.run(
+                    call, as: caller, on: .comparing, .attempts(16), change(path, to: tree).plan
+                ) { plan, step throws(Problem) in
+                    let left = plan.difference.stepCount - step
+                    if left > 0 { try record.advance(done: step, left: left) }
+                }.last.zxid
             }
-            record.end(at: node.servedZxid)
+            record.end(at: last)
+            return last
         } catch {
             record.end(at: nil)
             var problem = error
@@ -78,10 +90,8 @@ struct OldRestore {
         }
     }
 
-    private func change(_ path: ZnodePath, to tree: DataTree, _ call: Call) -> TreeChange {
-        TreeChange(
-            call: call, lane: trees.lane, path: path, target: tree, changesACL: path.isRoot,
-            isAtomic: false, outlivesClient: true, willApply: record.advance)
+    private func change(_ path: ZnodePath, to tree: DataTree) -> TreeChange {
+        TreeChange(path: path, target: tree, changesACL: path.isRoot, isAtomic: false)
     }
 
     private func closeSessions(_ call: Call) async throws(Problem) {

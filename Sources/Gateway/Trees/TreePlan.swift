@@ -3,37 +3,33 @@ internal import Jute
 import Replica
 import ZnodeTree
 
-/// A difference between two trees. Its operations have been checked, so it can be applied.
-struct TreePlan: Sendable {
+/// The writes that remove a difference between two trees.
+struct TreePlan: PlannedChange {
     let difference: TreeDifference
     /// A hash of the operations. All members compute the same tag for the same two trees. The tag
     /// changes when the difference or one of its znodes changes.
     let tag: EntityTag
-    /// The size of a transaction with all steps, in bytes.
-    let bytes: Int
-    /// Whether all steps fit into one transaction, together with its header, digest and condition.
-    let fits: Bool
+    /// The size of all steps, without their guard.
+    private(set) var size = RequestSize()
+    /// Whether all steps fit into one transaction.
+    private(set) var fits: Bool = false
+    /// Whether the steps are one transaction if they fit.
+    var isAtomic: Bool = true
+    /// Whether existing znodes get the ACLs of the target.
+    var changesACL: Bool = true
 
-    /// Some steps of the change, and the transaction for them, with its conditions.
-    struct Batch {
-        var steps: [TreeDifference.Step] = []
-        var conditions: [TransactionStep] = []
-    }
-
-    /// Checks all operations, and refuses those that the leader would refuse. Without this check,
-    /// the leader could refuse an operation after a part of the change has been applied.
+    /// Refuses znodes that could not be written as the target has them.
     ///
     /// - Throws: `bad-acl`, `bad-path`, `too-large`, and `not-enabled` for a TTL if
     ///   `extendedTypesEnabled` is off.
-    init(_ difference: TreeDifference, _ options: GatewayOptions) throws(Problem) {
+    init(_ difference: TreeDifference, _ basis: PlanBasis) throws(Problem) {
         self.difference = difference
         var hash = SHA256()
-        var bytes = 0
         for index in 0..<difference.stepCount {
             let step = difference.step(index)
             let body = step.operation.body
-            try TreePlan.check(step.operation, bytes: body.count, options)
-            bytes += body.count + TreePlan.headerBytes
+            try TreePlan.check(step.operation, bytes: body.count, basis.options)
+            size.add(step.operation, bytes: body.count)
             hash.update(Array("\(body.count) \(step.mzxid ?? .zero) ".utf8))
             hash.update(body)
         }
@@ -46,8 +42,7 @@ struct TreePlan: Sendable {
             hash.update(operation.body)
         }
         tag = EntityTag(opaque: Array(hash.finish().hexadecimal.utf8.prefix(32)))
-        self.bytes = bytes
-        fits = bytes + difference.path.bytes.count + 256 <= juteMaximumLength + options.extraBytes
+        fits = size.fits(extraBytes: basis.extraBytes) && basis.fits(all.write)
     }
 
     private static func check(
@@ -76,11 +71,22 @@ struct TreePlan: Sendable {
 
     // MARK: Transactions
 
-    /// How many bytes an operation needs in a transaction, in addition to its body.
-    private static let headerBytes = 9
+    func write(at step: Int) -> PlannedWrite? {
+        if step < difference.stepCount { return isAtomic && fits ? all : batch(from: step) }
+        // ACLs change one by one, because ZooKeeper's transactions cannot contain this operation.
+        guard changesACL, let entry = difference.acl.dropFirst(step - difference.stepCount).first,
+            let stat = entry.current.map(difference.currentTree.stat)
+        else { return nil }
+        var condition = Condition.version(stat.aversion)
+        condition.czxid = stat.czxid
+        var planned = PlannedWrite(
+            write: .setACL(difference.path(of: entry), difference.targetACL(of: entry), condition))
+        planned.counts.acl = 1
+        return planned
+    }
 
     /// A batch with all steps. Its transaction fails if anything in the subtree has changed.
-    var all: Batch {
+    private var all: PlannedWrite {
         let steps = (0..<difference.stepCount).map { difference.step($0) }
         // If the top does not exist yet, the first step creates it. This step fails if another
         // client has created the top since the comparison. So check only that the parent of the top
@@ -93,8 +99,7 @@ struct TreePlan: Sendable {
             condition.unchangedSince = difference.currentTree.lastApplied
         }
         let check = TransactionStep(.check(path: top, version: -1), condition)
-        return Batch(
-            steps: steps, conditions: [check] + steps.map { TransactionStep($0.operation) })
+        return planned(steps, from: 0, as: [check] + steps.map { TransactionStep($0.operation) })
     }
 
     /// The largest size of a batch. It is far below the limit of a transaction, so that a batch
@@ -103,8 +108,8 @@ struct TreePlan: Sendable {
     private static let batchCount = 1_000
 
     /// A batch with the next steps. Its transaction fails if the znode of a step has changed.
-    func batch(from start: Int) -> Batch {
-        var batch = Batch()
+    private func batch(from start: Int) -> PlannedWrite {
+        var batch: (steps: [TreeDifference.Step], conditions: [TransactionStep]) = ([], [])
         var bytes = 0
         for index in start..<difference.stepCount {
             let step = difference.step(index)
@@ -122,7 +127,19 @@ struct TreePlan: Sendable {
             // operations in one transaction, because it has to count a subtree for each one.
             if step.operation.path?.isAtOrBelow(SystemPath.quota) == true { break }
         }
-        return batch
+        return planned(batch.steps, from: start, as: batch.conditions)
+    }
+
+    private func planned(
+        _ steps: [TreeDifference.Step], from start: Int, as transaction: [TransactionStep]
+    ) -> PlannedWrite {
+        let missing = start == 0 ? difference.currentTree.missingAncestors(of: difference.path) : []
+        let parents = missing.map { TransactionStep(.create(CreateOperation(path: $0))) }
+        var planned = PlannedWrite(write: .transaction(parents + transaction), steps: steps.count)
+        planned.counts.created = steps.count { $0.effect == .created }
+        planned.counts.changed = steps.count { $0.effect == .changed }
+        planned.counts.deleted = steps.count { $0.effect == .deleted }
+        return planned
     }
 
     /// Writes the members of the answer to a dry run.
@@ -140,7 +157,7 @@ struct TreePlan: Sendable {
         json.member("path", difference.path)
         json.member("zxid", difference.currentTree.lastApplied)
         json.member("fits", fits)
-        json.member("bytes", bytes)
+        json.member("bytes", size.bytes)
         json.object("counts") { json in
             for (name, entries) in lists {
                 json.member(name, entries.count)

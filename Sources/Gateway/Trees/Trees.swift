@@ -23,6 +23,7 @@ struct Trees: Sendable {
     let node: any NodeInterface
     let freshness: Freshness
     let past: PastReads
+    let runner: ChangeRunner
     let downloads: Slots
     let options: GatewayOptions
     let disk: any Disk
@@ -144,11 +145,11 @@ struct Trees: Sendable {
             defer { withExtendedLifetime(slot) {} }
             let target = try await self.tree(in: upload, at: path, isOwners: slot != nil)
             let change = TreeChange(
-                call: call, lane: lane, path: path, target: target,
+                path: path, target: target,
                 rules: .init(replaces: rule == .replace, prunes: prunes),
                 skipsConflicts: rule == .skip, isAtomic: isAtomic, isDryRun: isDryRun,
                 createsParents: createsParents, approved: approved)
-            return try await change.run()
+            return try await change.answer(call, runner)
         }
     }
 
@@ -166,7 +167,7 @@ struct Trees: Sendable {
             }
             throw Problem(.noSpace, "The body cannot be stored: \(error)")
         }
-        return try await lane.run { () throws(Problem) in
+        return try await runner.lanes.comparing.run { () throws(Problem) in
             try TreeBody.read(
                 upload.path, on: disk, at: path, mustBeSnapshot: mustBeSnapshot,
                 extraBytes: options.extraBytes, isOwners: isOwners)
@@ -191,21 +192,15 @@ struct Trees: Sendable {
             guard let tree else { throw OwnerAccess.tooLarge }
             try OwnerAccess.requireWhole(path, in: tree, call.credentials)
             let change = TreeChange(
-                call: call, lane: lane, path: path, target: tree, moment: zxid,
+                path: path, target: tree, moment: zxid,
                 changesACL: request.restoresACL, isAtomic: request.isAtomic,
                 isDryRun: request.isDryRun, approved: approved, limit: request.limit)
             return .task { () throws(Problem) in
                 defer { withExtendedLifetime(slot) {} }
-                return try await change.run()
+                return try await change.answer(call, runner)
             }
         }
     }
-
-    // MARK: Work that takes several steps
-
-    /// The queue for comparing trees and for reading uploaded files, because both take long.
-    let lane = DispatchQueue(label: "aviary.trees", qos: .utility)
-
 }
 
 extension Call {
