@@ -71,7 +71,11 @@ struct TreeBody {
             problem.detail += " The error is in line \(body.completeLines + 1) of the body."
             throw problem
         }
-        return try body.finish()
+        let tree = try body.finish()
+        guard !isOwners || SubtreeSurvey(top, in: tree, OwnerAccess.limits).isWithinLimits else {
+            throw OwnerAccess.tooLarge
+        }
+        return tree
     }
 
     private static let needsTooMuchMemory = Problem(
