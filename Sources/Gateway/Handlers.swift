@@ -54,10 +54,10 @@ struct Handlers: Sendable {
         documentReads = DocumentReads(
             node: node, freshness: freshness, past: past,
             cache: RenderingCache(node.served, mostBytes: options.renderingBytes))
-        documentWrites = DocumentWrites(editor: Editor(node: node, restores: false))
+        documentWrites = DocumentWrites(editor: Editor(runner: runner))
         explorer = Explorer(node: node, freshness: freshness)
         targets = Targets(node: node, freshness: freshness)
-        undo = Undo(node: node, past: past, editor: Editor(node: node, restores: true))
+        undo = Undo(node: node, past: past, editor: Editor(runner: runner))
         acls = ACLs(node: node, freshness: freshness)
         multiReads = MultiReads(node: node, freshness: freshness)
         outcomes = Outcomes(node: node, members: members)

@@ -26,10 +26,12 @@ struct DocumentWrites: Sendable {
         if case .tags = condition.ifNoneMatch {
             throw Problem(.badRequest, "On writes, If-None-Match can only be *.")
         }
-        let document = try Self.parse(call.request.body)
-        return editor.run(call, isDryRun: isDryRun) { tree throws(Problem) in
-            try plan(document, condition, isDryRun: isDryRun, in: tree, call)
-        }
+        let change = DocumentChange(
+            path: call.path, document: try Self.parse(call.request.body),
+            merges: call.method == .patch,
+            ifMatch: condition.ifMatch, mustBeMissing: condition.ifNoneMatch != nil,
+            isDryRun: isDryRun)
+        return editor.answer(call, isDryRun: isDryRun, change.plan)
     }
 
     private static func parse(_ body: [UInt8]) throws(Problem) -> Document {
@@ -40,58 +42,5 @@ struct DocumentWrites: Sendable {
                 ? Problem(.documentTooLarge)
                 : Problem(.badRequest, "The body is not a JSON document: \(error).")
         }
-    }
-
-    private func plan(
-        _ document: Document, _ condition: ReadCondition, isDryRun: Bool, in tree: DataTree,
-        _ call: Call
-    ) throws(Problem) -> (Edit, EntityTag?) {
-        let merges = call.method == .patch
-        var (path, part, tag): (ZnodePath, Document?, EntityTag?) = (call.path, document, nil)
-        if isDryRun || condition.ifMatch != nil || condition.ifNoneMatch != nil {
-            tag = try checkedTag(condition, in: tree, call)
-        } else {
-            // Patches of different parts must not make each other begin again.
-            while merges, let only = part?.children.first, part?.children.count == 1,
-                part?.value == nil,
-                case let below = try DocumentPlanner.path(of: only, in: path),
-                tree.find(below) != nil
-            {
-                (path, part) = (below, only.content)
-            }
-            try SubtreeSurvey(path, in: tree, .document).requireDocument(for: call.credentials)
-        }
-        let edit = try DocumentPlanner(
-            part, at: path, isTop: path == call.path, merges: merges, in: tree, call
-        ).edit
-        if !merges, !isDryRun, condition.ifMatch == nil, let first = edit.deletions.first {
-            throw Problem(
-                .preconditionRequired,
-                """
-                This PUT would delete \(edit.deletions.count) of the znodes, such as \(first). Send \
-                If-Match with the document's ETag or with *, or use PATCH to keep them.
-                """, path: path)
-        }
-        return (edit, tag)
-    }
-
-    private func checkedTag(_ condition: ReadCondition, in tree: DataTree, _ call: Call)
-        throws(Problem) -> EntityTag
-    {
-        let present = Rendering(call.path, in: tree)
-        try present?.survey.requireDocument(for: call.credentials)
-        let tag = present?.tag ?? .missing
-        let matches =
-            switch condition.ifMatch {
-            case nil: true
-            case .any: present != nil
-            case .tags(let tags): tags.contains(tag)
-            }
-        if matches, condition.ifNoneMatch == nil || present == nil { return tag }
-        throw Problem(
-            .preconditionFailed,
-            "The document "
-                + (present == nil ? "does not exist." : matches ? "exists." : "has changed."),
-            path: call.path, zxid: tree.lastApplied, members: ["etag": tag], etag: tag)
     }
 }

@@ -1,0 +1,135 @@
+import JSON
+import Jute
+import Replica
+import ZnodeTree
+
+/// One transaction that a node has planned for a document or an undo.
+struct Edit: PlannedChange {
+    let basis: PlanBasis
+    private(set) var operations: [Operation] = []
+    /// The ephemerals that the client has asked to delete.
+    var kept: [ZnodePath] = []
+    /// The `ETag` of the preview.
+    var tag: EntityTag?
+    /// The checks that fail if the plan is out of date.
+    private var guards: [TransactionStep] = []
+    private var size = RequestSize()
+
+    var tree: DataTree { basis.tree }
+
+    init(_ basis: PlanBasis) { self.basis = basis }
+
+    mutating func add(_ operation: Operation) throws(Problem) {
+        operations.append(operation)
+        size.add(operation)
+        guard size.fits(extraBytes: basis.extraBytes) else { throw tooLarge }
+    }
+
+    /// Makes the write fail unless a znode still meets a condition.
+    mutating func require(_ condition: Condition, of path: ZnodePath) {
+        guards.append(TransactionStep(.check(path: path, version: -1), condition))
+    }
+
+    /// Ends the plan. One guard of the whole subtree at `top` replaces those of single znodes if
+    /// `guardsAll` is set, or if they do not fit into the transaction.
+    mutating func finish(within top: ZnodePath, guardsAll: Bool = false) throws(Problem) {
+        if !guardsAll, basis.fits(write) { return }
+        var unchanged = Condition.none
+        unchanged.unchangedSince = tree.lastApplied
+        guards = []
+        if tree.find(top) != nil { require(unchanged, of: top) }
+        guard basis.fits(write) else { throw tooLarge }
+    }
+
+    private var tooLarge: Problem {
+        var problem = basis.tooLarge(size)
+        problem.detail += " /v1/tree and /v1/rollbacks can use several transactions."
+        return problem
+    }
+
+    /// Moves the operations that free room to the front, because a leader checks a quota after each
+    /// operation. No path may have two operations.
+    mutating func shrinkFirst() {
+        let shrinks: (Operation) -> Bool = { [self] in
+            $0.code == .delete || growth(by: $0).bytes < 0
+        }
+        operations = operations.filter(shrinks) + operations.filter { !shrinks($0) }
+    }
+
+    /// How many znodes an operation adds, and how many bytes of names and values.
+    func growth(by operation: Operation) -> (znodes: Int, bytes: Int) {
+        var old: Int { Int(operation.path.flatMap(tree.stat)?.dataLength ?? 0) }
+        return switch operation {
+        case .create(let create): (1, create.path.name.count + (create.data?.count ?? 0))
+        case .setData(_, let data, _): (0, (data?.count ?? 0) - old)
+        case .delete(let path, _): (-1, -path.name.count - old)
+        default: (0, 0)
+        }
+    }
+
+    var deletions: [ZnodePath] { operations.filter { $0.code == .delete }.compactMap(\.path) }
+
+    var write: Write {
+        if case .setACL(let path, let acl, let version)? = operations.first {
+            var condition = Condition.version(version)
+            condition.czxid = tree.stat(of: path)?.czxid
+            return .setACL(path, acl, condition)
+        }
+        return .transaction(guards + operations.map { TransactionStep($0) })
+    }
+
+    func write(at step: Int) -> PlannedWrite? { step == 0 ? PlannedWrite(write: write) : nil }
+
+    /// A hash of the changes, and of the versions that they replace. Empty new znodes are left out,
+    /// because writers of different keys create the same folders.
+    var planTag: EntityTag {
+        var hash = SHA256()
+        for operation in operations {
+            if case .create(let create) = operation, create.data == [] { continue }
+            let (path, data): (ZnodePath?, [UInt8]?) = (operation.path, operation.newValue)
+            let replaced = path.flatMap(tree.stat)?.mzxid ?? .zero
+            hash.update(Array("\(replaced) \(data?.count ?? -1) ".utf8) + (path?.bytes ?? []) + [0])
+            hash.update(data ?? [])
+        }
+        return EntityTag(opaque: Array(("p" + hash.finish().hexadecimal.prefix(32)).utf8))
+    }
+
+    /// Writes the members of the answer to a dry run.
+    func writePreview(to json: inout JSONWriter) {
+        json.member("zxid", tree.lastApplied)
+        json.objects("results", operations) { describe($1, to: &$0) }
+        json.member("kept", kept)
+        if tag != nil { json.member("plan", planTag) }
+    }
+
+    private func describe(_ operation: Operation, to json: inout JSONWriter) {
+        let path = operation.path ?? .root
+        var present: [UInt8] { (tree.data(of: path) ?? nil) ?? [] }
+        let (name, old): (String, [UInt8]?) =
+            switch operation {
+            case .create: ("create", nil)
+            case .setData: ("set", present)
+            case .delete: ("delete", present)
+            default: ("acl", nil)
+            }
+        json.member("op", name)
+        json.member("path", path)
+        json.member("old", documentValue: old)
+        json.member("new", documentValue: operation.newValue)
+    }
+}
+
+extension Operation {
+    fileprivate var newValue: [UInt8]? {
+        switch self {
+        case .create(let create): create.data ?? []
+        case .setData(_, let data, _): data ?? []
+        default: nil
+        }
+    }
+}
+
+extension EntityTag {
+    /// Whether this has the form of `Edit.planTag`.
+    var isOfPlan: Bool { opaque.first == UInt8(ascii: "p") }
+}

@@ -1,0 +1,41 @@
+import HTTPServer
+import Jute
+import Replica
+import ZnodeTree
+
+/// Answers the requests whose plan is an `Edit`.
+struct Editor: Sendable {
+    let runner: ChangeRunner
+
+    func answer(_ call: Call, isDryRun: Bool, _ planner: @escaping ChangeRunner.Planner<Edit>)
+        -> Reply
+    {
+        .task { () throws(Problem) in
+            try await isDryRun ? preview(call, planner) : apply(call, planner)
+        }
+    }
+
+    private func preview(_ call: Call, _ planner: @escaping ChangeRunner.Planner<Edit>)
+        async throws(Problem) -> HTTPResponse
+    {
+        let edit = try await runner.preview(call, as: call.caller.restoring, on: .editing, planner)
+        var response = call.json(zxid: edit.tree.lastApplied, tag: edit.tag, edit.writePreview)
+        response.isRepeatable = true
+        return response
+    }
+
+    private func apply(_ call: Call, _ planner: @escaping ChangeRunner.Planner<Edit>)
+        async throws(Problem) -> HTTPResponse
+    {
+        let done = try await runner.run(
+            call, as: call.caller.restoring, on: .editing, .untilDeadline, planner
+        ) { edit, _ throws(Problem) in
+            try call.reserveAnswer(
+                bytes: edit.operations.reduce(0) { $0 + 64 + ($1.path?.bytes.count ?? 0) })
+        }.last
+        return Receipt(
+            .transaction, zxid: done.zxid, usedVersionCheck: done.usedVersionCheck,
+            changes: done.changes
+        ).response(to: call)
+    }
+}

@@ -1,0 +1,90 @@
+import JSON
+import Jute
+import ZnodeTree
+
+/// A write of a document, with its conditions and limits.
+struct DocumentChange: Sendable {
+    let path: ZnodePath
+    let document: Document
+    /// Whether the document is a merge patch (RFC 7396).
+    let merges: Bool
+    var ifMatch: EntityTagCondition?
+    var mustBeMissing: Bool = false
+    var isDryRun: Bool = false
+
+    /// The tags in `If-Match`, if they approve plans and not states of the document.
+    private var approvedPlans: [EntityTag]? {
+        if case .tags(let tags) = ifMatch, tags.contains(where: \.isOfPlan) { tags } else { nil }
+    }
+
+    func plan(_ basis: PlanBasis) throws(Problem) -> Edit {
+        let comparesState = ifMatch != nil && ifMatch != .any && approvedPlans == nil
+        try checkCondition(basis, comparesState: comparesState)
+        let planner = try DocumentPlanner(self, basis)
+        var edit = planner.edit
+        if basis.tree.hasQuotas { edit.shrinkFirst() }
+        if approvedPlans?.contains(edit.planTag) == false {
+            throw Problem(
+                .preconditionFailed,
+                "A znode that this write concerns has changed since the dry run.",
+                path: path, zxid: basis.tree.lastApplied)
+        }
+        try checkLimits(after: edit)
+        try edit.finish(
+            within: comparesState ? path : planner.top, guardsAll: comparesState || !merges)
+        if isDryRun {
+            edit.tag = readableTag(basis) ?? edit.planTag
+        } else if !merges, ifMatch == nil, let first = edit.deletions.first {
+            throw Problem(
+                .preconditionRequired,
+                """
+                This PUT would delete \(edit.deletions.count) of the znodes, such as \(first). Send \
+                If-Match with the document's ETag or with *, or use PATCH to keep them.
+                """, path: path)
+        }
+        return edit
+    }
+
+    /// Nil if the document is too large, or has a hidden part, which its tag would help to guess.
+    private func readableTag(_ basis: PlanBasis) -> EntityTag? {
+        guard let present = Rendering(path, in: basis.tree) else { return .missing }
+        let survey = present.survey
+        return survey.isWithinLimits && survey.acls.allSatisfy(basis.credentials.mayRead)
+            ? present.tag : nil
+    }
+
+    private func checkCondition(_ basis: PlanBasis, comparesState: Bool) throws(Problem) {
+        let exists = basis.tree.find(path) != nil
+        let isExpected = exists ? !mustBeMissing : ifMatch != .any
+        if isExpected, !comparesState { return }
+        let present = Rendering(path, in: basis.tree)
+        try present?.survey.requireDocument(for: basis.credentials)
+        let tag = present?.tag ?? .missing
+        if isExpected, case .tags(let tags) = ifMatch, tags.contains(tag) { return }
+        throw Problem(
+            .preconditionFailed,
+            "The document "
+                + (!exists ? "does not exist." : mustBeMissing ? "exists." : "has changed."),
+            path: path, zxid: basis.tree.lastApplied, members: ["etag": tag], etag: tag)
+    }
+
+    /// Refuses growth beyond a limit. So a document that is too large can still be made smaller.
+    private func checkLimits(after edit: Edit) throws(Problem) {
+        let tree = edit.tree
+        var (znodes, bytes) = (0, 0)
+        for operation in edit.operations where operation.path?.isAtOrBelow(path) == true {
+            let growth = edit.growth(by: operation)
+            // The top is no member of its document.
+            znodes += operation.path == path ? 0 : growth.znodes
+            bytes += growth.bytes
+        }
+        func isExceeded(_ presentZnodes: Int, _ presentBytes: Int) -> Bool {
+            znodes > 0 && presentZnodes + znodes > Document.mostZnodes
+                || bytes > 0 && presentBytes + bytes > Document.mostBytes
+        }
+        // No document is larger than the tree, whose size is known without a search.
+        guard isExceeded(tree.nodeCount, tree.liveBytes) else { return }
+        let survey = SubtreeSurvey(path, in: tree, .document)
+        if isExceeded(survey.znodes, survey.bytes) { throw Problem(.documentTooLarge, path: path) }
+    }
+}

@@ -1,0 +1,123 @@
+import JSON
+import Jute
+import Replica
+import Storage
+import ZnodeTree
+
+/// The opposite of one transaction.
+struct Reversal: Sendable {
+    static let nothingToUndo = Problem(
+        .cannotUndo, "No transaction with this zxid has changed a znode.")
+
+    private let changes: [Change]
+    private let zxid: Zxid
+    /// The deepest path that contains all changes.
+    let top: ZnodePath
+
+    init(_ transaction: HistoricTransaction, for credentials: Credentials) throws(Problem) {
+        changes = transaction.changes.filter { !$0.path.isAtOrBelow(SystemPath.outcomes) }
+        guard var top = changes.first?.path else { throw Self.nothingToUndo }
+        for change in changes {
+            while !change.path.isAtOrBelow(top), let parent = top.parent { top = parent }
+        }
+        (zxid, self.top) = (transaction.zxid, top)
+        var access = OwnerAccess(credentials)
+        guard changes.allSatisfy({ credentials.role(at: $0.path) >= .owner && access.shows($0) })
+        else { throw OwnerAccess.hidden }
+        for change in changes {
+            if SystemPath.isHidden(change.path, from: .root) {
+                throw Problem(
+                    .cannotUndo, "The transaction is about members, quotas or the system.")
+            }
+            if case .ephemeral = change.znode.mode {
+                let problem = Problem(
+                    .cannotUndo, "An ephemeral znode belongs to its session.", path: change.path)
+                let hasOthers = changes.contains {
+                    if case .ephemeral = $0.znode.mode { false } else { true }
+                }
+                throw hasOthers ? namingRollback(problem) : problem
+            }
+        }
+    }
+
+    /// Adds the rollback that brings back the state before the transaction.
+    func namingRollback(_ refusal: Problem) -> Problem {
+        var problem = refusal
+        problem.detail += """
+             Roll \(top) back to \(zxid.previous) instead, with --in-steps or "atomic":false. That \
+            also reverts the later changes there.
+            """
+        problem.members += [("rollbackPath", top), ("rollbackTo", zxid.previous)]
+        return problem
+    }
+
+    func plan(_ basis: PlanBasis) throws(Problem) -> Edit {
+        var access = OwnerAccess(basis.credentials)
+        guard changes.allSatisfy({ access.shows($0, now: basis.tree) }) else {
+            throw OwnerAccess.hidden
+        }
+        var edit = Edit(basis)
+        let touched = Set(changes.map(\.path))
+        var checked: Set<ZnodePath> = []
+        do throws(Problem) {
+            for change in changes.reversed() {
+                if checked.insert(change.path).inserted {
+                    try requireUnchanged(after: change, &edit)
+                }
+                try edit.add(opposite(of: change, in: basis.tree, touched))
+            }
+            try edit.finish(within: top)
+        } catch  where error.code == .transactionTooLarge {
+            var problem = error
+            problem.detail = "The undo does not fit into one transaction."
+            throw namingRollback(problem)
+        }
+        return edit
+    }
+
+    /// Checks that a znode is still as its last change in the transaction has left it.
+    private func requireUnchanged(after change: Change, _ edit: inout Edit) throws(Problem) {
+        let (now, then) = (
+            edit.tree.stat(of: change.path), change.kind == .deleted ? nil : change.znode.stat
+        )
+        guard (now?.czxid, now?.mzxid, now?.aversion) == (then?.czxid, then?.mzxid, then?.aversion)
+        else {
+            throw Problem(
+                .cannotUndo, "The znode has changed since then. A rollback can restore it.",
+                path: change.path)
+        }
+        if let now { edit.require(.mzxid([now.mzxid]), of: change.path) }
+    }
+
+    private func opposite(of change: Change, in tree: DataTree, _ touched: Set<ZnodePath>)
+        throws(Problem) -> Operation
+    {
+        let path = change.path
+        switch change.kind {
+        case .dataChanged: return .setData(path: path, data: change.replaced.data, version: -1)
+        case .aclChanged:
+            return .setACL(
+                path: path, acl: change.replaced.acl ?? [], version: change.znode.stat.aversion)
+        case .created:
+            var hasOthers = false
+            if let znode = tree.find(path) {
+                tree.forEachChild(of: znode) { child in
+                    hasOthers = !touched.contains(tree.path(of: child))
+                    return !hasOthers
+                }
+            }
+            if hasOthers { throw Problem(.cannotUndo, "The znode has new children.", path: path) }
+            return .delete(path: path, version: -1)
+        case .deleted:
+            guard let parent = path.parent,
+                touched.contains(parent) || tree.stat(of: parent)?.ephemeralOwner == SessionID.none
+            else {
+                throw Problem(.cannotUndo, "The znode has lost its parent.", path: path)
+            }
+            return .create(
+                CreateOperation(
+                    path: path, data: change.replaced.data, acl: change.znode.acl,
+                    mode: change.znode.mode.ofCreation))
+        }
+    }
+}
