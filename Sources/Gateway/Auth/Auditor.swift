@@ -28,13 +28,13 @@ package final class Auditor: Sendable {
     ///
     /// - Parameters:
     ///   - response: The answer.
-    ///   - problem: The code of the answer's problem; nil if the request has succeeded.
+    ///   - problem: The answer's problem; nil if the request has succeeded.
     ///   - head: The head of the request.
     ///   - credentials: The client.
-    ///   - kind: The audit log for this request if it is not refused; nil for none.
+    ///   - call: The request, if it was admitted.
     func account(
-        for response: inout HTTPResponse, _ problem: ProblemCode?, _ head: HTTPRequestHead,
-        _ credentials: Credentials, as kind: AuditLog.Kind? = nil
+        for response: inout HTTPResponse, _ problem: Problem?, _ head: HTTPRequestHead,
+        _ credentials: Credentials, of call: Call? = nil
     ) {
         if let proof = credentials.proof {
             let code = proof.answer(
@@ -43,10 +43,14 @@ package final class Auditor: Sendable {
             response.isEssential = credentials.isMember
         }
         let isRefusal = problem.map { Self.refusalStatuses.contains($0.status) } ?? false
-        if problem == .forbidden, credentials.hasPassword {
+        if problem?.code == .forbidden, credentials.hasPassword {
             authenticator.guesses.failures.add(1, ordering: .relaxed)
         }
-        guard let kind = isRefusal ? .refusals : kind else { return }
+        // A change that is refused halfway belongs with the other changes.
+        let (usual, isPartial) = (call.flatMap(auditKind), problem?.outcome == .applied)
+        guard let kind = isRefusal && !(isPartial && usual != nil) ? .refusals : usual else {
+            return
+        }
         // A client may have sent its token in the place of a user's name.
         let identities = credentials.publicIdentities.filter {
             $0.scheme != "ip" && ($0.scheme != "digest" || !isRefusal && $0.id.utf8.count < 32)
@@ -72,15 +76,20 @@ package final class Auditor: Sendable {
                 let parameters = query.split(separator: UInt8(ascii: "&"))
                 json.member("query", Self.auditText(Array(parameters.joined(separator: "&".utf8))))
             }
+            if let subject = call?.subject.withLock({ $0 }) {
+                json.member("subtree", Self.auditText(subject.subtree.bytes))
+                json.member("dryRun", subject.isDryRun)
+            }
+            if isPartial { json.member("applied", true) }
             json.member("status", response.status)
-            json.member("outcome", problem?.name ?? "ok")
+            json.member("outcome", problem?.code.name ?? "ok")
             json.member("zxid", response.headers.value(of: "Aviary-Zxid"))
             json.member("request", response.headers.value(of: "Request-Id"))
         }
     }
 
     /// The audit log for a request; nil if the request gets no line.
-    func auditKind(of call: Call) -> AuditLog.Kind? {
+    private func auditKind(of call: Call) -> AuditLog.Kind? {
         guard let operation = call.match.operation else { return nil }
         let isChange = operation.method != .get && !operation.traits.contains(.onlyReads)
         if operation.traits.contains(.audited)

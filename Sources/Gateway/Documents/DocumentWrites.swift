@@ -14,6 +14,7 @@ struct DocumentWrites: Sendable {
     func writeDocument(_ call: Call) throws(Problem) -> Reply {
         try SystemPath.requireOrdinary(call.path)
         let isDryRun = try call.query.flag("dryRun")
+        call.audit(subtree: call.path, isDryRun: isDryRun)
         _ = try call.query.choice("values", Rendering.Values.self)
         // This is how `/app/$name` looks if the variable is not set.
         if call.method == .put, !call.path.isRoot,

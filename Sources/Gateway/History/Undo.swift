@@ -27,6 +27,7 @@ struct Undo: Sendable {
             } answer: { found throws(Problem) in
                 guard let (transaction, isWhole) = found else { throw Reversal.nothingToUndo }
                 let reversal = try Reversal(transaction, for: call.credentials)
+                call.audit(subtree: reversal.top, isDryRun: isDryRun)
                 guard isWhole else {
                     throw reversal.namingRollback(
                         Problem(.cannotUndo, "The replaced values do not fit into one transaction.")

@@ -79,7 +79,7 @@ final class Responder: Sendable {
                 problem.outcome = .unknown
             }
             var response = response(to: problem, call.requestID, isHeld: call.wait != nil)
-            finish(&response, call, problem: error.code)
+            finish(&response, call, problem: problem)
             return response
         }
     }
@@ -138,12 +138,12 @@ final class Responder: Sendable {
 
     /// Counts an answer in the metrics and in the audit log, compresses it, and adds the header
     /// fields that depend only on the request.
-    private func finish(_ response: inout HTTPResponse, _ call: Call, problem: ProblemCode? = nil) {
+    private func finish(_ response: inout HTTPResponse, _ call: Call, problem: Problem? = nil) {
         // If a request can wait for a change, do not measure its duration. This duration does not
         // depend on the speed of the server.
         let duration = call.wait == nil ? Uptime.now - call.request.head.receivedAt : nil
         metrics.count(call.match.place, call.method, status: response.status, duration: duration)
-        requestLog.add(call, status: response.status, problem, duration: duration)
+        requestLog.add(call, status: response.status, problem?.code, duration: duration)
         if let wait = call.wait {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
         }
@@ -158,8 +158,7 @@ final class Responder: Sendable {
             response.compress(for: call.headers)
         }
         auditor.account(
-            for: &response, problem, call.request.head, call.credentials,
-            as: auditor.auditKind(of: call))
+            for: &response, problem, call.request.head, call.credentials, of: call)
         if call.match.traits.contains(.anyOrigin) {
             response.headers.add("Access-Control-Allow-Origin", "*")
         } else {
@@ -175,7 +174,7 @@ final class Responder: Sendable {
         var response = response(to: problem, requestID)
         metrics.count(nil, head.method, status: response.status, duration: nil)
         requestLog.add(head, requestID, refusedWith: problem.code)
-        auditor.account(for: &response, problem.code, head, credentials)
+        auditor.account(for: &response, problem, head, credentials)
         gate.allow(head.headers, to: &response)
         return response
     }
@@ -186,7 +185,7 @@ final class Responder: Sendable {
     {
         var response = response(to: problem, requestID)
         guard let head else { return response }
-        auditor.account(for: &response, problem.code, head, Credentials())
+        auditor.account(for: &response, problem, head, Credentials())
         gate.allow(head.headers, to: &response)
         return response
     }

@@ -129,6 +129,7 @@ struct Trees: Sendable {
         try SystemPath.checkTree(path)
         try OwnerAccess.require(path, call.credentials)
         let isDryRun = try call.query.flag("dryRun")
+        call.audit(subtree: path, isDryRun: isDryRun)
         let approved = try call.approvedDifferences(isDryRun: isDryRun)
         let rule = try call.query.choice("onConflict", ConflictRule.self) ?? .fail
         let prunes = try call.query.flag("prune")
@@ -177,6 +178,7 @@ struct Trees: Sendable {
     /// `POST /v1/rollbacks`.
     func rollBack(_ call: Call) throws(Problem) -> Reply {
         let request = try RollbackRequest(call.request.body)
+        call.audit(subtree: request.path, isDryRun: request.isDryRun)
         let approved = try call.approvedDifferences(isDryRun: request.isDryRun)
         guard request.isDryRun || approved != nil else {
             throw Problem(

@@ -47,7 +47,7 @@ def node(make_shared_ensemble, tmp_path_factory):
     return start(make_shared_ensemble, tmp_path_factory.mktemp("audit"), audit_writes="true")
 
 
-def check(node, name, answer, method, path, who, role, outcome="ok", identities=()):
+def check(node, name, answer, method, path, who, role, outcome="ok", identities=(), **more):
     """Checks every field of the line about a request from 127.0.0.1."""
     line = audit_line(node, name, answer)
     moment = datetime.datetime.strptime(line.pop("time"), "%Y-%m-%dT%H:%M:%S.%f%z")
@@ -64,6 +64,7 @@ def check(node, name, answer, method, path, who, role, outcome="ok", identities=
         "outcome": outcome,
         "zxid": answer.zxid,
         "request": answer.headers["Request-Id"],
+        **more,
     }
     return line
 
@@ -78,7 +79,7 @@ def test_a_rollback_has_the_line_of_the_page_and_the_zxid_of_its_transaction(nod
     moment = node.http.put(znode("/app"), "one", **ALICE).expect(201).zxid
     node.http.put(znode("/app"), "two", **ALICE).expect(200)
     answer = rollback(node.http, "/app", moment)
-    line = check(node, ADMINISTRATION, answer, "POST", "/v1/rollbacks", "root", "admin")
+    line = check(node, ADMINISTRATION, answer, "POST", "/v1/rollbacks", "root", "admin", subtree="/app", dryRun=False)
     restored = node.http.get(znode("/app"), **BOB).expect(200).json
     assert (restored["text"], restored["stat"]["mzxid"]) == ("one", line["zxid"])
     (shown,) = documents.blocks("docs/operations/audit.md", "The audit log", "json")
@@ -86,12 +87,12 @@ def test_a_rollback_has_the_line_of_the_page_and_the_zxid_of_its_transaction(nod
 
 
 def test_each_change_and_each_export_of_an_administrator_has_a_line(node):
-    def logged(method, target, status, body=None):
+    def logged(method, target, status, body=None, **more):
         answer = node.http.request(method, target, body, ROOT).expect(status)
-        check(node, ADMINISTRATION, answer, method, target.partition("?")[0], "root", "admin")
+        check(node, ADMINISTRATION, answer, method, target.partition("?")[0], "root", "admin", **more)
         return answer
 
-    imported = logged("PUT", tree("/imported"), 200, b'{"path":"/"}')
+    imported = logged("PUT", tree("/imported"), 200, b'{"path":"/"}', subtree="/imported", dryRun=False)
     assert node.http.get(znode("/imported"), **BOB).json["stat"]["czxid"] == imported.zxid
     logged("GET", tree("/imported", depth=1), 200)
     logged("PUT", acl("/imported"), 200, json.dumps(only_for("carol", "x")))
