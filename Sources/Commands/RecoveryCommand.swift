@@ -128,28 +128,23 @@ struct RecoveryCommand: ClientCommand {
         let lines = try await withProgress("reading") { () throws(AviaryError) in
             try await held.send(Request(.GET, "/v1/recovery/tree").slow()).body
         }
-        func send(approving tag: String?) async throws(AviaryError) -> Answer {
-            let request = Request(
+        let change = ConfirmedChange(name: "the rescue", approval: .tag) { isDryRun in
+            Request(
                 .PUT, "/v1/tree", .root,
-                ["onConflict": "skip", "dryRun": "\(tag == nil)", "atomic": "\(!size.inSteps)"])
-            return try await withProgress(tag == nil ? "comparing" : "rescuing") {
-                () throws(AviaryError) in
-                try await healthy.send(
-                    request.with(body: lines).with(header: "If-Match", tag).slow())
+                ["onConflict": "skip", "dryRun": "\(isDryRun)", "atomic": "\(!size.inSteps)"]
+            ).with(body: lines).slow()
+        } show: { difference, asJSON in
+            if difference["counts"]?["kept"] != .integer(0) {
+                note(
+                    "conflicts keep the quorum's values; the held node's are at \(held.endpoints[0])/v1/recovery/tree"
+                )
             }
+            // Only the preview lists the conflicts.
+            if asJSON, !dryRun { output(json: difference) }
+            return show(difference: difference, changesACLs: false, isQuiet: asJSON)
         }
-        let preview = try await send(approving: nil)
-        let difference = try preview.json()
-        if difference["counts"]?["kept"] != .integer(0) {
-            note(
-                "conflicts keep the quorum's values; the held node's are at \(held.endpoints[0])/v1/recovery/tree"
-            )
-        }
-        if format.json { output(json: difference) }
-        guard format.json || show(difference: difference, changesACLs: false), !dryRun else {
-            return
-        }
-        if !yes { try confirm("the rescue", mayAsk: !format.json) }
-        show(change: try await send(approving: preview.tag ?? "").json(), asJSON: format.json)
+        let done = try await change.carryOut(
+            .init(isDryRun: dryRun, isAgreed: yes, asJSON: format.json), healthy)
+        if let done { show(change: try done.json(), asJSON: format.json) }
     }
 }

@@ -6,19 +6,21 @@ import Jute
 import Synchronization
 import Text
 
-/// Prints the answer to a dry run, as a list of changes.
+/// Prints the answer to a dry run, as a list of changes, unless `isQuiet` is set.
 ///
 /// - Returns: Whether anything would change.
 @discardableResult
-func show(difference: JSONValue, changesACLs: Bool) -> Bool {
+func show(difference: JSONValue, changesACLs: Bool, isQuiet: Bool = false) -> Bool {
     let kinds: [StaticString] = ["create", "change", "delete"] + (changesACLs ? ["acl"] : [])
+    let counts = kinds.map { difference["counts"]?[$0]?.integer ?? 0 }
+    let changesAnything = counts.contains { $0 > 0 }
+    if isQuiet { return changesAnything }
     for kind in kinds {
         for znode in difference[all: kind] { output(line: "\(kind)\t\(znode[cell: "path"])") }
     }
     for znode in difference[all: "kept"] {
         output(line: "keep\t\(znode[cell: "path"]) (\(znode[cell: "reason"]))")
     }
-    let counts = kinds.map { difference["counts"]?[$0]?.integer ?? 0 }
     if difference["truncated"] == .bool(true) {
         let totals = zip(kinds, counts).map { "\($0) \($1)" }.joined(separator: ", ")
         output(line: "The lists are cut. In all: \(totals).")
@@ -29,7 +31,6 @@ func show(difference: JSONValue, changesACLs: Bool) -> Bool {
     if difference[all: "delete"].first?["path"] == difference["path"] {
         output(line: "\(difference[cell: "path"]) did not exist in that state, so all of it goes.")
     }
-    let changesAnything = counts.contains { $0 > 0 }
     if !changesAnything { output(line: "There is nothing to change.") }
     return changesAnything
 }
@@ -69,22 +70,12 @@ struct RollbackCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let preview = try await withProgress("comparing") { () throws(AviaryError) in
-            try await client.send(request(dryRun: true).repeatable())
+        let change = ConfirmedChange(name: "the rollback", approval: .tag, request: request) {
+            show(difference: $0, changesACLs: restoreAcl, isQuiet: $1)
         }
-        let difference = try preview.json()
-        if format.json {
-            if dryRun { return output(json: difference) }
-        } else {
-            guard show(difference: difference, changesACLs: restoreAcl), !dryRun else { return }
-        }
-        if !yes { try confirm("the rollback", mayAsk: !format.json) }
-        let progress = ProgressBar("rolling back")
-        defer { progress.end() }
-        let tag = preview.header("ETag")
-        let change = try await client.send(request(dryRun: false).with(header: "If-Match", tag))
-        progress.end()
-        show(change: try change.json(), asJSON: format.json)
+        let done = try await change.carryOut(
+            .init(isDryRun: dryRun, isAgreed: yes, asJSON: format.json), client)
+        if let done { show(change: try done.json(), asJSON: format.json) }
     }
 
     private func request(dryRun: Bool) -> Request {

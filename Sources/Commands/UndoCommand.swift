@@ -20,11 +20,9 @@ struct UndoCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let preview = Preview(
-            answer: try await client.send(request(dryRun: true).repeatable()).json())
-        if dryRun { return format.json ? output(json: preview.answer) : preview.show() }
-        try await preview.carryOut(
-            request(dryRun: false), isAgreed: yes, asJSON: format.json, client)
+        let done = try await ConfirmedChange.edit(approval: .none, request).carryOut(
+            .init(isDryRun: dryRun, isAgreed: yes, asJSON: format.json), client)
+        if let done { show(edit: done, asJSON: format.json) }
     }
 
     private func request(dryRun: Bool) -> Request {

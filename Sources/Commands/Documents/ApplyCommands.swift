@@ -15,24 +15,17 @@ struct SourceOptions: ParsableArguments {
     @Option(help: "The format, if the name of the file does not tell it.") var format:
         DocumentFormat?
 
-    /// What would change, and the write that fails if the subtree changes from now on.
-    func compare(_ client: EnsembleClient) async throws(AviaryError) -> (
-        preview: Preview, write: Request
-    ) {
-        let document = try await read(client)
-        func request(dryRun: String?) -> Request {
-            Request(prune ? .PUT : .PATCH, "/v1/documents", path.path, ["dryRun": dryRun]).with(
-                body: document.additive.json())
+    func change(_ client: EnsembleClient, approval: ConfirmedChange.Approval)
+        async throws(AviaryError) -> ConfirmedChange
+    {
+        let body = try await read(client).additive.json()
+        return .edit(approval: approval) { isDryRun in
+            Request(
+                prune ? .PUT : .PATCH, "/v1/documents", path.path,
+                ["dryRun": isDryRun ? "true" : nil]
+            )
+            .with(body: body)
         }
-        let answer = try await withProgress("comparing") { () throws(AviaryError) in
-            try await client.send(request(dryRun: "true").repeatable())
-        }
-        guard let tag = answer.tag else {
-            throw AviaryError(.other, "a proxy has removed the ETag of the preview")
-        }
-        return (
-            Preview(answer: try answer.json()), request(dryRun: nil).with(header: "If-Match", tag)
-        )
     }
 
     private func read(_ client: EnsembleClient) async throws(AviaryError) -> Document {
@@ -94,7 +87,8 @@ struct DiffCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let preview = try await source.compare(client).preview
+        let preview = Preview(
+            answer: try await source.change(client, approval: .none).preview(client).json())
         if format.json { output(json: preview.answer) } else { preview.show() }
         if !preview.isEmpty { Foundation.exit(1) }
     }
@@ -106,7 +100,8 @@ struct ApplyCommand: ClientCommand {
         abstract: "Write a file or a folder into a subtree, in one transaction.",
         discussion: """
             Shows what differs, and asks. If the subtree changes in between, nothing is written, and the \
-            exit status is 65. Without --prune, no znode is deleted.
+            exit status is 65. With --yes, that happens only if a znode that the source concerns has \
+            changed. Without --prune, no znode is deleted.
 
               aviary apply /app app.yaml
               aviary apply /app config/ --prune -y
@@ -125,7 +120,8 @@ struct ApplyCommand: ClientCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let (preview, write) = try await source.compare(client)
-        try await preview.carryOut(write, isAgreed: yes, asJSON: format.json, client)
+        let change = try await source.change(client, approval: yes ? .plan : .tag)
+        let done = try await change.carryOut(.init(isAgreed: yes, asJSON: format.json), client)
+        if let done { show(edit: done, asJSON: format.json) }
     }
 }

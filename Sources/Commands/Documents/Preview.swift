@@ -52,24 +52,27 @@ struct Preview {
         if case .string(let digits)? = json?["/base64"] { return Base64.decode(digits) ?? [] }
         return []
     }
+}
 
-    /// Shows this preview, asks unless the user has agreed, sends the write, and reports it.
-    func carryOut(_ write: Request, isAgreed: Bool, asJSON: Bool, _ client: EnsembleClient)
-        async throws(AviaryError)
+extension ConfirmedChange {
+    /// A write of a document, or an undo.
+    static func edit(approval: Approval, _ request: @escaping (_ isDryRun: Bool) -> Request) -> Self
     {
-        if isEmpty {
-            return asJSON ? output(json: answer) : output(line: "There is nothing to change.")
+        Self(name: "the changes", approval: approval) { isDryRun in
+            isDryRun ? request(true) : request(false).fenced().once()
+        } show: { answer, asJSON in
+            let preview = Preview(answer: answer)
+            if !asJSON {
+                preview.isEmpty ? output(line: "There is nothing to change.") : preview.show()
+            }
+            return !preview.isEmpty
         }
-        if !asJSON { show() }
-        if !isAgreed { try confirm("the changes", mayAsk: !asJSON) }
-        let done = try await withProgress("applying") { () throws(AviaryError) in
-            try await client.send(write.fenced().once())
-        }
-        // The answer to a repeated write has no body if the history has lost it.
-        guard !asJSON else {
-            return output(
-                done.status == 204 ? JSONWriter.line { $0.member("zxid", done.zxid) } : done.body)
-        }
-        output(line: "Applied as \(done.zxid ?? "one transaction").")
     }
+}
+
+/// Prints the answer to `ConfirmedChange.edit`.
+func show(edit done: Answer, asJSON: Bool) {
+    guard asJSON else { return output(line: "Applied as \(done.zxid ?? "one transaction").") }
+    // The answer to a repeated write has no body if the history has lost it.
+    output(done.status == 204 ? JSONWriter.line { $0.member("zxid", done.zxid) } : done.body)
 }

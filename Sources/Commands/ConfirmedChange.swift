@@ -1,0 +1,71 @@
+import AviaryKit
+import JSON
+
+/// A change that a command previews, shows, confirms and then applies.
+struct ConfirmedChange {
+    /// The flags `--dry-run`, `--yes` and `--json`.
+    struct Manner {
+        enum Next { case stop, ask, apply }
+
+        var isDryRun: Bool = false
+        let isAgreed: Bool
+        let asJSON: Bool
+
+        /// What follows the preview. JSON has a zxid, which scripts keep for an undo. So it needs a
+        /// transaction of its own, even if nothing differs.
+        func next(changesAnything: Bool) -> Next {
+            if isDryRun { return .stop }
+            guard changesAnything else { return asJSON ? .apply : .stop }
+            return isAgreed ? .apply : .ask
+        }
+    }
+
+    /// What makes the write fail if the preview is out of date.
+    enum Approval {
+        /// The preview's `ETag`.
+        case tag
+        /// The tag of the changes alone, if the node has one. Other znodes may change meanwhile.
+        case plan
+        /// The node checks the znodes itself.
+        case none
+
+        func tag(of preview: Answer) throws(AviaryError) -> String? {
+            if self == .none { return nil }
+            guard
+                let tag = try (self == .plan ? preview.json()["plan"]?.string : nil) ?? preview.tag
+            else {
+                throw AviaryError(
+                    .other, "a proxy has removed the ETag of the preview; nothing was changed")
+            }
+            return tag
+        }
+    }
+
+    /// As in "add --yes to apply the rollback".
+    let name: String
+    var question: String = "Apply these changes?"
+    let approval: Approval
+    let request: (_ isDryRun: Bool) -> Request
+    /// Prints the preview for people, unless `asJSON` is set. Returns whether anything would change.
+    let show: (_ preview: JSONValue, _ asJSON: Bool) -> Bool
+
+    func preview(_ client: EnsembleClient) async throws(AviaryError) -> Answer {
+        try await withProgress("comparing") { () throws(AviaryError) in
+            try await client.send(request(true).repeatable())
+        }
+    }
+
+    /// - Returns: The answer to the write; nil if none was sent.
+    func carryOut(_ manner: Manner, _ client: EnsembleClient) async throws(AviaryError) -> Answer? {
+        let answer = try await preview(client)
+        let preview = try answer.json()
+        if manner.asJSON, manner.isDryRun { output(json: preview) }
+        let next = manner.next(changesAnything: show(preview, manner.asJSON))
+        if next == .stop { return nil }
+        let tag = try approval.tag(of: answer)
+        if next == .ask { try confirm(name, question: question, mayAsk: !manner.asJSON) }
+        return try await withProgress("applying") { () throws(AviaryError) in
+            try await client.send(request(false).with(header: "If-Match", tag))
+        }
+    }
+}
