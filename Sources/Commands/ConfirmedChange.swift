@@ -69,3 +69,15 @@ struct ConfirmedChange {
         }
     }
 }
+
+/// Warns of the protected znodes among the deletions of a preview.
+func warn(ofProtected deletions: [JSONValue]) {
+    let paths = deletions.filter { $0["protected"] == .bool(true) }.map { $0[cell: "path"] }
+    guard let first = paths.first else { return }
+    let others = paths.count > 1 ? " and \(paths.count - 1) more" : ""
+    note(
+        """
+        warning: this deletes the protected znode \(first)\(others). A new znode with the same value \
+        does not get its ACL.
+        """)
+}

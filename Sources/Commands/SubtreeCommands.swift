@@ -14,6 +14,7 @@ func show(difference: JSONValue, changesACLs: Bool, isQuiet: Bool = false) -> Bo
     let kinds: [StaticString] = ["create", "change", "delete"] + (changesACLs ? ["acl"] : [])
     let counts = kinds.map { difference["counts"]?[$0]?.integer ?? 0 }
     let changesAnything = counts.contains { $0 > 0 }
+    defer { warn(ofProtected: difference[all: "delete"]) }
     if isQuiet { return changesAnything }
     for kind in kinds {
         for znode in difference[all: kind] { output(line: "\(kind)\t\(znode[cell: "path"])") }

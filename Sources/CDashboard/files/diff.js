@@ -50,12 +50,19 @@ export function difference(old, now, mostShownLines = 2000) {
     shown.length > mostShownLines && h('span', `… and ${shown.length - mostShownLines} more lines`))
 }
 
+/** Warns of the protected znodes among the deletions of a dry run. */
+export function protectionWarning(deletions) {
+  const [first, ...others] = deletions.filter(each => each.protected)
+  return first && h('p.notice.warning', `This deletes the protected znode ${first.path}${others.length ? ` and ${others.length} more` : ''}. A new znode with the same value does not get its ACL.`)
+}
+
 /** The answer to a dry run of a document or an undo. Deletions come first, so that none is overlooked. */
 export function editList({ results, kept = [] }) {
   if (!results.length) return empty('Nothing differs.')
   const valueOf = value => !value ? null : typeof value === 'string' ? { text: value } : { base64: value['/base64'] }
   const tones = { create: 'created', set: 'changed', delete: 'deleted', acl: 'acl' }
   return h('div.edits',
+    protectionWarning(results),
     results.toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
       h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', edit.path)),
       Boolean(edit.old || edit.new) && difference(valueOf(edit.old), valueOf(edit.new), 200),

@@ -1,7 +1,7 @@
 // The changes of a subtree, with the ways back: undo, restore and rollback.
 
 import { hasRole, may, request } from './api.js'
-import { difference, editList } from './diff.js'
+import { difference, editList, protectionWarning } from './diff.js'
 import { ask, button, empty, h, pathLink, render, row, table } from './dom.js'
 import { count, escapePath, parentPath, plural, time } from './format.js'
 
@@ -93,6 +93,7 @@ async function askToRollBack(action, path, to, moment) {
     title,
     content: [
       h('p', `This brings the znode and everything below it back to ${moment}. It creates ${count(counts.create)}, changes ${count(counts.change)} and deletes ${count(counts.delete)} znodes. Existing ACLs stay as they are.`),
+      protectionWarning(dryRun.json.delete),
       table(['Will', 'Znode'], Object.entries(kinds).flatMap(([kind, verb]) => dryRun.json[kind].map(znode => row(kind + znode.path, verb, h('code', znode.path))))),
       values && difference(values[0].json, values[1].json),
       !fits && h('p.notice.warning', 'This needs several transactions, so clients can see the states in between.'),

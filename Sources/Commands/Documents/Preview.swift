@@ -21,6 +21,7 @@ struct Preview {
             }
         }
         for path in answer[all: "kept"] { note("\(path.string ?? "") is ephemeral, so it stays") }
+        warn(ofProtected: answer[all: "results"])
     }
 
     /// Of a value with several lines, only those between the first and the last difference.
@@ -65,6 +66,7 @@ extension ConfirmedChange {
             if !asJSON {
                 preview.isEmpty ? output(line: "There is nothing to change.") : preview.show()
             }
+            if asJSON { warn(ofProtected: answer[all: "results"]) }
             return !preview.isEmpty
         }
     }

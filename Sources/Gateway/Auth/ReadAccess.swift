@@ -95,3 +95,8 @@ struct ReadAccess {
         return code
     }
 }
+
+extension [ACL] {
+    /// Whether this ACL hides a value from some clients.
+    var protects: Bool { !AccessPolicy.allows(.read, to: [], by: self) }
+}

@@ -116,6 +116,9 @@ struct Edit: PlannedChange {
         json.member("path", path)
         json.member("old", documentValue: old)
         json.member("new", documentValue: operation.newValue)
+        if operation.code == .delete, tree.acl(of: path)?.protects == true {
+            json.member("protected", true)
+        }
     }
 }
 

@@ -187,6 +187,7 @@ struct TreePlan: PlannedChange {
         json.member("path", difference.path(of: entry))
         if let znode = entry.current {
             json.member("mzxid", difference.currentTree.stat(of: znode).mzxid)
+            if difference.currentTree.acl(of: znode).protects { json.member("protected", true) }
         }
         // Deprecated. The znodes in JSON lines have no zxids.
         let then = entry.target.map { difference.targetTree.stat(of: $0).mzxid }
