@@ -33,10 +33,10 @@ extension Resource {
                 { $0.documentReads.readDocument },
                 ["values", "consistency", "maxStale", "wait", "at"], .waits),
             .put(
-                { $0.documentWrites.writeDocument }, ["dryRun", "values"],
+                { $0.documentWrites.writeDocument }, ["dryRun", "values", "acl"],
                 [.json, .fenced, .planned, .document]),
             .patch(
-                { $0.documentWrites.writeDocument }, ["dryRun", "values"],
+                { $0.documentWrites.writeDocument }, ["dryRun", "values", "acl"],
                 [.json, .fenced, .planned, .document])),
         Resource(
             "/v1/acl/{path}", metric: "acl",

@@ -1,5 +1,6 @@
 import JSON
 import Jute
+import Replica
 import ZnodeTree
 
 /// A write of a document, with its conditions and limits.
@@ -8,6 +9,8 @@ struct DocumentChange: Sendable {
     let document: Document
     /// Whether the document is a merge patch (RFC 7396).
     let merges: Bool
+    /// The ACL of new znodes; nil for their parent's.
+    var acl: [ACL]?
     var ifMatch: EntityTagCondition?
     var mustBeMissing: Bool = false
     var isDryRun: Bool = false

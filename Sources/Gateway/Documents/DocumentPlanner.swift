@@ -92,6 +92,12 @@ struct DocumentPlanner {
         if case .ephemeral = tree.mode(of: znode) {
             throw Problem(.owned, "A document cannot change an ephemeral znode.", path: path)
         }
+        if !value.isEmpty, change.acl?.protects == true, !tree.acl(of: znode).protects {
+            throw Problem(
+                .badRequest,
+                "The znode exists, and everyone may read it. An acl applies only to new znodes.",
+                path: path)
+        }
         try ZnodeBody.checkSize(path, value, nil, extra: edit.basis.options.extraBytes)
         try edit.add(.setData(path: path, data: value, version: -1))
     }
@@ -162,9 +168,10 @@ struct DocumentPlanner {
         try create(change.document, at: top, acl)
     }
 
-    private mutating func create(_ document: Document, at path: ZnodePath, _ acl: [ACL])
+    private mutating func create(_ document: Document, at path: ZnodePath, _ inherited: [ACL])
         throws(Problem)
     {
+        let acl = change.acl ?? inherited
         try ZnodeBody.checkSize(
             path, document.value ?? [], acl, extra: edit.basis.options.extraBytes)
         try edit.add(.create(CreateOperation(path: path, data: document.value ?? [], acl: acl)))

@@ -30,9 +30,21 @@ struct DocumentWrites: Sendable {
         let change = DocumentChange(
             path: call.path, document: try Self.parse(call.request.body),
             merges: call.method == .patch,
-            ifMatch: condition.ifMatch, mustBeMissing: condition.ifNoneMatch != nil,
+            acl: try Self.acl(call), ifMatch: condition.ifMatch,
+            mustBeMissing: condition.ifNoneMatch != nil,
             isDryRun: isDryRun)
         return editor.answer(call, isDryRun: isDryRun, change.plan)
+    }
+
+    private static func acl(_ call: Call) throws(Problem) -> [ACL]? {
+        guard let text = try call.query.text("acl", isASCII: false) else { return nil }
+        let list: JSONValue
+        do {
+            list = try JSONParser.parse(Array(text.utf8))
+        } catch {
+            throw Problem(.badACL, "The parameter acl is not JSON: \(error).")
+        }
+        return try call.resolve(ACL.list(list))
     }
 
     private static func parse(_ body: [UInt8]) throws(Problem) -> Document {

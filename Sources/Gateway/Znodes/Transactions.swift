@@ -153,11 +153,13 @@ struct TransactionRequest: Sendable {
             try object.checkNames(
                 Set(
                     ["op", "path", "text", "base64"]
-                        + (kind == .set ? ["version", "ifMatch"] : ["parents"])))
+                        + (kind == .set ? ["version", "ifMatch"] : ["parents", "acl"])))
             let data = try object.data() ?? []
-            try ZnodeBody.checkSize(path, data, nil, extra: call.site.options.extraBytes)
+            let acl = try object["acl"].map(ACL.list)
+            try ZnodeBody.checkSize(path, data, acl, extra: call.site.options.extraBytes)
             bytes += data.count
             try append(object) { .setData(path: path, data: data, version: $0) }
+            steps[steps.count - 1].acl = acl
         case .delete:
             try object.checkNames(["op", "path", "version", "ifMatch"])
             guard !path.isRoot else { throw Problem(.badRequest, "The root cannot be deleted.") }
@@ -195,12 +197,16 @@ struct TransactionRequest: Sendable {
     /// Replaces `auth` entries in ACLs by the client's identities.
     private mutating func resolveACLs() throws(Problem) {
         for index in steps.indices {
-            guard case .create(var create) = steps[index].operation else { continue }
-            create.acl = try call.resolve(create.acl)
-            steps[index].operation = .create(create)
+            if case .create(var create) = steps[index].operation {
+                create.acl = try call.resolve(create.acl)
+                steps[index].operation = .create(create)
+                bytes += create.acl.sizeBytes
+            } else if let acl = try steps[index].acl.map(call.resolve) {
+                steps[index].acl = acl
+                bytes += acl.sizeBytes
+            }
             // Check the size again: an identity can be much longer than the `auth` entry that it
             // replaces.
-            bytes += create.acl.sizeBytes
             try checkSize()
         }
     }

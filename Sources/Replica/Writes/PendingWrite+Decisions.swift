@@ -25,12 +25,7 @@ extension PendingWrite {
         with compiler: RequestCompiler, after refusal: WriteOutcome.Refusal?, mostAttempts: Int,
         among others: inout WritesInFlight
     ) -> Plan {
-        // If a write has an ACL and its znode exists, the znode must already have this ACL.
-        if !viewIsFresh, case .put(let path, _, _, let creation?) = write, creation.acl != nil,
-            compiler.tree.find(path) != nil
-        {
-            return .readFirst
-        }
+        if !viewIsFresh, write.comparesACL(in: compiler.tree) { return .readFirst }
         guard others.takeTime(toList: self, in: compiler.tree, extraBytes: compiler.extraBytes)
         else {
             return .end(.unavailable(.busy))

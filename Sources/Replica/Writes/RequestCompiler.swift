@@ -378,6 +378,14 @@ package struct RequestCompiler: Sendable {
         for (index, var step) in steps.enumerated() {
             do throws(Refusal) {
                 if let ancestors = try resolver?.resolve(&step) { all += ancestors }
+                if let acl = step.acl, case .setData(let path, _, _) = step.operation {
+                    if let created = resolver?.createdACLs[path] {
+                        guard created == acl else { throw Refusal(.creationOfExisting) }
+                    } else if let znode = tree.find(path) {
+                        step.condition = try replacement(
+                            of: znode, by: Creation(acl: acl), step.condition)
+                    }
+                }
             } catch {
                 throw Refusal(error.reason, operationIndex: index)
             }

@@ -10,6 +10,8 @@ struct StepResolver {
     private let caller: Caller
     /// The values that earlier steps have written; nil for a deleted znode.
     private var written: [ZnodePath: [UInt8]?] = [:]
+    /// The ACLs of the znodes that earlier steps have created.
+    private(set) var createdACLs: [ZnodePath: [ACL]] = [:]
     private var ancestors: (count: Int, bytes: Int) = (0, 0)
 
     init(_ tree: DataTree, for caller: Caller) { (self.tree, self.caller) = (tree, caller) }
@@ -21,11 +23,15 @@ struct StepResolver {
     /// - Returns: The creations that must come before the step.
     mutating func resolve(_ step: inout TransactionStep) throws(Refusal) -> [Operation] {
         if step.isUpsert, case .setData(let path, let data, _) = step.operation, !exists(path) {
-            step.operation = .create(CreateOperation(path: path, data: data))
+            step.operation = .create(
+                CreateOperation(path: path, data: data, acl: step.acl ?? ACL.open))
         }
         switch step.operation {
         case .create(let create):
-            if !create.mode.isSequential { written[create.path] = create.data ?? [] }
+            if !create.mode.isSequential {
+                written[create.path] = create.data ?? []
+                createdACLs[create.path] = create.acl
+            }
             if step.createsParents { return try createAncestors(of: create.path) }
         case .setData(let path, let data, _): written[path] = data ?? []
         case .delete(let path, _): written[path] = .some(nil)
@@ -74,6 +80,7 @@ struct StepResolver {
             }
             missing.append(.create(CreateOperation(path: ancestor)))
             written[ancestor] = []
+            createdACLs[ancestor] = ACL.open
             ancestors = (ancestors.count + 1, ancestors.bytes + ancestor.bytes.count)
             if ancestors.bytes > juteMaximumLength {
                 throw Refusal(.tooLarge(bytes: ancestors.bytes, operations: ancestors.count))

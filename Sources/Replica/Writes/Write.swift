@@ -133,6 +133,16 @@ extension Write {
         }
     }
 
+    /// Whether this write demands an ACL of a znode that exists. Only this node compares the two.
+    func comparesACL(in tree: DataTree) -> Bool {
+        switch self {
+        case .put(let path, _, _, let creation): creation?.acl != nil && tree.find(path) != nil
+        case .transaction(let steps):
+            steps.contains { $0.acl != nil && $0.operation.path.flatMap(tree.find) != nil }
+        default: false
+        }
+    }
+
     /// Whether this write makes data grow. When a disk or the memory is full, only such writes
     /// are refused.
     package func grows(for caller: Caller) -> Bool {
@@ -202,6 +212,8 @@ package struct TransactionStep: Equatable, Sendable {
     package var condition: Condition
     /// For a `setData`: whether a missing znode is created instead.
     package var isUpsert = false
+    /// For an upsert: the ACL that a new znode gets, and that an existing one must have.
+    package var acl: [ACL]?
     /// Whether a creation also creates the missing ancestors.
     package var createsParents = false
     /// For a `check`: the value that the znode must have.
