@@ -67,11 +67,15 @@ public struct AviaryRequest: Sendable {
     }
 
     public func with(encoded value: some Encodable) throws(AviaryError) -> Self {
+        with(body: try Self.json(value))
+    }
+
+    static func json(_ value: some Encodable) throws(AviaryError) -> [UInt8] {
         let encoder = JSONEncoder()
         // An array is stored as its text, which must be the same each time.
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         do {
-            return with(body: Array(try encoder.encode(value)))
+            return Array(try encoder.encode(value))
         } catch {
             throw AviaryError(.usage, "the value is no JSON: \(error)")
         }

@@ -39,9 +39,11 @@ extension EnsembleClient {
     /// Keeps an ephemeral znode while `body` runs, and creates it again after an expiry.
     public func withRegistration<Value: Sendable>(
         _ path: String, _ value: String = "", sessionTimeout: Duration = .seconds(20),
+        acl: [ACLEntry]? = nil,
         _ body: @Sendable () async throws -> Value
     ) async throws -> Value {
-        let registrar = try Registrar(self, path, Array(value.utf8), sessionTimeout: sessionTimeout)
+        let registrar = try Registrar(
+            self, path, Array(value.utf8), sessionTimeout: sessionTimeout, acl: acl)
         let keeping = registrar.keep(try await registrar.register())
         return try await run(body) {
             keeping.cancel()

@@ -32,13 +32,13 @@ extension EnsembleClient {
     public func set(
         _ path: String, _ text: String = "", bytes: [UInt8]? = nil, ifMatch: String? = nil,
         fence: String? = nil,
-        session: AviarySession? = nil
+        session: AviarySession? = nil, acl: [ACLEntry]? = nil
     ) async throws(AviaryError) -> ZnodeWrite {
         let request = try Request(
             .PUT, "znodes", at: path,
             ["parents": "\(ifMatch == nil)", "mode": session == nil ? nil : "ephemeral"]
         )
-        .with(body: bytes ?? Array(text.utf8))
+        .with(value: bytes ?? Array(text.utf8), acl: acl)
         return try await write(session?.own(request) ?? request, ifMatch, fence)
     }
 
@@ -47,7 +47,7 @@ extension EnsembleClient {
     public func create(
         _ path: String, _ text: String = "", bytes: [UInt8]? = nil, sequential: Bool = false,
         fence: String? = nil,
-        session: AviarySession? = nil
+        session: AviarySession? = nil, acl: [ACLEntry]? = nil
     ) async throws(AviaryError) -> ZnodeWrite {
         let slash = path.unicodeScalars.lastIndex(of: "/")
         let parent =
@@ -59,7 +59,7 @@ extension EnsembleClient {
                 "name": name, "parents": "true", "sequential": "\(sequential)",
                 "mode": session == nil ? nil : "ephemeral",
             ]
-        ).with(body: bytes ?? Array(text.utf8))
+        ).with(value: bytes ?? Array(text.utf8), acl: acl)
         return try await write(session?.own(request) ?? request, nil, fence)
     }
 
@@ -96,18 +96,23 @@ extension EnsembleClient {
     /// Replaces a subtree. To delete znodes, it needs `ifMatch`.
     @discardableResult
     public func putDocument(
-        _ path: String, _ value: some Encodable, ifMatch: String? = nil, fence: String? = nil
+        _ path: String, _ value: some Encodable, ifMatch: String? = nil, fence: String? = nil,
+        acl: [ACLEntry]? = nil
     ) async throws(AviaryError) -> ZnodeWrite {
-        try await write(Request(.PUT, "documents", at: path).with(encoded: value), ifMatch, fence)
+        try await write(
+            Request(.PUT, "documents", at: path, ["acl": acl?.parameter()]).with(encoded: value),
+            ifMatch, fence)
     }
 
     /// Merges changes into a subtree; null deletes.
     @discardableResult
     public func patchDocument(
-        _ path: String, _ changes: some Encodable, ifMatch: String? = nil, fence: String? = nil
+        _ path: String, _ changes: some Encodable, ifMatch: String? = nil, fence: String? = nil,
+        acl: [ACLEntry]? = nil
     ) async throws(AviaryError) -> ZnodeWrite {
         try await write(
-            Request(.PATCH, "documents", at: path).with(encoded: changes), ifMatch, fence)
+            Request(.PATCH, "documents", at: path, ["acl": acl?.parameter()]).with(
+                encoded: changes), ifMatch, fence)
     }
 
     /// Nil if the znode does not exist.

@@ -8,11 +8,12 @@ package struct Registrar: Sendable {
     private let sessionTimeout: Duration
 
     package init(
-        _ client: EnsembleClient, _ path: String, _ value: [UInt8], sessionTimeout: Duration
+        _ client: EnsembleClient, _ path: String, _ value: [UInt8], sessionTimeout: Duration,
+        acl: [ACLEntry]?
     ) throws(AviaryError) {
         (self.client, self.path, self.sessionTimeout) = (client, path, sessionTimeout)
         request = try Request(.PUT, "znodes", at: path, ["mode": "ephemeral", "parents": "true"])
-            .with(body: value).repeatable()
+            .with(value: value, acl: acl).repeatable()
     }
 
     package func register() async throws(AviaryError) -> Registration {

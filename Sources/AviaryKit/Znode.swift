@@ -47,13 +47,14 @@ public struct ZnodeOperation: Encodable, Sendable {
     private let base64: Data?
     private let ifMatch: String?
     private let parents: Bool?
+    private let acl: [ACLEntry]?
 
     /// `put` sets or creates. It and `create` also create parents. A `check` may compare a value.
     public init(
         _ kind: Kind, _ path: String, _ text: String? = nil, bytes: [UInt8]? = nil,
-        ifMatch: String? = nil
+        ifMatch: String? = nil, acl: [ACLEntry]? = nil
     ) {
-        (op, self.path, self.ifMatch) = (kind, path, ifMatch)
+        (op, self.path, self.ifMatch, self.acl) = (kind, path, ifMatch, acl)
         base64 = bytes.map { Data($0) } ?? text.map { Data($0.utf8) }
         parents = kind == .create || kind == .put ? true : nil
     }

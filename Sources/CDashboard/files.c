@@ -15,6 +15,9 @@ static const unsigned char icon_svg[] = {
 static const unsigned char main_js[] = {
 #embed "files/main.js"
 };
+static const unsigned char acl_js[] = {
+#embed "files/acl.js"
+};
 static const unsigned char api_js[] = {
 #embed "files/api.js"
 };
@@ -128,6 +131,7 @@ static const struct {
     {"style.css", style_css, sizeof style_css},
     {"icon.svg", icon_svg, sizeof icon_svg},
     {"main.js", main_js, sizeof main_js},
+    {"acl.js", acl_js, sizeof acl_js},
     {"api.js", api_js, sizeof api_js},
     {"dom.js", dom_js, sizeof dom_js},
     {"format.js", format_js, sizeof format_js},

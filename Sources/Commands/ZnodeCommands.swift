@@ -95,6 +95,7 @@ struct SetCommand: ClientCommand {
     @Option(help: .init("Write only if the znode has this version.", valueName: "n"))
     var ifVersion: Int32?
     @Flag(help: "Write only if the znode does not exist.") var ifAbsent = false
+    @OptionGroup var acl: ACLOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
@@ -108,7 +109,8 @@ struct SetCommand: ClientCommand {
             .PUT, "/v1/znodes", path.path,
             ["parents": ifVersion == nil ? "true" : nil, "version": ifVersion.map(String.init)]
         ).with(header: "If-None-Match", ifAbsent ? "*" : nil)
-        let answer = try await client.send(request.with(body: bytes).fenced().once())
+        let answer = try await client.send(
+            request.with(value: bytes, acl: acl.entries).fenced().once())
         if format.json { output(json: try answer.receipt(path.path)) }
     }
 }
@@ -131,6 +133,7 @@ struct CreateCommand: ClientCommand {
     @Option(help: .init("Delete it after this time without a change.", valueName: "duration"))
     var ttl: String?
     @Flag(help: "Delete it when its last child is deleted.") var container = false
+    @OptionGroup var acl: ACLOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
@@ -143,8 +146,10 @@ struct CreateCommand: ClientCommand {
                 "sequential": "\(sequential)", "ttl": ttl, "mode": container ? "container" : nil,
             ])
         let body = try readInput(value ?? "")
-        let created = try await client.send(request.with(body: body).fenced().once())
-            .receipt(sequential ? nil : path.path)
+        let created = try await client.send(
+            request.with(value: body, acl: acl.entries).fenced().once()
+        )
+        .receipt(sequential ? nil : path.path)
         if format.json { output(json: created) } else { output(line: created[cell: "path"]) }
     }
 }

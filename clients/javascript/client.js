@@ -3,7 +3,7 @@
 import { Bell } from './client/bell.js'
 import { hold, register } from './client/coordination.js'
 import { AviaryError, expecting } from './client/error.js'
-import { escapePath } from './client/exchange.js'
+import { enveloped, escapePath } from './client/exchange.js'
 import { Sender } from './client/sender.js'
 import { Session } from './client/session.js'
 import { sleep } from './client/time.js'
@@ -19,14 +19,16 @@ export { AviaryError, sleep }
 /** @typedef {{ zxid: string, path?: string, stat?: Stat, results?: { op: string, path: string }[] }} Written */
 /**
  * @typedef {{ op: 'check' | 'create' | 'set' | 'put' | 'delete', path: string, text?: string, base64?: string,
- *   version?: number, ifMatch?: string, parents?: boolean, sequential?: boolean, mode?: string, ttl?: string }} Operation
+ *   version?: number, ifMatch?: string, parents?: boolean, sequential?: boolean, mode?: string, ttl?: string,
+ *   acl?: ACL }} Operation
  */
 /**
  * @typedef {{ zxid: string, type: 'created' | 'changed' | 'deleted' | 'children' | 'acl', path: string,
  *   text?: string, base64?: string, stat?: Stat }} Event
  */
 /** @typedef {{ local?: boolean, signal?: AbortSignal }} Reading `local` needs no quorum, but may be a moment old. */
-/** @typedef {{ ifMatch?: string, fence?: string, session?: Session, signal?: AbortSignal }} Writing */
+/** @typedef {{ ifMatch?: string, fence?: string, session?: Session, acl?: ACL, signal?: AbortSignal }} Writing */
+/** @typedef {import('./client/exchange.js').ACL} ACL */
 /** @typedef {{ values?: 'text' | 'json' }} Form With `json`, numbers, booleans and arrays are not strings. */
 /** @typedef {import('./client/coordination.js').Lock} Lock */
 /** @typedef {import('./client/coordination.js').Options} Holding */
@@ -216,7 +218,7 @@ export class Aviary {
    * Keeps an ephemeral znode until `close()`, and creates it again after an expiry.
    * @param {string} path
    * @param {string | Uint8Array} value
-   * @param {Holding} [options]
+   * @param {Holding & { acl?: ACL }} [options]
    */
   register(path, value = '', options = {}) { return register(this, path, value, options) }
 
@@ -227,12 +229,15 @@ export class Aviary {
   }
 
   /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */
-  async write(method, target, body, { ifMatch, fence, session, signal, ...others } = {}, query = {}) {
+  async write(method, target, body, { ifMatch, fence, session, acl, signal, ...others } = {}, query = {}) {
     // A misspelt condition must not give a write without one.
     const unknown = Object.keys(others).find(name => !(['sequential', 'recursive'].includes(name) && name in query))
     if (unknown) throw new TypeError(`There is no option ${unknown}.`)
-    const headers = { 'If-Match': ifMatch, 'Aviary-Fence': fence, ...session?.headers }
-    const { json, zxid } = await this.request('/v1/' + target, { method, body, query, headers, signal, once: true })
+    const isValue = target.startsWith('znodes') && method !== 'DELETE'
+    const content = enveloped(body, isValue ? acl : undefined)
+    if (acl && !isValue) query = { ...query, acl: JSON.stringify(acl) }
+    const headers = { 'If-Match': ifMatch, 'Aviary-Fence': fence, ...session?.headers, ...content.headers }
+    const { json, zxid } = await this.request('/v1/' + target, { method, body: content.body, query, headers, signal, once: true })
     return { ...json, zxid }
   }
 }

@@ -1,5 +1,6 @@
 // Creates, copies, moves, downloads and uploads znodes.
 
+import { aclFields } from './acl.js'
 import { request } from './api.js'
 import { difference, editList } from './diff.js'
 import { ask, field, h } from './dom.js'
@@ -21,14 +22,15 @@ function checked(path) {
 const kinds = (label, options) => field(label, h('select', { name: 'kind' }, Object.entries(options).map(([value, text]) => h('option', { value }, text))))
 
 /** @param {string} path @param {unknown} body */
-async function create(path, body, query = {}) {
-  const { json } = await request('znodes' + escapePath(parentPath(checked(path))), { method: 'POST', body, query: { name: nameOf(path), parents: true, ...query } })
+async function create(path, body, query = {}, headers = {}) {
+  const { json } = await request('znodes' + escapePath(parentPath(checked(path))), { method: 'POST', body, headers, query: { name: nameOf(path), parents: true, ...query } })
   location.hash = treeLink(json?.path ?? path)
 }
 
 /** @param {string} parent */
 export function askToCreate(parent) {
   const text = h('textarea', { rows: 6, spellcheck: 'false' })
+  const acl = aclFields([])
   ask({
     title: `New znode in ${parent}`,
     content: [
@@ -36,11 +38,14 @@ export function askToCreate(parent) {
       field('Value', text),
       field('Time to live', h('input', { name: 'ttl', placeholder: 'for ever' }), 'For example 30s, 5m or 7d.'),
       h('label', h('input', { name: 'sequential', type: 'checkbox' }), ' Append a sequence number'),
+      h('details', h('summary', 'Protect it with an ACL'), acl.content),
     ],
     action: 'Create',
     mayClose: () => !text.value || confirm('Discard this value?'),
-    submit: (/** @type {any} */ { child, ttl, sequential }) =>
-      create(childPath(parent, child.value.trim().replace(/^\/|\/$/g, '')), text.value, { ttl: ttl.value, sequential: sequential.checked }),
+    submit: (/** @type {any} */ { child, ttl, sequential }) => create(
+      childPath(parent, child.value.trim().replace(/^\/|\/$/g, '')),
+      { text: text.value, ...acl.read().length > 0 && { acl: acl.read() } },
+      { ttl: ttl.value, sequential: sequential.checked }, { 'Content-Type': 'application/vnd.aviary.znode+json' }),
   })
 }
 

@@ -1,5 +1,6 @@
 // The panel of one znode: its value, its ACL, its history and its size.
 
+import { aclFields } from './acl.js'
 import { hasRole, may, request, state } from './api.js'
 import { curlButton } from './curl.js'
 import { ask, button, empty, facts, failure, field, h, render, row, table } from './dom.js'
@@ -11,7 +12,6 @@ import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.j
 
 /** A longer value is cut, because a browser takes long to show it. */
 const mostShownBytes = 64 << 10
-const permissions = ['read', 'write', 'create', 'delete', 'admin']
 
 export function znodePanel(path, signal) {
   const [header, tools, content] = [h('header'), h('div.tools'), h('div')]
@@ -123,28 +123,11 @@ function askToDelete(path, { stat }) {
 }
 
 function askToEditACL(path, { json: acl, tag }) {
-  const entries = h('div')
-  const add = ({ scheme, id, perms }) => {
-    const entry = h('fieldset', h('legend', 'Entry'),
-      field('Scheme', h('input', { name: 'scheme', value: scheme, required: true })),
-      field('Identity', h('input', { name: 'identity', value: id })),
-      permissions.map(name => h('label', h('input', { type: 'checkbox', name, checked: perms.includes(name) }), ' ', name)),
-      button('Remove', () => entry.remove()))
-    entries.append(entry)
-  }
-  acl.forEach(add)
+  const { content, read } = aclFields(acl)
   ask({
     title: `ACL of ${path}`,
-    content: [
-      h('p', 'The schemes are world (anyone), ip (10.0.0.0/8), x509 (CN=name) and digest (user:hash). Children do not inherit an ACL.'),
-      entries, button('Add an entry', () => add({ scheme: 'ip', id: '', perms: ['read'] })),
-    ],
+    content,
     action: 'Save',
-    submit: () => request('acl' + escapePath(path), {
-      method: 'PUT', headers: { 'If-Match': tag },
-      body: [...entries.children].map(({ elements }) => ({
-        scheme: elements.scheme.value, id: elements.identity.value, perms: permissions.filter(name => elements[name].checked),
-      })),
-    }),
+    submit: () => request('acl' + escapePath(path), { method: 'PUT', headers: { 'If-Match': tag }, body: read() }),
   })
 }

@@ -14,15 +14,17 @@ struct SourceOptions: ParsableArguments {
     @Flag(help: "Also delete the znodes that the source does not have.") var prune: Bool = false
     @Option(help: "The format, if the name of the file does not tell it.") var format:
         DocumentFormat?
+    @OptionGroup var acl: ACLOptions
 
     func change(_ client: EnsembleClient, approval: ConfirmedChange.Approval)
         async throws(AviaryError) -> ConfirmedChange
     {
         let body = try await read(client).additive.json()
+        let acl = try acl.entries?.parameter()
         return .edit(approval: approval) { isDryRun in
             Request(
                 prune ? .PUT : .PATCH, "/v1/documents", path.path,
-                ["dryRun": isDryRun ? "true" : nil]
+                ["dryRun": isDryRun ? "true" : nil, "acl": acl]
             )
             .with(body: body)
         }

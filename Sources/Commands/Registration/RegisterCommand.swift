@@ -18,6 +18,7 @@ struct RegisterCommand: ClientCommand {
 
     @Argument(help: "The znode.") var path: PathArgument
     @Argument(help: valueHelp) var value: String?
+    @OptionGroup var acl: ACLOptions
     @OptionGroup(title: "Health") var health: HealthCheck
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
@@ -29,7 +30,7 @@ struct RegisterCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let registrar = try Registrar(
             client, path.text, readInput(value ?? ""),
-            sessionTimeout: supervision.sessionTimeout.value)
+            sessionTimeout: supervision.sessionTimeout.value, acl: acl.entries)
         let supervisor = Supervisor()
         await supervisor.run {
             let registration: Task<Void, Never>

@@ -1,7 +1,7 @@
 // Locks, elections and registrations. Each has a session of its own.
 
 import { AviaryError, expecting } from './error.js'
-import { escapePath } from './exchange.js'
+import { enveloped, escapePath } from './exchange.js'
 import { Session } from './session.js'
 import { following, sleep } from './time.js'
 
@@ -110,13 +110,14 @@ async function guard(client, path, { token, zxid }, session, work) {
   }
 }
 
-/** @param {Client} client @param {string} path @param {unknown} body @param {Options} options */
-export async function register(client, path, body, options) {
+/** @param {Client} client @param {string} path @param {unknown} value @param {Options & { acl?: import('./exchange.js').ACL }} options */
+export async function register(client, path, value, options) {
+  const { body, headers: kind } = enveloped(value, options.acl)
   const { sender } = client
   const target = '/v1/znodes' + escapePath(path)
   const end = following(options.signal)
   const put = (/** @type {Session} */ { headers, signal }, condition = {}) => sender.send(target, {
-    method: 'PUT', repeatable: true, body, signal, query: { mode: 'ephemeral', parents: true }, headers: { ...headers, ...condition },
+    method: 'PUT', repeatable: true, body, signal, query: { mode: 'ephemeral', parents: true }, headers: { ...headers, ...kind, ...condition },
   })
 
   async function enter() {

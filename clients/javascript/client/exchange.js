@@ -44,6 +44,20 @@ function lossless(name, value) {
   throw new TypeError(`${name || 'The value'} cannot be stored as JSON: ${String(value)}`)
 }
 
+/** @typedef {{ scheme: string, id: string, perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[] }[]} ACL */
+
+/**
+ * The body and the headers of a write to `/v1/znodes`.
+ * @param {unknown} value
+ * @param {ACL} [acl]
+ * @returns {{ body: unknown, headers: Record<string, string> }}
+ */
+export function enveloped(value, acl) {
+  if (!acl) return { body: value, headers: {} }
+  const data = value instanceof Uint8Array ? { base64: btoa(Array.from(value, byte => String.fromCharCode(byte)).join('')) } : { text: value }
+  return { body: { ...data, acl }, headers: { 'Content-Type': 'application/vnd.aviary.znode+json' } }
+}
+
 /** @param {string} node @param {string} target @param {Request} request @returns {Promise<Answer>} */
 export async function exchange(node, target, request) {
   const { method, body, credentials, onLine } = request

@@ -4,9 +4,10 @@ from ._blocking import Aviary
 from ._client import AsyncAviary
 from ._coordination import Lock
 from ._session import Session
-from ._values import AviaryError, Document, Event, Operation, Stat, Written, Znode
+from ._values import ACLEntry, AviaryError, Document, Event, Operation, Stat, Written, Znode
 
 __all__ = [
+    "ACLEntry",
     "AsyncAviary",
     "Aviary",
     "AviaryError",

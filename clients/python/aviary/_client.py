@@ -1,5 +1,6 @@
 """The client for asyncio."""
 
+import json
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from typing import Any, Literal, Self, TypedDict, Unpack
@@ -10,7 +11,7 @@ from ._connection import Connection, Options, Request, escape
 from ._coordination import Lock, hold, register
 from ._sender import Sender
 from ._session import Session, opened
-from ._values import AviaryError, Document, Event, Operation, Written, Znode, bytes_of, expecting
+from ._values import ACLEntry, AviaryError, Document, Event, Operation, Written, Znode, bytes_of, enveloped, expecting
 
 # With "json", numbers, booleans and arrays are not strings.
 Values = Literal["text", "json"]
@@ -23,6 +24,8 @@ class Writing(TypedDict, total=False):
     """That of a lock which must be held."""
     session: Session
     """Makes a znode ephemeral."""
+    acl: list[ACLEntry]
+    """The ACL of a new znode, or of the new znodes of a document."""
 
 
 class AsyncAviary:
@@ -197,10 +200,10 @@ class AsyncAviary:
         return bytes_of(leader).decode() if leader else None
 
     def register(
-        self, path: str, value: str | bytes = "", *, session_timeout: float = 20
+        self, path: str, value: str | bytes = "", *, session_timeout: float = 20, acl: list[ACLEntry] | None = None
     ) -> AbstractAsyncContextManager[None]:
         """Keeps an ephemeral znode during a block, and creates it again after an expiry."""
-        return register(self._sender, path, value, session_timeout)
+        return register(self._sender, path, value, session_timeout, acl)
 
     async def _read(self, kind: str, path: str, local: bool, **query: Any) -> httpx.Response | None:
         query["consistency"] = None if local else "linearizable"
@@ -217,6 +220,12 @@ class AsyncAviary:
         headers = {"If-Match": how.get("if_match"), "Aviary-Fence": how.get("fence")}
         if session := how.get("session"):
             headers |= session.headers
+        if (acl := how.get("acl")) is not None:
+            if target.startswith("znodes") and body is not None:
+                kind, body = enveloped(body, acl)
+                headers |= kind
+            else:
+                query["acl"] = json.dumps(acl)
         answer = await self._sender.once(Request(method, "/v1/" + target, query, headers, body))
         found = answer.json() if answer.content else {}
         return Written(answer.headers["Aviary-Zxid"], found.get("path"), found.get("results", []))

@@ -11,7 +11,7 @@ from typing import Any
 from ._connection import Request, escape
 from ._sender import Sender, log
 from ._session import Session, beside, opened
-from ._values import AviaryError, expecting
+from ._values import ACLEntry, AviaryError, enveloped, expecting
 
 
 class Lock:
@@ -128,13 +128,19 @@ async def _exists(sender: Sender, path: str, zxid: str) -> bool:
 
 @asynccontextmanager
 async def register(
-    sender: Sender, path: str, value: str | bytes, session_timeout: float
+    sender: Sender,
+    path: str,
+    value: str | bytes,
+    session_timeout: float,
+    acl: list[ACLEntry] | None,
 ) -> AsyncIterator[None]:
     target, query = "/v1/znodes" + escape(path), {"mode": "ephemeral", "parents": True}
     first: asyncio.Future[None] = asyncio.get_running_loop().create_future()
 
     async def put(headers: dict[str, str]) -> str:
-        answer = await sender.send(Request("PUT", target, query, headers, value, repeatable=True))
+        kind, body = enveloped(value, acl)
+        request = Request("PUT", target, query, headers | kind, body, repeatable=True)
+        answer = await sender.send(request)
         return answer.headers["Aviary-Zxid"]
 
     async def keep_during(session: Session) -> None:

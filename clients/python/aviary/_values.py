@@ -53,6 +53,22 @@ class Stat(TypedDict):
     ttlMs: int | None
 
 
+class ACLEntry(TypedDict):
+    """Gives one identity permissions on a znode. An ACL is a list of such entries."""
+
+    scheme: str
+    id: str
+    perms: list[Literal["read", "write", "create", "delete", "admin"]]
+
+
+def enveloped(value: str | bytes, acl: list[ACLEntry] | None) -> tuple[dict[str, str], Any]:
+    """The headers and the body of a write to `/v1/znodes`."""
+    if acl is None:
+        return {}, value
+    digits = base64.b64encode(value.encode() if isinstance(value, str) else value).decode()
+    return {"Content-Type": "application/vnd.aviary.znode+json"}, {"base64": digits, "acl": acl}
+
+
 class Operation(TypedDict, total=False):
     op: Required[Literal["check", "create", "set", "put", "delete"]]
     path: Required[str]
@@ -64,6 +80,7 @@ class Operation(TypedDict, total=False):
     sequential: bool
     mode: str
     ttl: str
+    acl: list[ACLEntry]
 
 
 def bytes_of(value: dict[str, Any]) -> bytes:
