@@ -33,6 +33,11 @@ extension ClientService {
     /// - Returns: Whether new requests may begin.
     func catchUp(_ connection: ClientConnection, _ now: Milliseconds) -> Bool {
         guard let settlement = connection.settlement else { return true }
+        // The client has left, and may have written newer values through another node by now.
+        if connection.hasInputEnded {
+            close(connection)
+            return false
+        }
         guard replica.canRelay else { return false }
         guard connection.queue.isEmpty || settlement.isSettled(at: replica, now) else {
             return false
