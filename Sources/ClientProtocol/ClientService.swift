@@ -34,7 +34,7 @@ package final class ClientService {
         case malformed = "it has sent a malformed or too large packet, or an unknown word"
         case ahead = "it has seen a later transaction than this node has"
         case silentLeader =
-            "no leader with a quorum was reached for half the timeout of its session"
+            "this node was without a leader, or far behind it, for half the timeout of the session"
         case authentication = "its authentication has failed"
     }
 

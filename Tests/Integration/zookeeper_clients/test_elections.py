@@ -152,7 +152,7 @@ def test_without_a_leader_nothing_is_answered_and_the_connection_ends(make_serve
     eventually(lambda: node.role() == "looking", "it has no leader")
     client.socket.sendall(client.request(wire.PING) + client.request(wire.EXISTS, "/", False))
     client.wait_closed()
-    eventually(lambda: "no leader with a quorum" in node.process.output(), "it says why")
+    eventually(lambda: "was without a leader" in node.process.output(), "it says why")
 
 
 def test_a_leader_that_has_slept_too_long_answers_nothing(make_served):
@@ -193,4 +193,4 @@ def test_with_a_zookeeper_member_connections_end(make_mixed):
     client = node.connect()
     leader.kill()
     client.wait_closed()
-    assert "no leader with a quorum" not in node.process.output()
+    assert "was without a leader" not in node.process.output()

@@ -107,7 +107,7 @@ class TestSessions:
             long.ok(EXISTS, "/", False)
         finally:
             leader.process.resume()
-        assert "was reached for half the timeout" in follower.process.output()
+        assert "or far behind it, for half the timeout" in follower.process.output()
 
     @pytest.mark.parametrize("leader", [2, 3], ids=["aviary leads", "java leads"])
     def test_a_session_moves_between_both_kinds_of_server(self, make_served, java, leader):
