@@ -4,6 +4,8 @@ package enum SystemPath {
     package static let aviary: ZnodePath = "/aviary"
     /// Each member publishes its HTTP address in an ephemeral child of this znode.
     package static let nodes: ZnodePath = "/aviary/nodes"
+    /// Since version 0.4, each member keeps a persistent copy of that announcement here.
+    package static let members: ZnodePath = "/aviary/members"
     /// The key that signs session tokens. No HTTP client can read this znode, whatever its ACL
     /// allows.
     package static let secret: ZnodePath = "/aviary/secret"
@@ -27,6 +29,9 @@ package enum SystemPath {
 
     /// The znode in which a member publishes its HTTP address.
     package static func node(_ id: PeerID) -> ZnodePath { nodes.appending("\(id)".utf8) }
+
+    /// The znode that says what a member runs, also while the member is down.
+    package static func member(_ id: PeerID) -> ZnodePath { members.appending("\(id)".utf8) }
 
     /// Whether to leave out `path` when the znodes below `above` are listed. True if `path` belongs
     /// to the system and `above` does not.

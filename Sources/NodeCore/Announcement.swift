@@ -8,6 +8,7 @@ import ZnodeTree
 /// `@unchecked Sendable` is correct, because the replica calls completions on its own thread.
 struct Announcement: @unchecked Sendable {
     let ownPath: ZnodePath
+    let record: ZnodePath
     let data: [UInt8]
     let link: WeakLink<Replica>?
     private var replica: Replica? { link?.target }
@@ -16,11 +17,12 @@ struct Announcement: @unchecked Sendable {
     let lanes: any Lanes
 
     /// Publishes the address of this node in an ephemeral znode. The znode belongs to the node's
-    /// own session, so it is deleted when the node is gone.
+    /// own session, so it is deleted when the node is gone. A persistent copy is for `MemberKinds`.
     func announce(_ session: SessionID) {
         guard let replica else { return }
         let previous = replica.served.read { $0.stat(of: ownPath)?.ephemeralOwner }
-        if previous == session { return }
+        let isRecorded = replica.served.read { $0.find(record) != nil }
+        if previous == session, isRecorded { return }
         // The system znodes are missing if all leaders so far were ZooKeeper servers.
         var steps = replica.missingSystemZnodes().map { TransactionStep($0) }
         if previous != nil { steps.append(TransactionStep(.delete(path: ownPath, version: -1))) }
@@ -30,6 +32,11 @@ struct Announcement: @unchecked Sendable {
                     CreateOperation(
                         path: ownPath, data: data, acl: SystemZnodes.acl,
                         mode: .ephemeral(sequential: false)))))
+        steps.append(
+            TransactionStep(
+                isRecorded
+                    ? .setData(path: record, data: data, version: -1)
+                    : .create(CreateOperation(path: record, data: data, acl: SystemZnodes.acl))))
         submitOwn(.transaction(steps)) { outcome in
             announced(session, replacing: previous, outcome)
         }
@@ -52,7 +59,9 @@ struct Announcement: @unchecked Sendable {
         }
         // The old znode belonged to the session that the node had before its last start. This
         // session is not needed any more.
-        if let previous, previous != .none { submitOwn(.closeSession(previous)) }
+        if let previous, previous != .none, previous != session {
+            submitOwn(.closeSession(previous))
+        }
     }
 
     /// Submits a write of the node itself. ACLs do not apply to it.

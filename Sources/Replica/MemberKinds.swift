@@ -1,20 +1,28 @@
-import Jute
+package import Jute
 import Zab
-import ZnodeTree
+package import ZnodeTree
 
 /// What this node knows of the programs that the other members run.
+///
+/// A running member has an ephemeral *announcement* in the tree. Its persistent *record* keeps this
+/// knowledge while it is down, until some node finds the record out of date.
+///
+/// - Source: docs/internals/client-protocol.md, "Elections".
 struct MemberKinds {
     private enum Sign {
         case aviary
-        /// The message looked like ZooKeeper's. So does that of an Aviary observer without data.
-        case plain(appliedThen: Zxid)
+        /// The member was replaced, or its message looked like ZooKeeper's. So does that of an Aviary
+        /// observer without data. Only a later announcement ends the doubt.
+        case doubtful(appliedThen: Zxid)
     }
 
     /// What the last election message of each member has shown.
     private var signs: [PeerID: Sign] = [:]
-
-    /// What the last announcement of each member has said. It is kept while the member is down.
+    /// What each member has last said. Version 0.3 writes no record.
     private var readsLargeRecords: [PeerID: Bool] = [:]
+    /// The members at the last `follow`, if they can change.
+    private var servers: [Server] = []
+    private var nextReview: Milliseconds = 0
 
     /// Whether all these members read records above `juteMaximumLength`.
     ///
@@ -27,7 +35,10 @@ struct MemberKinds {
         -> Bool
     {
         for member in members {
-            guard let data = tree.data(of: SystemPath.node(member)) ?? nil else { continue }
+            guard
+                let data = tree.data(of: SystemPath.node(member)) ?? tree.data(
+                    of: SystemPath.member(member)) ?? nil
+            else { continue }
             readsLargeRecords[member] = data.contains(Array(Replica.largeRecordsMark.utf8))
         }
         return members.allSatisfy {
@@ -39,7 +50,21 @@ struct MemberKinds {
         guard Server.ids.contains(sender) else { return }
         let isAviarys =
             message.ensemble != nil || message.standing != nil || message.emptiness != nil
-        signs[sender] = isAviarys ? .aviary : .plain(appliedThen: applied)
+        heard(sender, asAviary: isAviarys, applied: applied)
+    }
+
+    mutating func heard(_ sender: PeerID, asAviary: Bool, applied: Zxid) {
+        signs[sender] = asAviary ? .aviary : .doubtful(appliedThen: applied)
+    }
+
+    /// Doubts each member that was removed, or has another address now.
+    mutating func follow(_ present: [Server], applied: Zxid) {
+        for old in exchange(&servers, with: present)
+        where !present.contains(where: {
+            ($0.id, $0.host, $0.quorumPort) == (old.id, old.host, old.quorumPort)
+        }) {
+            (signs[old.id], readsLargeRecords[old.id]) = (.doubtful(appliedThen: applied), nil)
+        }
     }
 
     /// False if the member runs ZooKeeper, or if this is unknown.
@@ -47,8 +72,68 @@ struct MemberKinds {
         let announcedAt = tree.stat(of: SystemPath.node(member))?.czxid ?? .zero
         return switch signs[member] {
         case .aviary: true
-        case .plain(let applied): announcedAt > applied
-        case nil: announcedAt > .zero
+        case .doubtful(let applied): announcedAt > applied
+        case nil: announcedAt > .zero || tree.hasRecord(ofMember: member)
+        }
+    }
+
+    /// Ends the doubt about each member that has announced itself since. Its record counts again.
+    mutating func endDoubts(in tree: DataTree) {
+        for case (let member, .doubtful) in signs where isAviary(member, in: tree) {
+            signs[member] = nil
+        }
+    }
+
+    /// The records of other servers that must be deleted; nil if no review is due.
+    mutating func review(_ others: [PeerID], own: PeerID, in tree: DataTree, now: Milliseconds)
+        -> [ZnodePath]?
+    {
+        guard now >= nextReview, let folder = tree.find(SystemPath.members) else { return nil }
+        nextReview = now + 1_000
+        endDoubts(in: tree)
+        return tree.namedChildren(of: folder).compactMap { name, _ in
+            guard let id = PeerID(String(decoding: name, as: UTF8.self)), id != own else {
+                return nil
+            }
+            // A node that joins announces itself before it is a member.
+            let isPresent = others.contains(id) || tree.find(SystemPath.node(id)) != nil
+            return isPresent && isAviary(id, in: tree) && tree.hasRecord(ofMember: id)
+                ? nil : SystemPath.member(id)
+        }
+    }
+}
+
+extension DataTree {
+    /// Whether a member ran version 0.4 or later when it last announced itself. Such a member writes its
+    /// record in the same transaction.
+    package func hasRecord(ofMember id: PeerID) -> Bool {
+        guard let record = stat(of: SystemPath.member(id)) else { return false }
+        return stat(of: SystemPath.node(id))?.czxid ?? .zero <= record.mzxid
+    }
+}
+
+extension Replica {
+    /// Deletes the records that are out of date. A member whose record was deleted by mistake writes it
+    /// again.
+    func reviewMembers(_ now: Milliseconds) {
+        let (tree, own) = (served.view(), peer.state.id)
+        let (servers, others) = (peer.state.memberships?.committed.servers ?? [], otherMembers)
+        kinds.follow(servers, applied: tree.lastApplied)
+        guard canRelay, let session = gateway.live,
+            let outdated = kinds.review(others, own: own, in: tree, now: now)
+        else { return }
+        if !tree.hasRecord(ofMember: own),
+            tree.stat(of: SystemPath.node(own))?.ephemeralOwner == session
+        {
+            environment.announce(session)
+        }
+        for path in outdated {
+            // After a failure, the next review tries again.
+            submit(
+                .delete(path, .version(tree.stat(of: path)?.version ?? 0), recursive: false),
+                Caller(identities: [Identity(scheme: "super", id: "")]), deadline: now + 1_000,
+                now: now
+            ) { _ in }
         }
     }
 }

@@ -98,7 +98,15 @@ extension Replica {
         environment.applied(result)
         if result.hasChanged(SystemPath.lineage) { consensus.learnLineage(from: served) }
         leadership?.applied(result)
-        if result.header.type == .multi, extraBytes < options.extraBytes { agreeOnSizes() }
+        if result.header.type == .multi {
+            // An announcement that this node only catches up on may be older than a doubt.
+            if status.isSynchronized,
+                result.changes.last?.path.isAtOrBelow(SystemPath.members) == true
+            {
+                kinds.endDoubts(in: served.view())
+            }
+            if extraBytes < options.extraBytes { agreeOnSizes() }
+        }
         sessionsApplied(record, now)
         answer(result, now)
         appliedReads()

@@ -158,6 +158,7 @@ package final class Replica {
         if now >= nextHousekeeping {
             nextHousekeeping = now + min(500, Int64(options.tickMs) / 8)
             writes.refill()
+            reviewMembers(now)
             agreeOnSizes()
             if let own = gateway.live {
                 leadership?.renew(own, for: options.maxSessionTimeoutMs, now: now)

@@ -29,7 +29,7 @@ package enum SystemZnodes {
             (SystemPath.aviary, [], Self.acl), (SystemPath.nodes, [], Self.acl),
             (SystemPath.secret, secret, [ACL([], .anyone)]),
             (SystemPath.lineage, lineage.data, [ACL(.read, .anyone)]),
-            (SystemPath.outcomes, [], IdempotencyKey.acl),
+            (SystemPath.outcomes, [], IdempotencyKey.acl), (SystemPath.members, [], Self.acl),
         ]
         return served.read { tree in
             znodes.filter { tree.find($0.path) == nil }.map { path, data, acl in

@@ -56,7 +56,8 @@ extension Core: ReplicaEnvironment {
 
     package func announce(_ session: SessionID) {
         Announcement(
-            ownPath: SystemPath.node(settings.id), data: settings.announcement, link: replica?.link,
+            ownPath: SystemPath.node(settings.id), record: SystemPath.member(settings.id),
+            data: settings.announcement, link: replica?.link,
             core: link, lanes: lanes
         ).announce(session)
     }

@@ -137,7 +137,8 @@ extension OpenedNode {
         let own =
             SystemPath.builtIn + [
                 SystemPath.aviary, SystemPath.secret, SystemPath.lineage, SystemPath.nodes,
-                SystemPath.outcomes, SystemPath.node(node),
+                SystemPath.outcomes, SystemPath.node(node), SystemPath.members,
+                SystemPath.member(node),
             ]
         let recordsOfKeys = Int(tree.stat(of: SystemPath.outcomes)?.numChildren ?? 0)
         return tree.nodeCount == own.count(where: { tree.find($0) != nil }) + recordsOfKeys

@@ -216,7 +216,7 @@ class TestAKey:
         now = http.put(znode("/a")).json["stat"]["mtime"]
         assert now - written.json["stat"]["mtime"] >= 2_000
         eventually(
-            lambda: not http.get(children("/aviary", include="stat")).json["children"][2]["stat"]["numChildren"],
+            lambda: not http.get(children("/aviary", include="stat", prefix="outcomes")).json["children"][0]["stat"]["numChildren"],
             "all records are deleted",
         )
 

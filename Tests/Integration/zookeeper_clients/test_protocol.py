@@ -186,7 +186,7 @@ class TestBothPorts:
         client = shared[1].connect()
         client.ok(AUTH, 0, "digest", SUPER_USER)
         assert ("super", "") in client.ok(WHO_AM_I)
-        assert client.ok(GET_CHILDREN, "/aviary", False) == ["lineage", "nodes"]
+        assert client.ok(GET_CHILDREN, "/aviary", False) == ["lineage", "members", "nodes"]
         assert client.call(GET_DATA, "/aviary/secret", False).error == -102
         assert client.ok(MULTI_READ, *multi((GET_DATA, "/aviary/secret", False)))[0][1] == -102
         assert client.call(SET_ACL, "/aviary/secret", OPEN, -1).error == -102
