@@ -1260,6 +1260,73 @@ paths:
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
 
+  /v1/forget:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/requestTimeout'
+      - $ref: '#/components/parameters/session'
+    post:
+      tags: [history]
+      operationId: forget
+      summary: Withdraw the earlier values of a subtree; for administrators.
+      description: |
+        Values at and below the path that were replaced or deleted until now can no longer be read,
+        undone or rolled back to: such requests get 410 `forgotten`. Present values stay. Events and
+        the history go on without the values.
+
+        This cannot be undone, so it needs `If-Match` with the `ETag` of a dry run. The answer is 409
+        `needs-upgrade` unless all members are known to run Aviary 0.4 or later.
+      security: [{}, {admin: []}]
+      parameters:
+        - name: If-Match
+          in: header
+          description: The `ETag` of the dry run.
+          schema: {type: string}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [path]
+              additionalProperties: false
+              properties:
+                path: {$ref: '#/components/schemas/Path'}
+                dryRun: {type: boolean, default: false}
+      responses:
+        '200':
+          description: The values are forgotten. Only a dry run has an `ETag`.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+            ETag: {$ref: '#/components/headers/etag'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [path, exists]
+                properties:
+                  path: {$ref: '#/components/schemas/Path'}
+                  exists: {type: boolean, description: Whether the znode exists now.}
+                  zxid: {$ref: '#/components/schemas/Zxid'}
+                  unconfirmed:
+                    description: The members that have not confirmed it within three seconds.
+                    type: array
+                    items: {type: integer}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '428': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
   /v1/rollbacks:
     parameters:
       - $ref: '#/components/parameters/requestID'
@@ -3157,7 +3224,8 @@ components:
       description: |
         `history-gone`: no node's history reaches back that far. `oldest` says where this node's
         history begins. `cursor-diverged`: the cursor belongs to another ensemble, or to a discarded
-        part of the history. `session-expired`: the session has ended.
+        part of the history. `forgotten`: an administrator has withdrawn a value that this needs.
+        `session-expired`: the session has ended.
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/HistoryProblem'}
@@ -3730,6 +3798,7 @@ components:
           $ref: '#/components/schemas/Stat'
         text: {type: string, description: The new value if it is valid UTF-8.}
         base64: {type: string, contentEncoding: base64, description: The value if it is not valid UTF-8.}
+        forgotten: {type: boolean, description: Replaces a value that an administrator has withdrawn.}
         previous:
           description: |
             With `include=previous`, for `changed` and `deleted`: the znode just before the event.
@@ -3738,6 +3807,7 @@ components:
           type: object
           required: [stat]
           properties:
+            forgotten: {type: boolean}
             text: {type: string}
             base64: {type: string, contentEncoding: base64}
             stat: {$ref: '#/components/schemas/Stat'}
@@ -4425,3 +4495,5 @@ components:
         - no-space
         - document-too-large
         - cannot-undo
+        - forgotten
+        - needs-upgrade

@@ -34,6 +34,10 @@ public struct ZnodeEvent: Decodable, Sendable {
     public let text: String?
     private let base64: Data?
     public let stat: Znode.Stat?
+    private let forgotten: Bool?
+
+    /// Whether an administrator has withdrawn the value.
+    public var isForgotten: Bool { forgotten == true }
 
     public var bytes: [UInt8] { base64.map(Array.init) ?? Array((text ?? "").utf8) }
 }

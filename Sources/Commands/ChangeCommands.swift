@@ -124,6 +124,8 @@ struct WatchCommand: ClientCommand {
 
     /// Shows a znode or an event.
     private func show(_ znode: JSONValue) async throws(AviaryError) {
+        // A later event has the value that has replaced it.
+        if znode["forgotten"] == .bool(true) { return }
         guard znode["stat"] != nil else {
             if format.json { return try await deliver(JSONValue.null.encoded) }
             return note("\(path.path) does not exist; waiting for it")
@@ -186,7 +188,9 @@ struct EventsCommand: ClientCommand {
                     event["previous"]?.znodeValue.map {
                         "  (was \($0.isEmpty ? "empty" : oneLine($0)))"
                     } ?? ""
-                output(line: line + value + old)
+                output(
+                    line: line + (event["forgotten"] == .bool(true) ? "  (forgotten)" : value) + old
+                )
             }
         }
     }

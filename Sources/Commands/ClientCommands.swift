@@ -24,7 +24,7 @@ package enum ClientCommands {
             name: "Administration",
             subcommands: [
                 StatusCommand.self, MembersCommand.self, HistoryCommand.self, RollbackCommand.self,
-                UndoCommand.self,
+                UndoCommand.self, ForgetCommand.self,
                 ExportCommand.self,
                 ImportCommand.self, QuotaCommand.self,
                 SnapshotCommand.self, RecoveryCommand.self,

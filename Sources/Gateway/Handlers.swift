@@ -13,6 +13,7 @@ struct Handlers: Sendable {
     let explorer: Explorer
     let targets: Targets
     let undo: Undo
+    let forgetting: Forgetting
     let acls: ACLs
     let transactions = Transactions()
     let multiReads: MultiReads
@@ -58,6 +59,7 @@ struct Handlers: Sendable {
         explorer = Explorer(node: node, freshness: freshness)
         targets = Targets(node: node, freshness: freshness)
         undo = Undo(node: node, past: past, editor: Editor(runner: runner))
+        forgetting = Forgetting(node: node, members: members, runner: runner)
         acls = ACLs(node: node, freshness: freshness)
         multiReads = MultiReads(node: node, freshness: freshness)
         outcomes = Outcomes(node: node, members: members)

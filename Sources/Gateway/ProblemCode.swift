@@ -300,6 +300,15 @@ package final class ProblemCode: Equatable, Sendable {
         A znode of the transaction has changed, has new children or has lost its parent; or the \
         transaction is about ephemerals, sessions or members.
         """)
+    package static let forgotten = ProblemCode(
+        "forgotten", 410, "Value is forgotten",
+        """
+        This needs an earlier value that an administrator has withdrawn. Choose a later moment, or a \
+        subtree without that value.
+        """)
+    package static let needsUpgrade = ProblemCode(
+        "needs-upgrade", 409, "A member is too old",
+        "A member runs ZooKeeper or an older Aviary, or has not been seen yet.")
 }
 
 extension ProblemCode: CaseIterable {
@@ -316,7 +325,7 @@ extension ProblemCode: CaseIterable {
         transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed, misdirected,
         preconditionRequired, busy, throttled, headersTooLarge, internalError,
         needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
-        httpVersion, quota, noSpace, documentTooLarge, cannotUndo,
+        httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, needsUpgrade,
     ]
 
     package static func named(_ name: String) -> ProblemCode? {

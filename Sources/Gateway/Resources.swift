@@ -107,6 +107,9 @@ extension Resource {
                 { $0.undo.undo }, [],
                 [.json, .administrative, .forOwners, .fenced, .planned, .unconditional])),
         Resource(
+            "/v1/forget", metric: "forget",
+            .post({ $0.forgetting.forget }, [], [.json, .administrative])),
+        Resource(
             "/v1/rollbacks", metric: "rollbacks",
             .post({ $0.trees.rollBack }, [], [.json, .administrative, .forOwners])),
         Resource(

@@ -13,6 +13,8 @@ package enum SystemPath {
     package static let lineage: ZnodePath = "/aviary/lineage"
     /// The parent of the records of idempotency keys.
     package static let outcomes: ZnodePath = "/aviary/outcomes"
+    /// The parent of the marks of `aviary forget`.
+    package static let forgotten: ZnodePath = "/aviary/forgotten"
     /// The paths of guards begin with this path. No znode may exist there.
     package static let guards: ZnodePath = "/aviary/guard"
 

@@ -7,6 +7,7 @@ package final class ServedTree: Sendable {
     @usableFromInline let tree: Mutex<DataTree>
     /// The lineage that was last read, and the mzxid of its znode at that time.
     private let knownLineage = Mutex<(mzxid: Zxid, lineage: Lineage?)?>(nil)
+    private let knownForgotten = Mutex(ForgottenValues())
 
     private let secretDeleted = Atomic(false)
     private let seals = SubtreeSeals()
@@ -27,6 +28,17 @@ package final class ServedTree: Sendable {
             let (stat, lineage) = read { ($0.stat(of: SystemPath.lineage), Lineage(in: $0)) }
             if let stat { known = (stat.mzxid, lineage) }
             return lineage
+        }
+    }
+
+    /// Each read of events needs the marks, so they are read again only after a change.
+    package var forgotten: ForgottenValues {
+        guard let version = read({ $0.stat(of: SystemPath.forgotten)?.pzxid }) else {
+            return ForgottenValues()
+        }
+        return knownForgotten.withLock { known in
+            if known.version != version { known = ForgottenValues(in: view()) }
+            return known
         }
     }
 

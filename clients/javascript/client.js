@@ -24,7 +24,7 @@ export { AviaryError, sleep }
  */
 /**
  * @typedef {{ zxid: string, type: 'created' | 'changed' | 'deleted' | 'children' | 'acl', path: string,
- *   text?: string, base64?: string, stat?: Stat }} Event
+ *   text?: string, base64?: string, stat?: Stat, forgotten?: boolean }} Event
  */
 /** @typedef {{ local?: boolean, signal?: AbortSignal }} Reading `local` needs no quorum, but may be a moment old. */
 /** @typedef {{ ifMatch?: string, fence?: string, session?: Session, acl?: ACL, signal?: AbortSignal }} Writing */

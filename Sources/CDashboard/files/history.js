@@ -49,6 +49,7 @@ export function historyView(path, signal) {
         return [
           h('div.change', h(`span.tag.${change.type}`, change.type), pathLink(change.path),
             mayChange && isTop && button('Restore', () => askToRestore(change), { 'aria-label': `Restore ${change.path}` })),
+          (event?.forgotten || event?.previous?.forgotten) && h('p.muted', 'An administrator has withdrawn a value of this change.'),
           (old || now) && difference(old, now, 40),
         ]
       }),

@@ -48,6 +48,21 @@ struct Event: Sendable {
     /// The znode before the event, for `changed` and `deleted`. Its data are nil if they are empty,
     /// or left out because the transaction has replaced too many bytes.
     var previous: PastZnode?
+    var isForgotten: (value: Bool, previous: Bool) = (false, false)
+
+    /// Removes the values of an event that a mark covers. A value that the znode still has stays.
+    mutating func forgetValues(present tree: DataTree) {
+        // One transaction can write a znode twice, so the mzxid alone proves nothing.
+        if data?.isEmpty == false,
+            tree.stat(of: path)?.mzxid != zxid || tree.data(of: path) != .some(data)
+        {
+            (data, isForgotten.value) = (nil, true)
+        }
+        if previous?.attributes.stat.dataLength ?? 0 > 0 {
+            previous?.data = nil
+            isForgotten.previous = true
+        }
+    }
 
     /// The size of the values that a client with this filter gets.
     func valueBytes(_ filter: EventFilter) -> Int {
@@ -75,13 +90,14 @@ struct Event: Sendable {
             json.member("stat", ZnodeState(znode))
         }
         if filter.includesValue, kind == .created || kind == .changed {
-            json.data(data ?? [])
+            isForgotten.value ? json.member("forgotten", true) : json.data(data ?? [])
         }
         guard filter.includesPrevious, let previous else { return }
         json.object("previous") { json in
             if previous.data != nil || previous.attributes.stat.dataLength == 0 {
                 json.data(previous.data ?? [])
             }
+            if isForgotten.previous { json.member("forgotten", true) }
             json.member("stat", ZnodeState(previous.attributes))
         }
     }

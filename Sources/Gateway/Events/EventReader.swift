@@ -117,6 +117,7 @@ struct EventReader: Sendable {
         var batch = EventBatch(next: cursor)
         var progress = progress
         var access = ReadAccess(credentials)
+        let forgotten = source.node.served.forgotten
         var (bytes, examinedBytes) = (0, 0)
         let mostBytes = partsTransactions ? EventReader.longestPiece : longestBatch
         var isFull: Bool { batch.events.count >= limit || bytes >= mostBytes }
@@ -138,6 +139,9 @@ struct EventReader: Sendable {
                 if isTooSlow { return false }
                 if access.allowsPast(of: event.path, then: event.znode.acl, now: present) {
                     var event = event
+                    if forgotten.covers(event.path, at: event.zxid) {
+                        event.forgetValues(present: source.node.served.view())
+                    }
                     previousBytes += event.previous?.data?.count ?? 0
                     if previousBytes > HistoricTransaction.mostPreviousBytes {
                         event.previous?.data = nil

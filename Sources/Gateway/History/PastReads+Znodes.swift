@@ -61,7 +61,8 @@ extension PastReads {
         _ condition: ReadCondition, _ call: Call
     ) throws(Problem) -> Reply {
         try readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
-            var found = PastChildren(parent: try PastAndPresent(path, reader, moment))
+            var found = PastChildren(
+                parent: try PastAndPresent(path, reader, moment, withData: false))
             guard found.parent.past != nil else { return found }
             found.page = try ChildrenNames(below: path, request, reader, moment)
             guard request.includesAnything else { return found }
@@ -110,11 +111,13 @@ private struct PastAndPresent: Sendable {
     var present: PastZnode?
 
     init(
-        _ path: ZnodePath, _ reader: HistoryReader, _ moment: PastReads.PastMoment
+        _ path: ZnodePath, _ reader: HistoryReader, _ moment: PastReads.PastMoment,
+        withData: Bool = true
     ) throws(HistoryGone) {
         zxid = moment.zxid
         present = PastZnode(path, in: moment.present)
-        past = try reader.znode(path, at: zxid, current: present, now: moment.now)
+        past = try reader.znode(
+            path, at: zxid, current: present, now: moment.now, withData: withData)
     }
 }
 

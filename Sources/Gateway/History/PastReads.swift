@@ -82,6 +82,8 @@ struct PastReads: Sendable {
                         // is up to date.
                         if moment.zxid == now, !isCurrent { return nil }
                     }
+                    var reader = reader
+                    reader.forgotten = node.served.forgotten
                     return try past(reader, moment)
                 } complete: { result in
                     // Make the answer on the history's thread too. Results are large, and would fill
@@ -108,6 +110,8 @@ struct PastReads: Sendable {
                                 .busy, "Too much was written during this read of an earlier state.")
                         case .failure(let gone) where gone == .interrupted:
                             throw Problem(.abandoned)
+                        case .failure(let gone) where gone == .forgotten:
+                            throw Problem(.forgotten)
                         case .failure where attempts == 0:
                             throw self.historyGone()
                         case .failure(let gone):

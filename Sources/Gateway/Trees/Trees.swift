@@ -214,7 +214,7 @@ extension Call {
     /// The entity tags in `If-Match`. Nil if the header is missing. The answer to a dry run shows
     /// the differences between two trees, and has an `ETag`. To approve the differences, the client
     /// sends this tag in `If-Match`.
-    fileprivate func approvedDifferences(isDryRun: Bool) throws(Problem) -> [EntityTag]? {
+    func approvedDifferences(isDryRun: Bool) throws(Problem) -> [EntityTag]? {
         if isDryRun { try refuseConditions() }
         try refuseConditions(["If-None-Match"])
         switch try EntityTagCondition.parse(headers.values("If-Match")) {

@@ -16,7 +16,7 @@ extension HistoryReader {
         _ path: ZnodePath, at zxid: Zxid, now tree: DataTree, through now: Zxid,
         mostBytes: Int = .max
     ) throws(HistoryGone) -> DataTree? {
-        var bytes = 0
+        var (bytes, needsForgotten) = (0, false)
         let subject = HistorySubject(path, .subtree)
         /// The state at `zxid` of each znode that was changed later. The first later change of the
         /// znode contains this state.
@@ -30,7 +30,7 @@ extension HistoryReader {
                 // A znode that was created later is followed until it is deleted.
                 return known == nil || data[key.path] == nil
             }
-        ) { change in
+        ) { change, zxid in
             let path = change.path.isRoot ? .root : change.path
             if bytes > mostBytes { return }
             if earlier[path] == nil {
@@ -49,8 +49,10 @@ extension HistoryReader {
             if change.replacesData, data[path] == nil {
                 data[path] = .some(change.replaced.data)
                 bytes += change.replaced.data?.count ?? 0
+                if forgotten.hasValue(replacedBy: change, at: zxid) { needsForgotten = true }
             }
         }
+        if needsForgotten { throw .forgotten }
         if bytes > mostBytes { return nil }
         var past = tree
         let changed = earlier.sorted { $0.key < $1.key }

@@ -28,13 +28,15 @@ extension HistoryReader {
     ///   - zxid: The last transaction of the earlier state.
     ///   - current: The znode after the transaction `now`; nil if it did not exist.
     ///   - now: The last transaction of the present state. It must not be before `zxid`.
+    ///   - withData: Whether the caller needs the data.
     /// - Returns: The earlier state; nil if the znode did not exist.
     /// - Throws: An error if the history does not reach back to `zxid`.
     package func znode(
-        _ path: ZnodePath, at zxid: Zxid, current: PastZnode?, now: Zxid
+        _ path: ZnodePath, at zxid: Zxid, current: PastZnode?, now: Zxid, withData: Bool = true
     ) throws(HistoryGone) -> PastZnode? {
         var attributes: ZnodeAttributes??
-        var data: [UInt8]??
+        var data: [UInt8]?? = withData ? .none : .some(nil)
+        var isForgotten = false
         let subject = HistorySubject(path, .attributes)
         let own = HistorySubject(path, .node)
         try forEach(
@@ -49,12 +51,16 @@ extension HistoryReader {
                     continue
                 }
                 if attributes == nil { attributes = .some(change.znodeBefore) }
-                if data == nil, change.replacesData { data = .some(change.replaced.data) }
+                if data == nil, change.replacesData {
+                    data = .some(change.replaced.data)
+                    isForgotten = forgotten.hasValue(replacedBy: change, at: transaction.zxid)
+                }
             }
             if case .some(.none) = attributes { return false }
             return attributes == nil || data == nil
         }
         guard let before = attributes ?? current?.attributes else { return nil }
+        if isForgotten { throw .forgotten }
         return PastZnode(attributes: before, data: data ?? current?.data)
     }
 
@@ -120,6 +126,7 @@ extension HistoryReader {
             children.filter { name, znode in
                 tree.stat(of: path.appending(name))?.mzxid != znode.attributes.stat.mzxid
             }.map(\.name))
+        var needsForgotten = false
         var replaced: [[UInt8]: [UInt8]?] = [:]
         try forEach(
             own, after: zxid, through: missing.isEmpty ? zxid : now,
@@ -127,10 +134,15 @@ extension HistoryReader {
         ) { transaction in
             for change in transaction.changes where change.replacesData && own.concerns(change) {
                 let name = Array(change.path.name)
-                if missing.remove(name) != nil { replaced[name] = .some(change.replaced.data) }
+                guard missing.remove(name) != nil else { continue }
+                replaced[name] = .some(change.replaced.data)
+                if forgotten.hasValue(replacedBy: change, at: transaction.zxid) {
+                    needsForgotten = true
+                }
             }
             return !missing.isEmpty
         }
+        if needsForgotten { throw .forgotten }
         for index in children.indices {
             let name = children[index].name
             // Reads the present data only if they have not changed after `zxid`. Changed data may
@@ -154,7 +166,7 @@ extension HistoryReader {
         try forEachChange(
             HistorySubject(path, .attributes), after: zxid, through: now,
             where: { $0.isOfChildren }
-        ) { change in
+        ) { change, _ in
             guard change.kind == .deleted, change.znode.stat.czxid <= zxid, list.concerns(change)
             else { return }
             body(Array(change.path.name))

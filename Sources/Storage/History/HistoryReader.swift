@@ -13,6 +13,8 @@ package struct HistoryGone: Error, Equatable, Sendable {
     /// The read was stopped before its end. The history itself may reach back far enough.
     /// `lookBack` gives this result only if `hasLeft` has returned true.
     package static let interrupted = HistoryGone(floor: Zxid(rawValue: .max))
+    /// The read needs a value of `HistoryReader.forgotten`.
+    package static let forgotten = HistoryGone(floor: Zxid(rawValue: .max - 1))
 }
 
 extension ChangeHistory {
@@ -90,6 +92,8 @@ package struct HistoryReader {
     /// Whether the read must stop before its end. After it has returned true once, it always
     /// returns true.
     let mustStop: @Sendable () -> Bool
+    /// The values that no earlier state may have.
+    package var forgotten = ForgottenValues()
 
     private static let pieceLimit = 512
 
@@ -149,14 +153,16 @@ package struct HistoryReader {
     ///   - through: The last transaction to visit. It must not be after the history's last
     ///     transaction.
     ///   - isWanted: Whether transactions with this key are still of interest, see `forEach`.
-    ///   - body: Called for each change.
+    ///   - body: Called for each change, with its transaction.
     /// - Throws: An error if the history does not reach back to `after`.
     func forEachChange(
         _ subject: HistorySubject, after: Zxid, through: Zxid,
-        where isWanted: (HistoryKey) -> Bool, _ body: (Change) -> Void
+        where isWanted: (HistoryKey) -> Bool, _ body: (Change, Zxid) -> Void
     ) throws(HistoryGone) {
         try forEach(subject, after: after, through: through, where: isWanted) { transaction in
-            for change in transaction.changes where subject.concerns(change) { body(change) }
+            for change in transaction.changes where subject.concerns(change) {
+                body(change, transaction.zxid)
+            }
             return true
         }
     }
@@ -219,7 +225,10 @@ package struct HistoryReader {
         guard sizes.reduce(0, +) <= mostReplacedBytes else { return (found, false) }
         found.changes = []
         try forEachChange(everything, after: zxid.previous, through: zxid, where: { _ in true }) {
-            found.changes.append($0)
+            change, _ in found.changes.append(change)
+        }
+        if found.changes.contains(where: { forgotten.hasValue(replacedBy: $0, at: zxid) }) {
+            throw .forgotten
         }
         return (found, true)
     }

@@ -11,7 +11,18 @@ from ._connection import Connection, Options, Request, escape
 from ._coordination import Lock, hold, register
 from ._sender import Sender
 from ._session import Session, opened
-from ._values import ACLEntry, AviaryError, Document, Event, Operation, Written, Znode, bytes_of, enveloped, expecting
+from ._values import (
+    ACLEntry,
+    AviaryError,
+    Document,
+    Event,
+    Operation,
+    Written,
+    Znode,
+    bytes_of,
+    enveloped,
+    expecting,
+)
 
 # With "json", numbers, booleans and arrays are not strings.
 Values = Literal["text", "json"]
@@ -163,7 +174,12 @@ class AsyncAviary:
             since, wait = page["next"], 10
             for each in page["events"]:
                 yield Event(
-                    each["path"], bytes_of(each), each["type"], each["zxid"], each.get("stat")
+                    each["path"],
+                    bytes_of(each),
+                    each["type"],
+                    each["zxid"],
+                    each.get("stat"),
+                    "forgotten" in each,
                 )
 
     def session(self, timeout: float = 20) -> AbstractAsyncContextManager[Session]:
@@ -200,7 +216,12 @@ class AsyncAviary:
         return bytes_of(leader).decode() if leader else None
 
     def register(
-        self, path: str, value: str | bytes = "", *, session_timeout: float = 20, acl: list[ACLEntry] | None = None
+        self,
+        path: str,
+        value: str | bytes = "",
+        *,
+        session_timeout: float = 20,
+        acl: list[ACLEntry] | None = None,
     ) -> AbstractAsyncContextManager[None]:
         """Keeps an ephemeral znode during a block, and creates it again after an expiry."""
         return register(self._sender, path, value, session_timeout, acl)

@@ -109,6 +109,8 @@ class Event(_Value):
     type: Literal["created", "changed", "deleted", "children", "acl"]
     zxid: str
     stat: Stat | None
+    forgotten: bool = False
+    """Whether an administrator has withdrawn the value. `data` is then empty."""
 
 
 @dataclass(frozen=True)

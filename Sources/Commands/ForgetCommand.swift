@@ -1,0 +1,70 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+import Jute
+
+struct ForgetCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "forget",
+        abstract: "Withdraw the earlier values of a subtree (administrators).",
+        discussion: """
+            For a secret that was stored by mistake. Replace or delete it first, because present \
+            values stay. The earlier values can then no longer be read, undone or rolled back to. \
+            Their bytes stay in files and backups until these expire.
+
+              aviary rm /app/password
+              aviary forget /app/password
+            """)
+
+    @Argument(help: "The top of the subtree. It need not exist any more.") var path: PathArgument
+    @Flag(help: "Only check that it would work.") var dryRun: Bool = false
+    @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func validate() throws {
+        if path.hasLastSlash, path.path != .root {
+            throw ValidationError(
+                "The path ends with a slash, as if a variable were not set. Remove the slash.")
+        }
+    }
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let change = ConfirmedChange(
+            name: "it", question: "Forget them?", approval: .tag, request: request
+        ) {
+            preview, asJSON in
+            if asJSON { return true }
+            output(
+                line:
+                    "This withdraws all earlier values at and below \(path.path). It cannot be undone."
+            )
+            output(
+                line: preview["exists"] == .bool(true)
+                    ? "The present values stay readable, so replace or delete a secret first."
+                    : "\(path.path) does not exist now; check its spelling.")
+            return true
+        }
+        let manner = ConfirmedChange.Manner(isDryRun: dryRun, isAgreed: yes, asJSON: format.json)
+        guard let done = try await change.carryOut(manner, client)?.json() else { return }
+        if format.json {
+            output(json: done)
+        } else {
+            output(line: "Forgotten as \(done[cell: "zxid"]).")
+        }
+        for id in done[all: "unconfirmed"].compactMap(\.integer) {
+            note(
+                """
+                warning: member \(id) has not confirmed it. If it is stopped, it obeys from its start. \
+                If it is only cut off, it serves the values until it is back.
+                """)
+        }
+    }
+
+    private func request(dryRun: Bool) -> Request {
+        Request(.POST, "/v1/forget").with { json in
+            json.member("path", path.path)
+            json.member("dryRun", dryRun)
+        }
+    }
+}
