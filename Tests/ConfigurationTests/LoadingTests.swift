@@ -148,6 +148,8 @@ import Zab
             // For these keys, it matters whether they are set at all.
             let interval = configuration.timing.sweepInterval.take()
             #expect(interval == nil || interval == .seconds(60))
+            let retention = configuration.retention.statedHistoryTime.take()
+            #expect(retention == nil || retention == .seconds(7 * 86_400))
             configuration.deprecated = Configuration.Deprecated()
             #expect("\(configuration)" == "\(Configuration())", "\(key.name)")
         }

@@ -23,6 +23,12 @@ extension Members {
     /// After a failure, `completeHistory` usually does nothing for at most this many calls.
     private static let longestPause = 60
 
+    func expireHistory() async {
+        await awaiting(orIfDropped: ()) { done in
+            node.history.expire(now: .milliseconds(Node.wallClock)) { done(()) }
+        }
+    }
+
     /// Fetches missing history from the member whose history begins earliest. This function is
     /// called every second. After a failure, it pauses for some calls. Each further failure doubles
     /// the pause.

@@ -70,6 +70,9 @@ package final class Members: Sendable {
         tasks.start(pause: .seconds(1), of: self) { $0.compareDigests() }
         tasks.start(pause: options.scrubInterval, of: self) { await $0.scrub() }
         tasks.start(pause: .seconds(1), of: self) { await $0.scrubIfDamageWasFound() }
+        if let period = node.history.expiryPeriod {
+            tasks.start(pause: period, of: self) { await $0.expireHistory() }
+        }
         poller.start(
             addresses: { [weak self] in
                 self.map { $0.lastKnown.merge($0.addresses, members: $0.node.status.otherMembers) }

@@ -10,6 +10,10 @@ package struct RetentionPolicy: Equatable, Sendable {
     package var interval: Duration? = .zero
     /// The setting `history.retention.time`: files that are older than this can be removed.
     package var historyTime: Duration = .seconds(7 * 24 * 3600)
+    /// The same, if the operator has set it. Older history then also ends on a quiet ensemble.
+    package var statedHistoryTime: Duration? {
+        didSet { historyTime = statedHistoryTime ?? historyTime }
+    }
     /// The setting `history.retention.bytes`: if all files together are larger than this, the
     /// oldest ones can be removed.
     package var historyBytes = 4 << 30

@@ -38,11 +38,11 @@ extension ChangeHistory {
 
     /// - Returns: Whether files were removed.
     @discardableResult
-    private func removeOld(_ policy: RetentionPolicy, now: Duration) -> Bool {
+    func removeOld(_ policy: RetentionPolicy, now: Duration, unread: Zxid = .zero) -> Bool {
         files.bytesSincePurge = 0
         do throws(StorageError) {
             let base = state.withLock { $0.base }
-            let expired = try files.expire(policy, now: now, before: base)
+            let expired = try files.expire(policy, now: now, before: base, unread: unread)
             let floor = files.floor
             // The floor is raised before the files are removed, so that no reader looks for them
             // any more.

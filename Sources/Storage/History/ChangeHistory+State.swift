@@ -19,7 +19,9 @@ extension ChangeHistory {
         var filesFloor = Zxid.zero
         /// The history has every transaction after this zxid. The part in memory may begin earlier
         /// than the files.
-        var floor: Zxid { min(filesFloor, base) }
+        var floor: Zxid { max(min(filesFloor, base), expired?.through ?? .zero) }
+        /// The part that is too old to be read, even if files or the memory still have it.
+        var expired: ExpiredHistory?
         /// Everything up to this zxid is on the disk or was discarded.
         var written = Zxid.zero
         /// The size of the part of `window` that is not on the disk yet.
@@ -49,6 +51,7 @@ extension ChangeHistory {
         /// Empties the window and starts again after `zxid`, the last transaction of the served
         /// tree.
         mutating func restart(at zxid: Zxid, _ cause: HistoryFiles.RestartCause) {
+            if cause == .wrong || zxid < visible { expired = nil }
             window = []
             sizes = []
             windowSize = TransactionSize()

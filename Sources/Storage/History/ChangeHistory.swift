@@ -96,6 +96,7 @@ package final class ChangeHistory: Sendable {
             state = State(
                 base: files.last, last: files.last, visible: snapshot, filesFloor: floor,
                 written: files.last, hasHole: files.hasHole)
+            state.expired = files.expired?.through == floor ? files.expired : nil
         } else {
             // If the files end before the snapshot, they may belong to another history, so the
             // cause is `.received`.
@@ -330,7 +331,7 @@ package final class ChangeHistory: Sendable {
 
     /// Handles a failed write. The end of the file is unknown after such a write. So only the part
     /// of the history in memory is available, until this part has been written again.
-    private func writingFailed(_ error: StorageError) {
+    func writingFailed(_ error: StorageError) {
         let (wasFailing, isRetryDue) = state.withLock { state in
             state.writeAnew()
             state.isWriterBusy = true

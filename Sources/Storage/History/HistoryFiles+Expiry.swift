@@ -8,16 +8,18 @@ extension HistoryFiles {
     ///   - policy: How much to keep.
     ///   - now: Time since 1970.
     ///   - base: The history after this zxid is in memory.
+    ///   - unread: No reader needs the history up to this zxid, however few files are left.
     /// - Returns: Paths of the files that no longer belong to the history. The caller removes these
     ///   files from the disk when no reader can find them any more.
     /// - Throws: `.disk`.
     func expire(
-        _ policy: RetentionPolicy, now: Duration, before base: Zxid
+        _ policy: RetentionPolicy, now: Duration, before base: Zxid, unread: Zxid = .zero
     ) throws(StorageError) -> [String] {
         var files = allSegments
         var sizes = try sizes()
         var total = sizes.reduce(0, +)
-        for _ in 0..<removableCount(before: base) {
+        let unreadCount = files.dropFirst().prefix { $0.base <= unread }.count
+        for _ in 0..<max(removableCount(before: base), unreadCount) {
             // A lost file must not stop the removal of the others.
             if total <= policy.historyBytes, try disk.exists(files[0].path),
                 now - (try disk.modificationTime(of: files[0].path)) <= policy.historyTime

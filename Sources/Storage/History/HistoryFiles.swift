@@ -42,6 +42,8 @@ package final class HistoryFiles {
     var bytesSincePurge = 0
     /// The files are complete up to this zxid.
     private(set) var last = Zxid.zero
+    /// What `save` had written when the folder was opened.
+    private(set) var expired: ExpiredHistory?
     /// Whether a write has failed, so that the end of the file is unknown.
     private var isTorn = false
 
@@ -67,6 +69,7 @@ package final class HistoryFiles {
         try disk.makeDirectory(folder)
         try disk.restrictToOwner(folder)
         try claim(for: owner)
+        expired = try disk.content(of: folder + "/expired").flatMap { ExpiredHistory($0) }
         // These files are pieces of missing history. The node was restarted before all pieces had
         // arrived, so it will request all of them again.
         for name in try disk.names(in: folder) where HistorySegment.isFetched(name) {
@@ -318,6 +321,19 @@ package final class HistoryFiles {
             last = transaction.zxid
         }
         try write(records.bytes)
+    }
+
+    /// Begins a new file if the growing one has transactions up to `zxid`, so that they can be removed.
+    func endFile(ifItHas zxid: Zxid) throws(StorageError) {
+        guard let newest = segments.last, newest.base < min(zxid, last), !isTorn else { return }
+        try finish()
+        try begin(at: last)
+    }
+
+    /// Saves the time at which the history begins. Without it, a start could not tell whether a moment
+    /// before the first transaction is still covered.
+    func save(_ expired: ExpiredHistory) throws(StorageError) {
+        try disk.write(expired.bytes, as: "expired", in: folder)
     }
 
     /// Small enough for the processor's cache.

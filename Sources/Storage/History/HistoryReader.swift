@@ -276,8 +276,8 @@ package struct HistoryReader {
     /// - Returns: The zxid. For a time in the future, the last transaction of the history.
     /// - Throws: An error if the history does not reach back to `time`.
     package func zxid(at time: Int64) throws(HistoryGone) -> Zxid {
-        let floor = history.floor
-        let last = history.last
+        let (floor, last, expired) = history.state.withLock { ($0.floor, $0.visible, $0.expired) }
+        if let expired, time < expired.time { throw HistoryGone(floor: floor) }
         var position = floor
         while position < last {
             try checkStop()
@@ -300,7 +300,7 @@ package struct HistoryReader {
                     // The first transaction in the history is later than `time`. Earlier
                     // transactions were removed, and some of them may be later than `time` too. So
                     // the answer is unknown.
-                    guard position > floor || floor == .zero else {
+                    guard position > floor || floor == .zero || floor == expired?.through else {
                         throw HistoryGone(floor: floor)
                     }
                     return position

@@ -171,8 +171,8 @@ extension ConfigurationKey {
 
     private static let history: [ConfigurationKey] = [
         .init(
-            "history.retention.time", .duration, \.retention.historyTime, default: "7d",
-            "how long history is kept"),
+            "history.retention.time", .duration, \.retention.statedHistoryTime, default: "7d",
+            "how long history is kept; unless it is set, the newest 32 MiB or so stay at any age"),
         .init(
             "history.retention.bytes", .bytes, \.retention.historyBytes, default: "4GiB",
             "how much history is kept"),
