@@ -437,8 +437,14 @@ paths:
           in: query
           description: >-
             Changes nothing. The answer has the old and new values, and the document's present
-            `ETag`.
+            `ETag`. If you cannot read the whole document, the `ETag` is the answer's `plan`.
           schema: {$ref: '#/components/schemas/Flag'}
+        - name: acl
+          in: query
+          description: >-
+            The ACL of the document's new znodes, as JSON. Proxies may log a URL, so prefer the
+            scheme `auth` to the hash of a password.
+          schema: {type: string}
         - name: values
           in: query
           description: >-
@@ -448,7 +454,7 @@ paths:
           in: header
           description: >-
             The document's `ETag`, or `*` if it only has to exist. The tag of a missing one is
-            `"0"`.
+            `"0"`. With the `plan` of a dry run, the write makes exactly those changes.
           schema: {type: string}
         - $ref: '#/components/parameters/createOnly'
         - $ref: '#/components/parameters/fence'
@@ -460,7 +466,7 @@ paths:
             schema: {$ref: '#/components/schemas/Document'}
       responses:
         '200':
-          description: What has changed, or would change.
+          description: What has changed, or would change. Only a dry run has an `ETag`.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
             ETag: {$ref: '#/components/headers/etag'}
@@ -491,14 +497,21 @@ paths:
       description: |
         The body is a merge patch (RFC 7396): objects are merged, `null` deletes a znode with its
         children, and any other value replaces both. Otherwise this is like `PUT`, but needs no
-        `If-Match`.
+        `If-Match`, and the client must be allowed to read only what the patch names, replaces or
+        deletes. Patches of different keys do not collide.
       parameters:
         - name: dryRun
           in: query
           description: >-
             Changes nothing. The answer has the old and new values, and the document's present
-            `ETag`.
+            `ETag`. If you cannot read the whole document, the `ETag` is the answer's `plan`.
           schema: {$ref: '#/components/schemas/Flag'}
+        - name: acl
+          in: query
+          description: >-
+            The ACL of the document's new znodes, as JSON. Proxies may log a URL, so prefer the
+            scheme `auth` to the hash of a password.
+          schema: {type: string}
         - name: values
           in: query
           description: >-
@@ -508,7 +521,7 @@ paths:
           in: header
           description: >-
             The document's `ETag`, or `*` if it only has to exist. The tag of a missing one is
-            `"0"`.
+            `"0"`. With the `plan` of a dry run, the write makes exactly those changes.
           schema: {type: string}
         - $ref: '#/components/parameters/createOnly'
         - $ref: '#/components/parameters/fence'
@@ -520,7 +533,7 @@ paths:
             schema: {$ref: '#/components/schemas/Document'}
       responses:
         '200':
-          description: What has changed, or would change.
+          description: What has changed, or would change. Only a dry run has an `ETag`.
           headers:
             Aviary-Zxid: {$ref: '#/components/headers/zxid'}
             ETag: {$ref: '#/components/headers/etag'}
@@ -1214,7 +1227,9 @@ paths:
         Later transactions stay. Deleted znodes return with their values, modes and ACLs. The answer
         is 409 `cannot-undo` if one of the znodes has changed since, if a created one has new
         children, if a deleted one has lost its parent, and for ephemerals, sessions, members and
-        quotas.
+        quotas. It is also 409 for a write that has changed nothing. If the undo is too large, or a
+        deleted folder had an ephemeral, the problem names the rollback that works, in `rollbackPath`
+        and `rollbackTo`.
 
         The undo of an ACL change records no `Idempotency-Key`. A copy of it gets 409.
       security: [{}, {admin: []}]
@@ -3338,7 +3353,16 @@ components:
       type: object
       required: [zxid, results]
       properties:
-        zxid: {$ref: '#/components/schemas/Zxid'}
+        zxid:
+          description: >-
+            The write's own transaction, which is empty if nothing differs. In a dry run, the last
+            transaction of the state that was compared.
+          allOf: [{$ref: '#/components/schemas/Zxid'}]
+        plan:
+          description: >-
+            In the dry run of a document, a tag for `If-Match`. It stays valid while only other keys
+            change.
+          type: string
         results:
           description: Empty if nothing differs.
           type: array
@@ -3356,6 +3380,9 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         old: {$ref: '#/components/schemas/DocumentValue'}
         new: {$ref: '#/components/schemas/DocumentValue'}
+        protected:
+          description: In a dry run, true for the deletion of a znode that not everyone may read.
+          type: boolean
     Matches:
       type: object
       required: [path, paths, next, hidden]
@@ -3485,6 +3512,9 @@ components:
         mzxid:
           description: The `mzxid` of the existing znode.
           allOf: [{$ref: '#/components/schemas/Zxid'}]
+        protected:
+          description: True if not everyone may read the existing znode.
+          type: boolean
         thenMzxid:
           description: Deprecated. Its `mzxid` in the earlier state.
           allOf: [{$ref: '#/components/schemas/Zxid'}]
@@ -3671,9 +3701,9 @@ components:
       additionalProperties: false
       description: |
         `version` and `ifMatch` (tags, or `*`) are for `check`, `set` and `delete`. Like `If-Match`
-        of a write, `ifMatch` compares only the mzxid in the tag. `mode`, `sequential`, `acl` and
-        `ttl` are for `create`. `put` sets a znode or creates it, and its result says which. `parents`
-        is for `create` and `put`. A `check` with a value fails unless the znode has this value.
+        of a write, `ifMatch` compares only the mzxid in the tag. `mode`, `sequential` and `ttl`
+        are for `create`. `put` sets a znode or creates it, and its result says which. `parents` and
+        `acl` are for `create` and `put`; a `put` fails if its znode exists with another ACL. A `check` with a value fails unless the znode has this value.
       properties:
         op: {enum: [check, create, set, put, delete]}
         path: {$ref: '#/components/schemas/Path'}

@@ -29,6 +29,7 @@ _VALID_BODIES = {
     "POST /v1/transactions": {"operations": [{"op": "create", "path": "/", "text": "value"}]},
     "POST /v1/reads": {"operations": [{"op": "get", "path": "/"}]},
     "POST /v1/rollbacks": {},
+    "POST /v1/forget": {},
     "PUT /v1/quotas/{path}": {"maxZnodes": 5},
     "POST /v1/sessions": {},
     "POST /v1/locks/{path}": {},
@@ -85,6 +86,8 @@ def _make_real(case):
     if address == "/v1/rollbacks" and isinstance(case.body, dict):
         earlier = _http.get("/v1/node").json["zxid"]
         case.body = {**case.body, "to": earlier, "path": f"/{_create_znode()}", "dryRun": True}
+    if address == "/v1/forget" and isinstance(case.body, dict):
+        case.body = {**case.body, "path": f"/{_create_znode()}", "dryRun": True}
     if address in ("/v1/events", "/v1/history"):
         case.query.update(path=f"/{_create_znode()}")
     if address == "/v1/events":

@@ -186,8 +186,10 @@ def test_the_page_about_backup(make_ensemble, tmp_path, monkeypatch):
     documents.run(ensemble, documents.blocks(BACKUP, language="console"), tmp_path)
 
 
-def test_the_page_about_history(make_ensemble, tmp_path):
+def test_the_page_about_history(make_ensemble, tmp_path, monkeypatch):
     ensemble = make_ensemble().wait_sessions()
+    monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
+    monkeypatch.setenv("AVIARY_ENDPOINTS", f"127.0.0.1:{ensemble[1].seat.http}")
     documents.run(ensemble, documents.blocks(HISTORY, language="console"), tmp_path)
 
 

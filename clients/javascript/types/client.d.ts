@@ -7,14 +7,16 @@
 /** @typedef {{ zxid: string, path?: string, stat?: Stat, results?: { op: string, path: string }[] }} Written */
 /**
  * @typedef {{ op: 'check' | 'create' | 'set' | 'put' | 'delete', path: string, text?: string, base64?: string,
- *   version?: number, ifMatch?: string, parents?: boolean, sequential?: boolean, mode?: string, ttl?: string }} Operation
+ *   version?: number, ifMatch?: string, parents?: boolean, sequential?: boolean, mode?: string, ttl?: string,
+ *   acl?: ACL }} Operation
  */
 /**
  * @typedef {{ zxid: string, type: 'created' | 'changed' | 'deleted' | 'children' | 'acl', path: string,
- *   text?: string, base64?: string, stat?: Stat }} Event
+ *   text?: string, base64?: string, stat?: Stat, forgotten?: boolean }} Event
  */
 /** @typedef {{ local?: boolean, signal?: AbortSignal }} Reading `local` needs no quorum, but may be a moment old. */
-/** @typedef {{ ifMatch?: string, fence?: string, session?: Session, signal?: AbortSignal }} Writing */
+/** @typedef {{ ifMatch?: string, fence?: string, session?: Session, acl?: ACL, signal?: AbortSignal }} Writing */
+/** @typedef {import('./client/exchange.js').ACL} ACL */
 /** @typedef {{ values?: 'text' | 'json' }} Form With `json`, numbers, booleans and arrays are not strings. */
 /** @typedef {import('./client/coordination.js').Lock} Lock */
 /** @typedef {import('./client/coordination.js').Options} Holding */
@@ -152,9 +154,11 @@ export class Aviary {
      * Keeps an ephemeral znode until `close()`, and creates it again after an expiry.
      * @param {string} path
      * @param {string | Uint8Array} value
-     * @param {Holding} [options]
+     * @param {Holding & { acl?: ACL }} [options]
      */
-    register(path: string, value?: string | Uint8Array, options?: import("./client/coordination.js").Options | undefined): Promise<{
+    register(path: string, value?: string | Uint8Array, options?: (import("./client/coordination.js").Options & {
+        acl?: import("./client/exchange.js").ACL | undefined;
+    }) | undefined): Promise<{
         close(): Promise<void>;
     }>;
     /** @private @param {string} resource @param {string} path @param {Reading} options */
@@ -204,6 +208,11 @@ export type Operation = {
     sequential?: boolean;
     mode?: string;
     ttl?: string;
+    acl?: {
+        scheme: string;
+        id: string;
+        perms: ("read" | "write" | "create" | "delete" | "admin")[];
+    }[];
 };
 export type Event = {
     zxid: string;
@@ -212,6 +221,7 @@ export type Event = {
     text?: string;
     base64?: string;
     stat?: Stat;
+    forgotten?: boolean;
 };
 /**
  * `local` needs no quorum, but may be a moment old.
@@ -224,8 +234,14 @@ export type Writing = {
     ifMatch?: string;
     fence?: string;
     session?: Session;
+    acl?: {
+        scheme: string;
+        id: string;
+        perms: ("read" | "write" | "create" | "delete" | "admin")[];
+    }[];
     signal?: AbortSignal;
 };
+export type ACL = import('./client/exchange.js').ACL;
 /**
  * With `json`, numbers, booleans and arrays are not strings.
  */

@@ -9,8 +9,10 @@
  * @returns {Promise<T>}
  */
 export function hold<T>(client: Client, kind: 'locks' | 'elections', path: string, body: object, options: Options, work: (lock: Lock) => T | Promise<T>): Promise<T>;
-/** @param {Client} client @param {string} path @param {unknown} body @param {Options} options */
-export function register(client: Client, path: string, body: unknown, options: Options): Promise<{
+/** @param {Client} client @param {string} path @param {unknown} value @param {Options & { acl?: import('./exchange.js').ACL }} options */
+export function register(client: Client, path: string, value: unknown, options: Options & {
+    acl?: import('./exchange.js').ACL;
+}): Promise<{
     close(): Promise<void>;
 }>;
 export type Client = {

@@ -20,6 +20,17 @@
  * @param {string} path
  */
 export function escapePath(path: string): string;
+/** @typedef {{ scheme: string, id: string, perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[] }[]} ACL */
+/**
+ * The body and the headers of a write to `/v1/znodes`.
+ * @param {unknown} value
+ * @param {ACL} [acl]
+ * @returns {{ body: unknown, headers: Record<string, string> }}
+ */
+export function enveloped(value: unknown, acl?: ACL | undefined): {
+    body: unknown;
+    headers: Record<string, string>;
+};
 /** @param {string} node @param {string} target @param {Request} request @returns {Promise<Answer>} */
 export function exchange(node: string, target: string, request: Request): Promise<Answer>;
 export type Request = {
@@ -64,3 +75,8 @@ export type Answer = {
     tag: string;
     zxid: string;
 };
+export type ACL = {
+    scheme: string;
+    id: string;
+    perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[];
+}[];
