@@ -16,7 +16,7 @@ struct Contract: Sendable {
     private let document: JSONObject
     private var operations: [Operation] = []
 
-    private static let methods = ["get", "put", "post", "delete", "head"]
+    private static let methods = ["get", "put", "post", "patch", "delete", "head"]
     private static let paths = [
         "a", "a/b", "a/b/c", "b", "e", "l", "q", "q/a", "", "a//b", "a/..", "zookeeper", "aviary",
         "zookeeper/quota/q/zookeeper_limits", "zookeeper/quota/q/zookeeper_stats",

@@ -19,7 +19,7 @@ struct Parsers {
     private static let names = [
         "operation", "transaction", "from a leader", "from a learner", "notification", "hello",
         "touches", "learner", "forwarded", "ackepoch", "epoch ends", "report", "announcement",
-        "members", "client", "snapshot",
+        "members", "client", "snapshot", "gz", "snappy",
     ]
 
     private static let operations: [Operation] = [
@@ -108,6 +108,15 @@ struct Parsers {
             let servers = "server.1=a:1:2;3\nserver.2=[::1]:1:2\nserver.3=c:1:2:observer;d:4\n"
             return Array((servers + "group.1=1:2\nweight.1=2\nversion=300000001").utf8)
         case "announcement": return Array(#"{"http":"[::1]:7181","version":"1"}"#.utf8)
+        case "gz", "snappy":
+            do {
+                let file = try CompressedSnapshots.packed(
+                    sample("snapshot", using: &random), as: name)
+                try CompressedSnapshots.read(file, as: name)
+                return file
+            } catch {
+                preconditionFailure("an intact snapshot is refused: \(error)")
+            }
         default:
             var serializer = SnapshotSerializer(view: tree)
             var bytes: [UInt8] = []
@@ -143,6 +152,7 @@ struct Parsers {
             case "ackepoch": Handshakes.lead(receiving: bytes)
             case "epoch ends": Handshakes.follow(receiving: bytes)
             case "members": Handshakes.hear(members: bytes)
+            case "gz", "snappy": try CompressedSnapshots.read(bytes, as: name)
             case "report": _ = PeerReport(bytes, of: 2)
             case "announcement": _ = NodeAnnouncement(bytes)
             default:

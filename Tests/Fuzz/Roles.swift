@@ -9,6 +9,7 @@ enum Roles {
     static let principals: Principals = {
         let lines = [
             ("nobody", "none", ""), ("reader", "read", ""), ("tenant", "write", "/tenant"),
+            ("owner", "owner", "/a"),
         ]
         .map { "\($0) \($1) \(Digest.sha256(Array($0.utf8)).hexadecimal) \($2)\n" }
         return Principals(parsing: Array(lines.joined().utf8))
@@ -16,7 +17,8 @@ enum Roles {
 
     private static let samples = [
         ("Authorization", "Bearer nobody"), ("Authorization", "Bearer reader"),
-        ("Authorization", "Bearer tenant"), ("Authorization", "Basic dTpw"),
+        ("Authorization", "Bearer tenant"), ("Authorization", "Bearer owner"),
+        ("Authorization", "Basic dTpw"),
         ("Aviary-Auth", "digest u:p"), ("Aviary-Peer", "1.ff.00"), ("X-Forwarded-For", "10.0.0.1"),
     ]
 
@@ -46,7 +48,14 @@ enum Roles {
                 !isBelow(
                     "/v1/znodes", "/v1/children", "/v1/acl", "/v1/transactions", "/v1/reads",
                     "/v1/events", "/v1/locks", "/v1/elections", "/v1/tree", "/v1/history",
-                    "/v1/quotas")
+                    "/v1/quotas", "/v1/documents", "/v1/undo", "/v1/rollbacks", "/v1/forget")
+            case "Bearer owner":
+                !isBelow(
+                    "/v1/forget", "/v1/snapshots", "/v1/recovery", "/v1/watchers", "/v1/restore")
+                    && !["b", "e", "l", "q"].contains { other in
+                        isBelow(
+                            "/v1/znodes/" + other, "/v1/documents/" + other, "/v1/tree/" + other)
+                    }
             default: true
             }
         precondition(isAllowed, "\(response.status) to \(request)")

@@ -22,7 +22,7 @@ extension HTTPHeaders {
 }
 
 /// Compresses at the fastest level. Nil if the result is not shorter.
-func gzip(_ plain: [UInt8]) -> [UInt8]? {
+package func gzip(_ plain: [UInt8]) -> [UInt8]? {
     guard let compressor = libdeflate_alloc_compressor(1) else { return nil }
     defer { libdeflate_free_compressor(compressor) }
     let compressed = [UInt8](unsafeUninitializedCapacity: plain.count) { buffer, count in
