@@ -5,7 +5,7 @@ import PackageDescription
 // only ever points down. ARCHITECTURE.md explains the layers.
 
 /// Only CI sets this variable. A newer compiler's warning must not break a user's build.
-let failsOnWarnings: Bool = Context.environment["AVIARY_WARNINGS_AS_ERRORS"] != nil
+let failsOnWarnings: Bool = Context.environment["AVIARY_WARNINGS_AS_ERRORS"] == "1"
 
 let strict: [SwiftSetting] =
     [
@@ -21,7 +21,7 @@ let inlined = strict + [.unsafeFlags(["-enable-cmo-everything"], .when(configura
 /// For what everything that is read and written goes through: without it, tests take twice as long.
 let optimized = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
-/// For settings and the start of a node. Optimizing them would take four times as long.
+/// For settings, the start of a node, and its messages. Optimizing them would take four times as long.
 let unoptimized = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
@@ -263,6 +263,8 @@ let package = Package(
         .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
         .testTarget(name: "AviaryKitTests", dependencies: ["AviaryKit"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
+        .testTarget(
+            name: "CommandsTests", dependencies: ["AviaryKit", "Commands"], swiftSettings: strict),
         .testTarget(name: "TextTests", dependencies: ["Jute", "Text"], swiftSettings: strict),
         .testTarget(
             name: "ZnodeTreeTests", dependencies: ["Jute", "ZnodeTree"], swiftSettings: strict),

@@ -28,7 +28,7 @@ import Testing
             #expect(acl.contains(#""perms":["read"]"#) && !acl.contains("write"))
             let again = await lone.send(.put, "/v1/tree/app?prune", Self.body)
             #expect(again.json["created"] == .integer(0) && again.json["changed"] == .integer(0))
-            #expect(again.headers["Aviary-Zxid"] == done.headers["Aviary-Zxid"])
+            #expect(again.zxid > done.zxid)
         }
     }
 

@@ -17,9 +17,12 @@ final class CutOffNode: NodeInterface {
     private let hasWritten = Atomic(false)
     private let confirmations: Mutex<ArraySlice<Int>>
 
+    /// Another client's write, which comes just before the first one.
+    private let rival: Write?
+
     /// All delays are in seconds.
-    init(_ node: Node, delay: Int, confirmations: [Int]) {
-        self.node = node
+    init(_ node: Node, delay: Int, confirmations: [Int], rival: Write?) {
+        (self.node, self.rival) = (node, rival)
         self.delay = delay
         self.confirmations = Mutex(confirmations[...])
     }
@@ -28,6 +31,11 @@ final class CutOffNode: NodeInterface {
         _ write: Write, _ caller: Caller, timeout: Duration, complete: @escaping WriteCompletion
     ) {
         let isFirst = !hasWritten.exchange(true, ordering: .relaxed)
+        if isFirst, let rival {
+            node.submit(
+                rival, Caller(identities: [Identity(scheme: "super", id: "")]), timeout: timeout
+            ) { _ in }
+        }
         let due = DispatchTime.now() + .seconds(isFirst ? delay : 0)
         node.submit(write, caller, timeout: timeout) { outcome in
             DispatchQueue.global().asyncAfter(deadline: due) { complete(outcome) }
@@ -85,10 +93,13 @@ final class CutOffNode: NodeInterface {
 
 extension LoneGateway {
     /// A second gateway, which sees this node through a `CutOffNode`.
-    func cutOff(after delay: Int, confirmations: [Int]) -> Gateway {
-        Gateway(
-            node: CutOffNode(node, delay: delay, confirmations: confirmations),
-            options: GatewayOptions(),
+    func cutOff(after delay: Int, confirmations: [Int], rival: Write? = nil) -> Gateway {
+        var options = GatewayOptions()
+        options.cluster.dataDirectory = folder
+        options.requestTimeout = rival == nil ? options.requestTimeout : .seconds(120)
+        return Gateway(
+            node: CutOffNode(node, delay: delay, confirmations: confirmations, rival: rival),
+            options: options,
             snapshots: SnapshotCatalog(in: folder + "/version-2", on: PosixDisk()),
             members: Members(node, .init()), disk: PosixDisk(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
