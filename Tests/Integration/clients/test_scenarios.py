@@ -328,3 +328,12 @@ def test_a_proxy_answers_502(clients, ensemble, variables, tmp_path):
         ]:
             write.ends("unavailable unknown")
     assert [len(each) for each in read(ensemble[1], "/v1/documents/app").values()] == [2] * 4
+
+
+def test_each_way_to_create_takes_an_acl(clients, ensemble):
+    values = {"set": {"/base64": "/w=="}, "create": "ü", "patch": "1", "put": "", "register": "up"}
+    for client, top in clients():
+        client("protect", top).says()
+        assert read(ensemble[1], "/v1/documents" + top) == values
+        for name in values:
+            assert read(ensemble[1], f"/v1/acl{top}/{name}")[0]["scheme"] == "ip"

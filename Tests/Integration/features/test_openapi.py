@@ -477,3 +477,5 @@ def test_documents_and_their_neighbours(contract, http):
         contract.check(f"/v1/{name}/{{path}}", "get", http.get(f"/v1/{name}/shapes{query}")).expect(200)
     for status in (200, 409):
         contract.check("/v1/undo", "post", http.post("/v1/undo", {"zxid": zxid})).expect(status)
+    dry = contract.check("/v1/forget", "post", http.post("/v1/forget", {"path": "/shapes", "dryRun": True}))
+    contract.check("/v1/forget", "post", http.post("/v1/forget", {"path": "/shapes"}, If_Match=dry.etag)).expect(200)

@@ -269,3 +269,19 @@ def test_an_outage_is_told_truly_and_stays_in_the_timeline(make_ensemble, visit)
     expect(page.locator(".member").last).to_contain_text(
         re.compile(r"CPU\d+ %Memory[\d.]+ MiBUptime.*Backupnone")
     )
+
+
+def test_a_new_znode_gets_an_acl_and_its_undo_a_warning(node, top, enter):
+    page = enter("tree" + top)
+    press(page, "New znode")
+    page.get_by_role("textbox", name="Name").fill("secret")
+    page.get_by_text("Protect it with an ACL").click()
+    press(page, "Add an entry")
+    page.get_by_label("Identity").fill("127.0.0.1")
+    examine(page, "new-znode-with-acl")
+    finish(page, "Create")
+    readers = [{"scheme": "ip", "id": "127.0.0.1", "perms": ["read"]}]
+    assert node.http.get(acl(f"{top}/secret"), **BOB).json == readers
+    press(page, "History")
+    page.get_by_role("button", name="Undo").click()
+    expect(page.get_by_role("dialog")).to_contain_text(f"deletes the protected znode {top}/secret")

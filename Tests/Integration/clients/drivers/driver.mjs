@@ -20,6 +20,15 @@ const commands = {
   async append(say, path, count) {
     for (let n = 0; n < count; n++) say((await aviary.create(path, `${n}`, { sequential: true })).path)
   },
+  async protect(say, path) {
+    const acl = [{ scheme: 'ip', id: '127.0.0.1', perms: ['read'] }]
+    await aviary.set(path + '/set', Uint8Array.of(0xff), { acl })
+    await aviary.create(path + '/create', 'ü', { acl })
+    await aviary.patchDocument(path, { patch: '1' }, { acl })
+    await aviary.transaction([{ op: 'put', path: path + '/put', acl }])
+    await aviary.register(path + '/register', 'up', { acl })
+    say('registered')
+  },
   async swap(say, path) {
     const { tag, bytes } = await aviary.get(path)
     for (let n = 0; n < 2; n++) say((await aviary.set(path, bytes.reverse(), { ifMatch: tag })).path)

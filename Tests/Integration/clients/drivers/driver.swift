@@ -48,6 +48,16 @@ import Foundation
             for n in 0..<(Int(rest[0]) ?? 0) {
                 try await say(aviary.create(path, "\(n)", sequential: true).path)
             }
+        case "protect":
+            let acl = [ACLEntry(scheme: "ip", id: "127.0.0.1", perms: [.read])]
+            try await aviary.set(path + "/set", bytes: [0xFF], acl: acl)
+            try await aviary.create(path + "/create", "ü", acl: acl)
+            try await aviary.patchDocument(path, ["patch": "1"], acl: acl)
+            try await aviary.transaction([ZnodeOperation(.put, path + "/put", acl: acl)])
+            try await aviary.withRegistration(path + "/register", "up", acl: acl) {
+                try say("registered")
+                try await Task.sleep(for: .seconds(600))
+            }
         case "swap":
             guard let znode = try await aviary.get(path) else { return }
             for _ in 0..<2 {

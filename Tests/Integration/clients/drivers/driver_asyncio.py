@@ -22,6 +22,15 @@ async def obey(say, name, path, *words):
         case ["append", count]:
             for n in range(int(count)):
                 say((await aviary.create(path, str(n), sequential=True)).path)
+        case ["protect"]:
+            acl = [{"scheme": "ip", "id": "127.0.0.1", "perms": ["read"]}]
+            await aviary.set(path + "/set", b"\xff", acl=acl)
+            await aviary.create(path + "/create", "ü", acl=acl)
+            await aviary.patch_document(path, {"patch": "1"}, acl=acl)
+            await aviary.transaction([{"op": "put", "path": path + "/put", "acl": acl}])
+            async with aviary.register(path + "/register", "up", acl=acl):
+                say("registered")
+                await asyncio.sleep(600)
         case ["swap"]:
             znode = await aviary.get(path)
             for _ in range(2):
