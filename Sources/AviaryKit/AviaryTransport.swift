@@ -2,7 +2,8 @@ import Foundation
 
 package typealias Answer = AviaryAnswer
 
-/// Sends one request to one node. It follows no redirect, and repeats nothing.
+/// Sends one request to one node. It follows no redirect, and repeats nothing. Its answer must have
+/// all header fields: one without `Aviary-Node` counts as the page of a proxy.
 public protocol AviaryTransport: Sendable {
     /// Ends early if the task is cancelled, or if the node is silent for longer than `patience`.
     func send(_ request: AviaryRequest, to endpoint: AviaryEndpoint, patience: Duration) async

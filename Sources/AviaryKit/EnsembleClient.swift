@@ -69,9 +69,15 @@ public final class EnsembleClient: Sendable {
     {
         var (request, mayBeApplied) = (request, false)
         if request.key != nil { request.keyExpiry = now() + Self.keyLifetime * 1.5 }
-        let limit = request.key != nil && timeout > Self.keyLifetime ? Self.keyLifetime : limit
+        let isTooLong = request.key != nil && limit ?? timeout > Self.keyLifetime
+        let limit = isTooLong ? Self.keyLifetime : limit
         do {
-            return try await firstAnswer(to: request, within: limit, &mayBeApplied)
+            let answer = try await firstAnswer(to: request, within: limit, &mayBeApplied)
+            // The pause may have come while the last copy was connecting.
+            if mayBeApplied, answer.header("Idempotency-Replayed") == nil {
+                try requireValidKey(request)
+            }
+            return answer
         } catch var error {
             if mayBeApplied, error.outcome == .notApplied, request.method != .GET {
                 error.outcome = .unknown

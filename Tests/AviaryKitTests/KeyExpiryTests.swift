@@ -29,4 +29,18 @@ import Testing
         #expect(error?.outcome == outcome)
         #expect(script.sent == sent)
     }
+
+    @Test func `a second copy that arrives too late is no plain success`() async {
+        let time = Mutex(ContinuousClock.now)
+        let client = Script { request, host in
+            guard request.method == .POST else { return .node() }
+            if host == "a" { return .lost }
+            time.withLock { $0 += .seconds(660) }
+            return .node()
+        }.client { time.withLock { $0 } }
+        let error = await #expect(throws: AviaryError.self) {
+            try await client.send(AviaryRequest(.POST, "/v1/znodes/q").once())
+        }
+        #expect(error?.outcome == .unknown)
+    }
 }
