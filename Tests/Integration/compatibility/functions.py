@@ -6,6 +6,7 @@ A new parameter with a default only adds a fact. A new one without a default cha
 import dataclasses
 import importlib
 import inspect
+import itertools
 import json
 import os
 import re
@@ -81,10 +82,28 @@ def swift(checkout):
             command = [tool, "-module-name", module, "-output-dir", folder, *options]
             subprocess.run(command, check=True)
         for file in Path(folder).iterdir():
-            for symbol in json.loads(file.read_text())["symbols"]:
+            graph = json.loads(file.read_text())
+            yield from _swift_relationships(graph)
+            for symbol in graph["symbols"]:
                 parts = symbol["declarationFragments"]
                 text = "".join(p["spelling"] for p in parts if p["kind"] != "internalParam")
                 yield from swift_declaration(".".join(symbol["pathComponents"]), text)
+
+
+def _swift_relationships(graph):
+    """What types conform to, and what protocols ask of a program's own types."""
+    names = {s["identifier"]["precise"]: ".".join(s["pathComponents"]) for s in graph["symbols"]}
+    required = {}
+    for each in graph["relationships"]:
+        source, target = (
+            names.get(each["source"]),
+            names.get(each["target"], each.get("targetFallback")),
+        )
+        if source and each["kind"] == "conformsTo":
+            yield source, f":{target}"
+        elif source and each["kind"] == "requirementOf":
+            required.setdefault(target, []).append(source)
+    yield from ((name, f"needs({','.join(sorted(members))})") for name, members in required.items())
 
 
 def swift_declaration(name, text):
@@ -108,3 +127,5 @@ def swift_declaration(name, text):
     subject = f"{name.partition('(')[0]}({needed})"
     yield subject, f"{head}(){''.join(characters)}"
     yield from ((subject, each) for each in parameters if " = " in each)
+    labels = [each.partition(":")[0].strip() for each in parameters]
+    yield from ((subject, f"{a}<{b}") for a, b in itertools.combinations(labels, 2))
