@@ -442,7 +442,8 @@ paths:
         - name: acl
           in: query
           description: >-
-            The ACL of the document's new znodes, as JSON. Proxies may log a URL, so prefer the
+            The ACL of the document's new znodes, as JSON. An existing znode that gets a value must have
+            this ACL already (400 otherwise). Proxies may log a URL, so prefer the
             scheme `auth` to the hash of a password.
           schema: {type: string}
         - name: values
@@ -509,7 +510,8 @@ paths:
         - name: acl
           in: query
           description: >-
-            The ACL of the document's new znodes, as JSON. Proxies may log a URL, so prefer the
+            The ACL of the document's new znodes, as JSON. An existing znode that gets a value must have
+            this ACL already (400 otherwise). Proxies may log a URL, so prefer the
             scheme `auth` to the hash of a password.
           schema: {type: string}
         - name: values

@@ -44,6 +44,9 @@ import ZnodeTree
                     .patch, "/v1/documents/app?acl=" + own, #"{"\#(patch)":"hunter2"}"#, [ann])
                 #expect(patched.status == status)
             }
+            let same = await lone.send(
+                .patch, "/v1/documents/app?acl=" + own, #"{"open":1}"#, [ann])
+            #expect(same.status == 400)
             #expect(await !lone.get(events).text.contains("hunter2"))
             let preview = await lone.send(.put, "/v1/documents/app?dryRun", "{}", [ann])
             #expect(

@@ -9,7 +9,8 @@ struct DocumentChange: Sendable {
     let document: Document
     /// Whether the document is a merge patch (RFC 7396).
     let merges: Bool
-    /// The ACL of new znodes; nil for their parent's.
+    /// The ACL that new znodes get, and that existing ones with a value must have. It has no `auth`
+    /// entry. Nil for the parent's ACL.
     var acl: [ACL]?
     var ifMatch: EntityTagCondition?
     var mustBeMissing: Bool = false
@@ -81,6 +82,7 @@ struct DocumentChange: Sendable {
             znodes += operation.path == path ? 0 : growth.znodes
             bytes += growth.bytes
         }
+        if znodes > 0 { bytes += acl?.sizeBytes ?? 0 }
         func isExceeded(_ presentZnodes: Int, _ presentBytes: Int) -> Bool {
             znodes > 0 && presentZnodes + znodes > Document.mostZnodes
                 || bytes > 0 && presentBytes + bytes > Document.mostBytes

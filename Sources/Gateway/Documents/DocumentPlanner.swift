@@ -86,17 +86,19 @@ struct DocumentPlanner {
     private mutating func set(_ znode: ZnodeID, at path: ZnodePath, to value: [UInt8])
         throws(Problem)
     {
+        if !value.isEmpty, let acl = change.acl, Set(acl) != Set(tree.acl(of: znode)) {
+            throw Problem(
+                .badRequest,
+                """
+                The znode exists with another ACL, and a document cannot change that. Use /v1/acl, or \
+                leave this key out.
+                """, path: path)
+        }
         if tree.stat(of: znode).dataLength == value.count, value == tree.data(of: znode) ?? [] {
             return
         }
         if case .ephemeral = tree.mode(of: znode) {
             throw Problem(.owned, "A document cannot change an ephemeral znode.", path: path)
-        }
-        if !value.isEmpty, change.acl?.protects == true, !tree.acl(of: znode).protects {
-            throw Problem(
-                .badRequest,
-                "The znode exists, and everyone may read it. An acl applies only to new znodes.",
-                path: path)
         }
         try ZnodeBody.checkSize(path, value, nil, extra: edit.basis.options.extraBytes)
         try edit.add(.setData(path: path, data: value, version: -1))
