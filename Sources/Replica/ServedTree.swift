@@ -33,9 +33,8 @@ package final class ServedTree: Sendable {
 
     /// Each read of events needs the marks, so they are read again only after a change.
     package var forgotten: ForgottenValues {
-        guard let version = read({ $0.stat(of: SystemPath.forgotten)?.pzxid }) else {
-            return ForgottenValues()
-        }
+        let version = read { ForgottenValues.version(in: $0) }
+        if version == .zero { return ForgottenValues() }
         return knownForgotten.withLock { known in
             if known.version != version { known = ForgottenValues(in: view()) }
             return known

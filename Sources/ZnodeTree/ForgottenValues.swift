@@ -21,6 +21,11 @@ package struct ForgottenValues: Sendable {
         }
     }
 
+    /// The `version` of a tree's marks, without reading them.
+    package static func version(in tree: borrowing DataTree) -> Zxid {
+        tree.stat(of: SystemPath.forgotten)?.pzxid ?? .zero
+    }
+
     /// Whether a mark at or above a path is later than a transaction.
     package func covers(_ path: ZnodePath, at zxid: Zxid) -> Bool {
         guard zxid < version else { return false }

@@ -56,6 +56,10 @@ struct Reversal: Sendable {
         guard changes.allSatisfy({ access.shows($0, now: basis.tree) }) else {
             throw OwnerAccess.hidden
         }
+        let forgotten = ForgottenValues(in: basis.tree)
+        if changes.contains(where: { forgotten.hasValue(replacedBy: $0, at: zxid) }) {
+            throw Problem(.forgotten)
+        }
         var edit = Edit(basis)
         let touched = Set(changes.map(\.path))
         var checked: Set<ZnodePath> = []

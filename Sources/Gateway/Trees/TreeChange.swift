@@ -17,6 +17,8 @@ struct TreeChange: Sendable {
     /// The last transaction in `target`. Nil for an import, because its target is not an earlier
     /// state of this tree.
     var moment: Zxid?
+    /// For a rollback: the version of the forgotten values that `target` was checked against.
+    var forgotten: Zxid?
     var rules = TreeDifference.Rules()
     /// Whether znodes that conflict with the target stay as they are. If false, a conflict is an
     /// error.
@@ -87,6 +89,9 @@ struct TreeChange: Sendable {
     }
 
     func compare(_ basis: PlanBasis) throws(Problem) -> TreePlan {
+        if let forgotten, forgotten != ForgottenValues.version(in: basis.tree) {
+            throw Problem(.contended, "Values were forgotten during this rollback. Send it again.")
+        }
         try OwnerAccess.requireWhole(path, in: basis.tree, basis.credentials)
         var plan = try TreePlan(
             TreeDifference(from: basis.tree, to: target, at: path, rules), basis)

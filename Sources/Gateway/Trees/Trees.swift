@@ -189,12 +189,13 @@ struct Trees: Sendable {
         try OwnerAccess.require(path, call.credentials)
         let slot = try slot(for: call)
         return past.lookBack(to: request.to, call) { reader, moment throws(HistoryGone) in
-            (try reader.tree(path, at: moment, mostBytes: call.pastBytes), moment.zxid)
-        } answer: { tree, zxid throws(Problem) in
+            (try reader.tree(path, at: moment, mostBytes: call.pastBytes), moment)
+        } answer: { tree, moment throws(Problem) in
             guard let tree else { throw OwnerAccess.tooLarge }
             try OwnerAccess.requireWhole(path, in: tree, call.credentials)
             let change = TreeChange(
-                path: path, target: tree, moment: zxid,
+                path: path, target: tree, moment: moment.zxid,
+                forgotten: ForgottenValues.version(in: moment.present),
                 changesACL: request.restoresACL, isAtomic: request.isAtomic,
                 isDryRun: request.isDryRun, approved: approved, limit: request.limit)
             return .task { () throws(Problem) in

@@ -23,8 +23,8 @@ struct Planning {
         ).plan(basis)
     }
 
-    mutating func commit(_ write: Write) throws {
-        var rehearsal = Rehearsal(on: tree, for: Caller(identities: []), extraBytes: 0)
+    mutating func commit(_ write: Write, as identities: [Identity] = []) throws {
+        var rehearsal = Rehearsal(on: tree, for: Caller(identities: identities), extraBytes: 0)
         try rehearsal.run(write)
         tree = rehearsal.finish()
     }
