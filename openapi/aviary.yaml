@@ -1231,7 +1231,7 @@ paths:
         children, if a deleted one has lost its parent, and for ephemerals, sessions, members and
         quotas. It is also 409 for a write that has changed nothing. If the undo is too large, or a
         deleted folder had an ephemeral, the problem names the rollback that works, in `rollbackPath`
-        and `rollbackTo`.
+        and `rollbackTo`. If several subtrees need a rollback each, only `detail` has their paths.
 
         The undo of an ACL change records no `Idempotency-Key`. A copy of it gets 409.
       security: [{}, {admin: []}]

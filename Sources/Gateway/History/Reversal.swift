@@ -13,6 +13,7 @@ struct Reversal: Sendable {
     private let zxid: Zxid
     /// The deepest path that contains all changes.
     let top: ZnodePath
+    private let credentials: Credentials
 
     init(_ transaction: HistoricTransaction, for credentials: Credentials) throws(Problem) {
         changes = transaction.changes.filter { !$0.path.isAtOrBelow(SystemPath.outcomes) }
@@ -20,7 +21,7 @@ struct Reversal: Sendable {
         for change in changes {
             while !change.path.isAtOrBelow(top), let parent = top.parent { top = parent }
         }
-        (zxid, self.top) = (transaction.zxid, top)
+        (zxid, self.top, self.credentials) = (transaction.zxid, top, credentials)
         var access = OwnerAccess(credentials)
         guard changes.allSatisfy({ credentials.role(at: $0.path) >= .owner && access.shows($0) })
         else { throw OwnerAccess.hidden }
@@ -40,15 +41,34 @@ struct Reversal: Sendable {
         }
     }
 
-    /// Adds the rollback that brings back the state before the transaction.
+    /// Adds the rollbacks that bring back the state before the transaction.
     func namingRollback(_ refusal: Problem) -> Problem {
+        let paths = subtrees
+        let names = paths.prefix(8).map { "\($0)" } + (paths.count > 8 ? ["the other paths"] : [])
         var problem = refusal
         problem.detail += """
-             Roll \(top) back to \(zxid.previous) instead, with --in-steps or "atomic":false. That \
-            also reverts the later changes there.
+             Roll \(names.joined(separator: " and ")) back to \(zxid.previous) instead, with \
+            --in-steps or "atomic":false. That also reverts the later changes there.
             """
-        problem.members += [("rollbackPath", top), ("rollbackTo", zxid.previous)]
+        if paths.count == 1 { problem.members.append(("rollbackPath", paths[0])) }
+        problem.members.append(("rollbackTo", zxid.previous))
         return problem
+    }
+
+    /// The fewest subtrees of the client that contain all changes. It avoids the root, whose rollback
+    /// would revert the work of all teams.
+    private var subtrees: [ZnodePath] {
+        Set(
+            changes.map { change in
+                var path = change.path
+                while path != top, let parent = path.parent, parent != .root,
+                    credentials.role(at: parent) >= .owner
+                {
+                    path = parent
+                }
+                return path
+            }
+        ).sorted()
     }
 
     func plan(_ basis: PlanBasis) throws(Problem) -> Edit {
