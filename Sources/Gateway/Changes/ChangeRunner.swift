@@ -77,7 +77,8 @@ struct ChangeRunner: Sendable {
         let plan = try planner(basis)
         if progress.hasBegun { return plan }
         var rehearsal = Rehearsal(on: basis.tree, for: caller, extraBytes: basis.extraBytes)
-        for planned in plan.writes {
+        for (index, planned) in plan.writes.enumerated() {
+            if index > 0, caller.hasLeft() { throw Problem(.abandoned) }
             do {
                 try rehearsal.run(planned.write)
             } catch {
