@@ -3383,7 +3383,7 @@ components:
         old: {$ref: '#/components/schemas/DocumentValue'}
         new: {$ref: '#/components/schemas/DocumentValue'}
         protected:
-          description: In a dry run, true for the deletion of a znode that not everyone may read.
+          description: In a dry run, true for a znode that not everyone may read.
           type: boolean
     Matches:
       type: object

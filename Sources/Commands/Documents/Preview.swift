@@ -7,13 +7,20 @@ struct Preview {
     let answer: JSONValue
 
     var isEmpty: Bool { answer[all: "results"].isEmpty }
+    var deletions: [JSONValue] { answer[all: "results"].filter { $0[cell: "op"] == "delete" } }
 
     func show() {
         for change in answer[all: "results"] {
             let (path, old, new) = (
                 change[cell: "path"], Self.value(change["old"]), Self.value(change["new"])
             )
+            // Without a terminal, the output often ends in the log of a deployment.
+            let isHidden =
+                change["protected"] == .bool(true) && !(old + new).isEmpty
+                && isatty(STDOUT_FILENO) == 0
             switch change[cell: "op"] {
+            case let name where isHidden:
+                output(line: "\(["create": "+", "delete": "-"][name] ?? "~") \(path) (protected)")
             case "create": output(line: "+ " + path + (new.isEmpty ? "" : " = " + oneLine(new)))
             case "delete": output(line: "- " + path + (old.isEmpty ? "" : " = " + oneLine(old)))
             case "acl": output(line: "~ \(path): its earlier ACL")
@@ -21,7 +28,7 @@ struct Preview {
             }
         }
         for path in answer[all: "kept"] { note("\(path.string ?? "") is ephemeral, so it stays") }
-        warn(ofProtected: answer[all: "results"])
+        warn(ofProtected: deletions)
     }
 
     /// Of a value with several lines, only those between the first and the last difference.
@@ -66,7 +73,7 @@ extension ConfirmedChange {
             if !asJSON {
                 preview.isEmpty ? output(line: "There is nothing to change.") : preview.show()
             }
-            if asJSON { warn(ofProtected: answer[all: "results"]) }
+            if asJSON { warn(ofProtected: preview.deletions) }
             return !preview.isEmpty
         }
     }

@@ -116,7 +116,11 @@ struct Edit: PlannedChange {
         json.member("path", path)
         json.member("old", documentValue: old)
         json.member("new", documentValue: operation.newValue)
-        if operation.code == .delete, tree.acl(of: path)?.protects == true {
+        let acl =
+            if case .create(let create) = operation { create.acl } else {
+                tree.acl(of: path) ?? ACL.open
+            }
+        if acl.protects {
             json.member("protected", true)
         }
     }

@@ -19,7 +19,7 @@ def test_each_command_that_creates_takes_an_acl(cli, root, top):
     (cli.folder / "a.yaml").write_text("apply: hunter2")
     cli.run("create", top + "/create", "hunter2", *own)
     cli.run("set", top + "/set", "hunter2", *own)
-    cli.run("apply", top, "a.yaml", "-y", *own)
+    assert f"+ {top}/apply (protected)\n" in cli.run("apply", top, "a.yaml", "-y", *own).stdout
     cli.start("aviary", "register", top + "/register", "hunter2", *own, "--", "sleep", "600")
     eventually(lambda: root.get(znode(top + "/register")).status == 200, "it is registered")
     for name in ("create", "set", "apply", "register"):
