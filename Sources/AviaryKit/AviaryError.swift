@@ -83,6 +83,7 @@ package struct ProblemDocument: Decodable {
 
     package let code: String
     package let stat: Stat?
+    package let oldest: String?
     let detail: String?
     let path: String?
     let outcome: String?

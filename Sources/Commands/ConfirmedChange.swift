@@ -77,7 +77,7 @@ func warn(ofProtected deletions: [JSONValue]) {
     let others = paths.count > 1 ? " and \(paths.count - 1) more" : ""
     note(
         """
-        warning: this deletes the protected znode \(first)\(others). A new znode with the same value \
-        does not get its ACL.
+        warning: this deletes the protected znode \(first)\(others). If you move its value, check \
+        the ACL of the new znode.
         """)
 }

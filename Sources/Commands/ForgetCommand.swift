@@ -30,6 +30,9 @@ struct ForgetCommand: ClientCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let history = Request(
+            .GET, "/v1/history", nil, ["path": path.text, "scope": "subtree", "limit": "1"])
+        let hasPast = try await !client.send(history).json()[all: "transactions"].isEmpty
         let change = ConfirmedChange(
             name: "it", question: "Forget them?", approval: .tag, request: request
         ) {
@@ -42,7 +45,10 @@ struct ForgetCommand: ClientCommand {
             output(
                 line: preview["exists"] == .bool(true)
                     ? "The present values stay readable, so replace or delete a secret first."
-                    : "\(path.path) does not exist now; check its spelling.")
+                    : hasPast
+                        ? "\(path.path) was deleted."
+                        : "\(path.path) is neither in the tree nor in this node's history; check its spelling."
+            )
             return true
         }
         let manner = ConfirmedChange.Manner(isDryRun: dryRun, isAgreed: yes, asJSON: format.json)

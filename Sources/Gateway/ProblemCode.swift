@@ -303,8 +303,8 @@ package final class ProblemCode: Equatable, Sendable {
     package static let forgotten = ProblemCode(
         "forgotten", 410, "Value is forgotten",
         """
-        This needs an earlier value that an administrator has withdrawn. Choose a later moment, or a \
-        subtree without that value.
+        This needs an earlier value that an administrator has withdrawn. Later moments, and subtrees \
+        without that value, can still be read and rolled back to.
         """)
     package static let needsUpgrade = ProblemCode(
         "needs-upgrade", 409, "A member is too old",

@@ -74,7 +74,12 @@ extension Call {
         do throws(ErrorCode) {
             return try AccessPolicy.resolve(acl, for: identities)
         } catch {
-            throw Problem(.badACL)
+            let lacksUser =
+                acl.contains { $0.identity.scheme == "auth" }
+                && identities.allSatisfy { $0.scheme == "ip" }
+            let detail =
+                "The scheme auth needs a password (--user) or a certificate. A token is not enough."
+            throw Problem(.badACL, lacksUser ? detail : nil)
         }
     }
 }

@@ -29,6 +29,14 @@ def test_each_command_that_creates_takes_an_acl(cli, root, top):
     assert f"protected znode {top}/create and 1 more" in warning
 
 
+def test_slips_with_secrets_are_explained(cli, node, top):
+    assert "--user" in cli.run("set", top, "hunter2", "--acl", "auth::cdrwa", status=64).stderr
+    cli.use([node], "root").run("set", top, "hunter2")
+    cli.run("rm", top)
+    assert "was deleted" in cli.run("forget", top, "--dry-run").stdout
+    assert "spelling" in cli.run("forget", top + "x", "--dry-run").stdout
+
+
 def test_a_member_that_was_down_forgets_too(make_ensemble, tmp_path, shell):
     ensemble = make_ensemble(settings=settings_in(tmp_path))
     leader, (down, _) = ensemble.leader(), ensemble.followers()
