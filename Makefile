@@ -19,7 +19,7 @@ PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks examples/swift/Sources examples/swift/Package.swift Package.swift
 # Tests that wait for real connections, and tests that depend on real time.
 WAITING_TESTS := ^(HTTPServer|PeerTransport)Tests
-TIMED_TESTS := ^(Gateway|LocalEnsemble)Tests|Peer(Poller|Proof)Tests|^NodeTests.EnsembleTests
+TIMED_TESTS := ^(Gateway|LocalEnsemble)Tests.(?!DocumentPlan)|Peer(Poller|Proof)Tests|^NodeTests.EnsembleTests
 SLOW_TESTS := ^SimulationTests|^StorageTests.(History|LookBack|Backup)|SnapshotTests|TreeDifferenceTests|BitRotTests|ScaleTests
 # Tests that assert a speed.
 SPEED_TESTS := WatchdogTests|VanishedPeerTests/|LongMarksTests|WaitTableTests.*cost.as.much
