@@ -22,3 +22,6 @@ func exitProcess(_ reason: String) -> Never {
     writeLine("aviary: \(reason)", to: STDERR_FILENO)
     _exit(1)
 }
+
+/// For a command that succeeds, but probably not as its user has meant it.
+func warn(_ text: String) { writeLine("aviary: warning: \(text)", to: STDERR_FILENO) }

@@ -113,6 +113,23 @@ package struct Principals: Equatable, Sendable {
         return Set(all.filter { self[$0.proof] != earlier[$0.proof] }.map(\.name)).sorted()
     }
 
+    /// Equal for files that give the same rights, whatever their comments and their order.
+    package var digest: String {
+        let lines = byProof.values.map { principal in
+            let proof: [UInt8] =
+                switch principal.proof {
+                case .token(let hash): Array(hash.hexadecimal.utf8)
+                case .subject(let name), .otherName(let name): name
+                }
+            let grants = principal.grants.map { "\($0.role.rawValue):\($0.subtree ?? .root)" }
+            let words = ["", principal.name] + grants.sorted()
+            return Digest.sha256(proof + words.joined(separator: "\n").utf8).hexadecimal
+        }
+        return Digest.sha256(Array(lines.sorted().joined().utf8)).hexadecimal
+    }
+
+    package func hasName(_ name: String) -> Bool { byProof.values.contains { $0.name == name } }
+
     /// Whether lines with this name give different rights.
     package func hasSeveralRights(for name: String) -> Bool {
         let grants = byProof.values.filter { $0.name == name }.map(\.grants)
