@@ -18,12 +18,25 @@ package struct Certificate: Equatable, Sendable {
     /// Whether its key is an RSA key with fewer than 2,048 bits.
     let isWeak: Bool
 
-    /// Reads a certificate in the format DER.
-    init(_ data: gnutls_datum_t) throws(TLSError) {
+    /// The first certificate of a PEM file; nil if it has none that can be read.
+    package init?(pem: [UInt8]) {
+        var found: Certificate?
+        _ = pem.withDatum { data in
+            // The result nil reports the failure.
+            found = try? Certificate(data.pointee, format: GNUTLS_X509_FMT_PEM)
+            return 0
+        }
+        guard let found else { return nil }
+        self = found
+    }
+
+    init(_ data: gnutls_datum_t, format: gnutls_x509_crt_fmt_t = GNUTLS_X509_FMT_DER)
+        throws(TLSError)
+    {
         var (data, certificate) = (data, gnutls_x509_crt_t?.none)
         try check(gnutls_x509_crt_init(&certificate), "a certificate")
         defer { gnutls_x509_crt_deinit(certificate) }
-        try check(gnutls_x509_crt_import(certificate, &data, GNUTLS_X509_FMT_DER), "a certificate")
+        try check(gnutls_x509_crt_import(certificate, &data, format), "a certificate")
         var name = gnutls_datum_t()
         let hasSubject = gnutls_x509_crt_get_dn3(certificate, &name, 0) == 0
         subject = hasSubject ? String(decoding: [UInt8](taking: name), as: UTF8.self) : ""

@@ -15,7 +15,7 @@ package final class CertificateAuthority {
         }
     }
 
-    package enum Owner: Sendable {
+    package enum Owner: Equatable, Sendable {
         /// A member, with its host names and IP addresses. It is a server and a client.
         case member(hosts: [String])
         /// A client. Its certificate is never accepted as that of a member.
@@ -67,6 +67,15 @@ package final class CertificateAuthority {
                     certificate, UInt32(GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN)),
             ]
         }
+    }
+
+    /// Whether the first certificate of a PEM file names this authority as its issuer.
+    package func hasIssued(_ pem: [UInt8]) -> Bool {
+        var other: gnutls_x509_crt_t?
+        guard gnutls_x509_crt_init(&other) == 0 else { return false }
+        defer { gnutls_x509_crt_deinit(other) }
+        return pem.withDatum { gnutls_x509_crt_import(other, $0, GNUTLS_X509_FMT_PEM) } == 0
+            && gnutls_x509_crt_check_issuer(other, certificate) != 0
     }
 
     /// Makes a key, and a certificate with the subject `CN=name`.

@@ -40,7 +40,7 @@ def test_the_folder_has_the_documented_files_and_only_its_owner_can_read_them(tm
     assert aviary.run(*command, cwd=tmp_path, wrapper=without_umask).returncode == 0
     folder = tmp_path / "tls"
     names = {f"{node}.{end}" for node in ("a.example.org", "10.0.0.2") for end in ("pem", "cfg")}
-    names |= {"ca.pem", "ca.key", "admin.pem", "billing.pem", "tokens"}
+    names |= {"ca.pem", "ca.key", "admin.pem", "billing.pem", "tokens", "issued"}
     modes = {file.name: file.stat().st_mode & 0o777 for file in folder.iterdir()}
     assert modes == dict.fromkeys(names, 0o600)
     assert folder.stat().st_mode & 0o777 == 0o700
@@ -59,7 +59,7 @@ def test_a_second_run_adds_files_and_keeps_the_others(tmp_path):
     before = contents(authority.folder)
     for _ in range(2):
         authority.run("--nodes", "node1,node2,node3,node4", "--clients", "billing")
-        assert changed(authority.folder, before) == {"node4.pem", "node4.cfg", "billing.pem", "tokens"}
+        assert changed(authority.folder, before) == {"node4.pem", "node4.cfg", "billing.pem", "tokens", "issued"}
         assert roles(authority) == ["admin admin CN=admin", "billing write CN=billing"]
     tls.tool("openssl", "verify", "-CAfile", authority.ca, authority.pem("node4"))
 

@@ -1,0 +1,84 @@
+import Storage
+import TLS
+import Text
+
+/// The folder of `aviary certificates`. It prints a line for each file that it writes or keeps.
+struct AuthorityFolder {
+    let directory: String
+    private let disk = PosixDisk()
+
+    init(_ directory: String) { self.directory = directory }
+
+    func path(_ name: String) -> String { directory + "/" + name }
+
+    func has(_ name: String) throws -> Bool { try disk.exists(path(name)) }
+
+    /// The names of the files with this ending, without it.
+    func names(endingWith ending: String) throws -> [String] {
+        try disk.names(in: directory).filter { $0.hasSuffix(ending) }
+            .map { String($0.dropLast(ending.count)) }.sorted()
+    }
+
+    /// Makes the folder and the authority if they are missing.
+    func authority() throws -> CertificateAuthority {
+        try disk.makeDirectory(directory)
+        if try !has("ca.pem"), try !has("ca.key") {
+            let pair = try CertificateAuthority.create(days: 3_650)
+            try write("ca.key") { pair.key }
+            try write("ca.pem") { pair.certificate }
+        }
+        guard let certificate = try disk.content(of: path("ca.pem")),
+            let key = try disk.content(of: path("ca.key"))
+        else {
+            throw TLSError(
+                "\(directory) has only one of ca.pem and ca.key: run this where you keep both")
+        }
+        return try CertificateAuthority(.init(certificate: certificate, key: key))
+    }
+
+    func certificates(of authority: CertificateAuthority) throws -> [String: CertificatePlan
+        .Existing]
+    {
+        var found: [String: CertificatePlan.Existing] = [:]
+        for name in try names(endingWith: ".pem") where name != "ca" {
+            found[name] = CertificatePlan.Existing()
+            do {
+                let pem = try disk.content(of: path(name + ".pem")) ?? []
+                guard let certificate = Certificate(pem: pem) else { continue }
+                found[name] = CertificatePlan.Existing(
+                    hosts: certificate.hosts, expiry: certificate.expiry,
+                    isOwn: certificate.subject == "CN=\(name)" && authority.hasIssued(pem))
+            } catch {
+                warn("\(error)")
+            }
+        }
+        return found
+    }
+
+    /// The names of all clients so far, also of those whose files were deleted.
+    func knownClients() throws -> Set<String> {
+        let lines = SavedText.lines(of: try disk.content(of: path("issued")) ?? [])
+        return Set(lines.filter { !$0.isEmpty }.map { String(decoding: $0, as: UTF8.self) })
+    }
+
+    func save(knownClients names: Set<String>) throws {
+        guard try names != knownClients() else { return }
+        try disk.replaceContent(
+            of: path("issued"), with: names.sorted().flatMap { ($0 + "\n").utf8 })
+    }
+
+    /// - Returns: False if `tokens` has a line for this client already, even in a comment.
+    func add(_ line: TokensLine) throws -> Bool {
+        let before = try disk.content(of: path("tokens")) ?? Array("# name role proof\n".utf8)
+        let words = before.split { $0 <= 0x20 }
+        if words.contains(where: { $0.elementsEqual("CN=\(line.name)".utf8) }) { return false }
+        try write("tokens", replacing: true) { before + line.addition(to: before) }
+        return true
+    }
+
+    func write(_ name: String, replacing: Bool = false, _ content: () throws -> [UInt8]) throws {
+        guard try replacing || !has(name) else { return print("kept  \(path(name))".printable) }
+        try disk.replaceContent(of: path(name), with: try content())
+        print("wrote \(path(name))".printable)
+    }
+}
