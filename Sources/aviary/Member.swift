@@ -32,6 +32,11 @@ struct Member {
         try checkTakeover(configuration)
         let security = try Security(configuration)
         security.checkOwnCertificate(logger: logger)
+        if let folder = try ReplacedHistory.setAside(
+            in: configuration.dataDirectory, now: Node.wallClock, on: PosixDisk())
+        {
+            logger.notice("restored data have no history; the earlier one is now in \(folder)")
+        }
         let node = try Node(
             NodeSettings(configuration), links: LinkSettings(configuration, tls: security.members),
             logger: logger
