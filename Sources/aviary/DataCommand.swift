@@ -76,7 +76,8 @@ extension DataCommand {
             abstract: "Write a new data directory with an earlier state.",
             discussion: """
                 The result has no log and no identity: a node that opens it begins a new \
-                history. For an ensemble, give every member a copy of it.
+                history. For an ensemble, give every member a copy of it. Of a folder of \
+                scheduled backups, the newest one is restored.
                 """)
 
         @OptionGroup var source: SourceOptions
@@ -91,6 +92,11 @@ extension DataCommand {
 
         func run() throws {
             let lines = answer { () throws(StorageError) in
+                var source = source
+                if let file = try BackupFolder(source.directory, on: PosixDisk()).latestFile() {
+                    writeLine("aviary: using the newest backup, \(file)", to: STDERR_FILENO)
+                    source.directory = file
+                }
                 let restoration = try Restoration(to: to?.point, from: source.open())
                 try restoration.write(to: output)
                 return restoration.lines(output: output)

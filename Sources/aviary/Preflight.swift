@@ -44,13 +44,18 @@ struct Preflight {
 
     private mutating func checkData(knowsID: Bool) {
         let (directory, disk) = (NodeSettings(configuration).directory, PosixDisk())
+        let folder = directory.dataDirectory + "/" + FileNames.version
+        if access(folder, F_OK) == 0, access(folder, R_OK | X_OK) != 0 {
+            return problems.append(
+                "\(folder): this user may not read it; give it to the node's user with chown -R")
+        }
         let location = DataLocation(directory, on: disk)
         problems += location.problems
         warnings += location.warnings
         isEmpty = location.isEmpty
         if isEmpty || !location.problems.isEmpty { return }
         do throws(StorageError) {
-            try checkOwner(of: directory.dataDirectory + "/" + FileNames.version, on: disk)
+            try checkOwner(of: folder, on: disk)
             guard knowsID else { return }
             let opened = try DataDirectory(directory, on: disk, readOnly: true)
             // A start may set such data aside, whichever node they belong to.

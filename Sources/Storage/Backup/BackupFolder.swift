@@ -27,6 +27,16 @@ package struct BackupFolder: Sendable {
             .map(\.zxid).sorted(by: >)
     }
 
+    /// The file of the backup with the highest zxid; nil if the path is no folder of backups.
+    package func latestFile() throws(StorageError) -> String? {
+        do throws(StorageError) {
+            if try disk.names(in: path).contains(FileNames.version) { return nil }
+        } catch  where error.reason == .notADirectory || error.reason == .notFound {
+            return nil
+        }
+        return try list().first.map { path + "/" + SnapshotName($0).fileName }
+    }
+
     /// The newest backup; nil if there is none. `time` is in milliseconds since 1970.
     ///
     /// - Throws: `.disk`.
