@@ -38,6 +38,9 @@ package final class TLSContext: Sendable {
         var credentials: Credentials
         /// What the last attempt has read, even if it could not be used.
         var lastRead: Result<Contents, TLSError>
+        var isLastUnused: Bool = false
+        /// What `lastRead` contains, while the caller's check refuses it.
+        var refused: Credentials?
     }
 
     private let settings: Settings
@@ -51,22 +54,49 @@ package final class TLSContext: Sendable {
             State(credentials: try Credentials(settings, contents), lastRead: .success(contents)))
     }
 
+    private init(_ settings: Settings, _ state: State) {
+        self.settings = settings
+        self.state = Mutex(state)
+    }
+
     var credentials: Credentials { state.withLock { $0.credentials } }
 
     /// This side's certificate; nil if there is none.
     package var certificate: Certificate? { credentials.certificate }
 
+    /// Whether the files have changed, and the earlier content is still in use.
+    package var hasUnusedChange: Bool { state.withLock { $0.isLastUnused } }
+
+    /// The certificate in the files, while the check of `reload` refuses it.
+    package var refusedCertificate: Certificate? { state.withLock { $0.refused?.certificate } }
+
     /// Reads the files again.
     ///
-    /// - Returns: Whether the files have changed since the last call.
+    /// - Parameter objection: Why a context with the new content must not be used. Each later call
+    ///   asks again, because the validity of certificates depends on the time.
+    /// - Returns: Whether new content is in use now.
     /// - Throws: If the changed files cannot be used, for example because the certificate was
     ///   replaced and its key was not replaced yet. The earlier content stays in use. The error is
     ///   thrown only once for the same content.
-    package func reload() throws(TLSError) -> Bool {
+    package func reload(unless objection: (TLSContext) -> String? = { _ in nil }) throws(TLSError)
+        -> Bool
+    {
         let read = Result { () throws(TLSError) in try TLSContext.read(settings) }
-        guard state.withLock({ exchange(&$0.lastRead, with: read) }) != read else { return false }
-        let credentials = try Credentials(settings, read.get())
-        state.withLock { $0.credentials = credentials }
+        let (isNew, refused) = state.withLock { state in
+            let isNew = exchange(&state.lastRead, with: read) != read
+            if isNew { (state.isLastUnused, state.refused) = (true, nil) }
+            return (isNew, state.refused)
+        }
+        guard let credentials = isNew ? try Credentials(settings, read.get()) : refused else {
+            return false
+        }
+        let new = State(credentials: credentials, lastRead: read)
+        if let reason = objection(TLSContext(settings, new)) {
+            state.withLock { $0.refused = credentials }
+            if isNew { throw TLSError(reason) }
+            return false
+        }
+        state.withLock { $0 = new }
         return true
     }
 
