@@ -4112,6 +4112,10 @@ components:
         advice:
           type: array
           items: {$ref: '#/components/schemas/Advice'}
+        notices:
+          description: Mistakes in the set-up that do no harm yet, such as a certificate that ends soon.
+          type: array
+          items: {$ref: '#/components/schemas/Advice'}
         history: {$ref: '#/components/schemas/History'}
         alarms:
           type: array
@@ -4292,6 +4296,7 @@ components:
         lag: {type: [integer, 'null'], description: How many transactions the member is behind.}
         lastContactMs: {type: [integer, 'null'], description: Time since this node last heard the member.}
         up: {type: boolean, description: Whether this node hears the member.}
+        foreign: {type: boolean, description: Whether its role is in another ensemble. It then counts for no quorum.}
         failure:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Failure'}]
         disk:
@@ -4334,6 +4339,15 @@ components:
             administrators can see them.
           type: object
           additionalProperties: {type: string, pattern: '^[0-9a-f]{16}$'}
+        ensemble: {type: [string, 'null'], description: The name of the ensemble in the node's data.}
+        setUp:
+          description: What the members compare to make the `notices` of `/v1/cluster`.
+          type: object
+          properties:
+            faults: {type: array, items: {type: string}}
+            certificateEnd: {type: [integer, 'null'], format: int64, description: In milliseconds since 1970.}
+            tokensDigest: {type: [string, 'null'], description: Only for members and administrators.}
+            makesBackups: {type: boolean}
         currentEpoch: {type: integer, format: int64}
         zxid: {$ref: '#/components/schemas/Zxid'}
         logged: {$ref: '#/components/schemas/Zxid'}

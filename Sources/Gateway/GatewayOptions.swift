@@ -49,6 +49,9 @@ package struct GatewayOptions: Sendable {
     package var clusterID: String?
     /// Returns when each of this node's certificates expires, in seconds since 1970.
     package var certificateExpiries: @Sendable () -> [(use: String, time: Int)] = { [] }
+    package var setUp: @Sendable () -> MemberSetUp = { MemberSetUp() }
+    /// Whether some member should make scheduled backups (`backup.expected`).
+    package var expectsBackups: Bool = false
     /// Returns the numbers of the port for ZooKeeper's clients; nil without such a port.
     package var clientPortCounts: @Sendable () -> ClientPortCounts? = { nil }
     /// Asks that port for a report, which is detailed if the first parameter is true.

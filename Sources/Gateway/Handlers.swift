@@ -85,7 +85,7 @@ struct Handlers: Sendable {
         health = Health(node: node)
         metrics = Metrics(
             node: node, site: site, members: members, metrics: counts, authenticator: authenticator,
-            auditor: responder.auditor, meter: watch.meter, treeLimit: memory.plan.treeBytes)
+            auditor: responder.auditor, watch: watch, treeLimit: memory.plan.treeBytes)
         commands = Commands(node: node, site: site, metrics: counts, authenticator: authenticator)
         snapshots = Snapshots(node: node, snapshots: catalog, downloads: downloads)
         recovery = Recovery(node: node, options: options)

@@ -54,6 +54,7 @@ struct Member {
         }
         var options = GatewayOptions(configuration)
         options.apply(security, adminToken: Security.adminToken(configuration, logger: logger))
+        options.setUp = { configuration.setUp(adding: security.setUp) }
         let clientPort =
             configuration.clients.isServed
             ? ClientPort(ClientPort.Settings(configuration, security), logger: logger) : nil

@@ -2,6 +2,7 @@ import Gateway
 import HTTPServer
 import Jute
 import Logging
+import Node
 import PeerTransport
 import Storage
 import Synchronization
@@ -27,9 +28,10 @@ final class Security: Sendable {
     private let tokensFile: String?
     /// The host of this member's server line.
     private let ownHost: String?
-    /// What the last attempt has read from `tokensFile`; nil if it could not read the file.
     /// A reload holds this lock, so that a slow one cannot undo a later one.
-    private let lastTokens: Mutex<[UInt8]?>
+    private let lastTokens: Mutex<TokensFile>
+    /// The result of the last reload. Requests read it, and must not wait for a disk.
+    private let lastSetUp = Mutex(MemberSetUp())
 
     /// - Throws: `TLSError` or `Failure`, if a file cannot be used.
     init(_ configuration: Configuration) throws {
@@ -38,13 +40,28 @@ final class Security: Sendable {
         members = try Security.memberTLS(configuration)
         clients = try Security.clientTLS(configuration.clients)
         tokensFile = http.tokensFile
-        let content = try tokensFile.map(Security.content)
-        lastTokens = Mutex(content)
-        principals = Principals(parsing: content ?? [])
+        var tokens = TokensFile()
+        principals = tokens.read(try tokensFile.map(Security.content) ?? []) ?? Principals()
+        lastTokens = Mutex(tokens)
         ownHost = configuration.me?.host
         if let tokensFile, let mistake = principals.mistakes.first {
             throw Failure(description: "\(tokensFile): \(mistake)")
         }
+        publish(tokens)
+    }
+
+    /// What the certificates and tokens contribute to this member's report.
+    var setUp: MemberSetUp { lastSetUp.withLock { $0 } }
+
+    private func publish(_ tokens: TokensFile) {
+        var setUp = MemberSetUp()
+        setUp.tokensDigest = tokens.digest
+        setUp.certificateEnd = expiries.map { 1_000 * Int64($0.time) }.min()
+        if let fault = tokens.fault { setUp.faults.insert(fault) }
+        if contexts.contains(where: \.context.hasUnusedChange) {
+            setUp.faults.insert(.certificateUnused)
+        }
+        lastSetUp.withLock { $0 = setUp }
     }
 
     /// Why `init` would fail, for all files at once.
@@ -119,7 +136,8 @@ final class Security: Sendable {
     }
 
     private var contexts: [(use: String, context: TLSContext)] {
-        [("http", https?.context), ("quorum", members?.context), ("client", clients?.context)]
+        // The quorum comes first, because the other ports follow its objections.
+        [("quorum", members?.context), ("http", https?.context), ("client", clients?.context)]
             .compactMap { use, context in context.map { (use, $0) } }
     }
 
@@ -131,14 +149,17 @@ final class Security: Sendable {
     /// Why the other members will refuse this member's certificate; nil if they will accept it.
     var problemOfOwnCertificate: String? { Self.problem(of: members, at: ownHost) }
 
-    private static func problem(of members: MemberTLS?, at ownHost: String?) -> String? {
+    private static func problem(
+        of members: MemberTLS?, with other: TLSContext? = nil, at ownHost: String?
+    ) -> String? {
         guard let members, let ownHost else { return nil }
+        let context = other ?? members.context
         let check = PeerCheck.server(hosts: members.hosts == nil ? nil : [ownHost])
         do {
-            try TLSProfile(members.context, check).checkOwnCertificate()
+            try TLSProfile(context, check).checkOwnCertificate()
             return nil
         } catch {
-            let names = members.context.certificate?.hosts ?? []
+            let names = context.certificate?.hosts ?? []
             let remedy = """
                 ; addresses are not looked up in the DNS, so use one of its names in the server \
                 line (\(names.joined(separator: ", "))), or add \(ownHost) to the certificate
@@ -152,6 +173,21 @@ final class Security: Sendable {
         if let problem = problemOfOwnCertificate { logger.warning("\(problem)") }
     }
 
+    /// Why a certificate that works must not give way to the one in `new`.
+    private func objection(to new: TLSContext, replacing old: TLSContext) -> String? {
+        guard let next = new.certificate, let present = old.certificate, next != present else {
+            return nil
+        }
+        let now = Int(Node.wallClock / 1_000)
+        if next.expiry <= now, present.expiry > now { return "\(next.subject) has expired" }
+        guard old === members?.context else {
+            return next == members?.context.refusedCertificate
+                ? "\(next.subject) does not fit this member" : nil
+        }
+        return problemOfOwnCertificate == nil
+            ? Self.problem(of: members, with: new, at: ownHost) : nil
+    }
+
     /// Reads all files again. If a changed file cannot be used, its earlier content stays in use.
     func reload(for gateway: Gateway, logger: Logger) {
         func report(_ text: String, hasFailed: Bool = false) {
@@ -159,9 +195,11 @@ final class Security: Sendable {
             gateway.auditor.audit(change: text, hasFailed: hasFailed)
         }
         lastTokens.withLock { last in
+            defer { publish(last) }
             for (use, context) in contexts {
                 do {
-                    guard try context.reload() else { continue }
+                    guard try context.reload(unless: { objection(to: $0, replacing: context) })
+                    else { continue }
                     let own = context.certificate.map { "\($0.subject), expiry \($0.expiry)" }
                     report("\(use) certificates were read again: \(own ?? "")")
                     if context === members?.context { checkOwnCertificate(logger: logger) }
@@ -171,16 +209,14 @@ final class Security: Sendable {
             }
             guard let tokensFile else { return }
             do {
-                let content = try Security.content(of: tokensFile)
-                guard exchange(&last, with: content) != content else { return }
-                let new = Principals(parsing: content)
+                guard let new = last.read(try Security.content(of: tokensFile)) else { return }
                 let names = new.changedNames(since: gateway.replace(new))
                 report("tokens were read again; changed: \(names.joined(separator: ", "))")
                 for mistake in new.mistakes.prefix(10) {
                     report("\(tokensFile): \(mistake); it gives no rights", hasFailed: true)
                 }
             } catch {
-                if last.take() == nil { return }
+                guard last.failToRead() else { return }
                 report("the earlier tokens stay in use: \(error)", hasFailed: true)
             }
         }

@@ -58,7 +58,7 @@ import Zab
         ("weight.1=-1", "must be a whole number from 0 to 1000000"),
         (
             "backup.count=1",
-            "there is no such key; known keys: backup.directory, backup.interval, backup.keep"
+            "there is no such key; known keys: backup.directory, backup.interval, backup.keep, backup.expected"
         ),
         (
             "cluster.name=a",

@@ -25,9 +25,14 @@ struct Advice: Equatable, Sendable, JSONWritable {
 extension ClusterView {
     /// The critical problems come first.
     var advice: [Advice] {
-        let all = [leaderAdvice].compactMap(\.self) + members.flatMap(advice(for:))
+        let all =
+            findings.filter(\.kind.isCritical).map(\.advice) + [leaderAdvice].compactMap(\.self)
+            + members.filter { !$0.isForeign }.flatMap(advice(for:))
         return all.filter(\.isCritical) + all.filter { !$0.isCritical }
     }
+
+    /// The findings that do no harm yet. Programs take any `advice` for a present problem.
+    var notices: [Advice] { findings.filter { !$0.kind.isCritical }.map(\.advice) }
 
     private var leaderAdvice: Advice? {
         if isHealthy { return nil }

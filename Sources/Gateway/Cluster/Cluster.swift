@@ -90,6 +90,8 @@ extension Cluster {
                 json.object("history") { json in
                     json.member("oldest", node.history.floor)
                 }
+                json.member("ensemble", node.served.lineage?.name)
+                var setUp = call.site.options.setUp()
                 // Only administrators and members get the digests. A client that knows all values
                 // except a secret one could use a digest to find the secret value.
                 if call.credentials.role == .admin || call.credentials.isMember {
@@ -99,7 +101,10 @@ extension Cluster {
                             json.string("\(Zxid(rawValue: Int64(bitPattern: digest)))")
                         }
                     }
+                } else {
+                    setUp.tokensDigest = nil
                 }
+                json.member("setUp", setUp)
                 json.member("disk", disk)
                 json.member("traffic", metrics.traffic)
                 json.member("process", ifPresent: watch.meter.usage)

@@ -22,6 +22,7 @@ struct ClusterView: Equatable, Sendable {
     var recovery: RecoveryView
     var znodes = 0
     var sessions = 0
+    var findings: [Finding] = []
 
     /// Whether there is a leader. A leader always has a quorum, because a leader that loses its
     /// quorum stops leading.
@@ -41,6 +42,9 @@ struct ClusterView: Equatable, Sendable {
         for member in members {
             text += "|\(member.id) \(member.role) \(member.phase ?? "") \(member.alarms)"
             text += " \(member.isUp) \(member.failure?.rawValue ?? "")"
+        }
+        for finding in findings {
+            text += "|\(finding.kind.rawValue) \(finding.member ?? 0) \(finding.detail)"
         }
         let digits = Digest.sha256(Array(text.utf8)).hexadecimal.utf8.prefix(16)
         return EntityTag(opaque: Array(digits), isWeak: true)
@@ -64,6 +68,7 @@ struct ClusterView: Equatable, Sendable {
             }
             json.member("alarms", alarms)
             json.member("advice", advice)
+            json.member("notices", notices)
             json.member("recovery", recovery)
         }
     }
@@ -87,6 +92,7 @@ extension ClusterMember {
         json.member("lag", lag(behind: leaderZxid))
         json.member("lastContactMs", lastContactMs)
         json.member("up", isUp)
+        json.member("foreign", isForeign)
         json.member("failure", failure?.rawValue)
         json.member("disk", disk)
         json.member("traffic", traffic)
@@ -129,17 +135,23 @@ struct ClusterMember: Equatable, Sendable {
     var failure: PeerFailure?
     /// Whether the member has ever answered over HTTP.
     var wasHeard = false
+    var setUp: MemberSetUp?
+    /// Whether it leads or follows in another ensemble.
+    var isForeign: Bool = false
+    /// Whether it runs Aviary, but refuses connections at its HTTP address.
+    var refusesHTTP: Bool = false
 
     /// Whether the member leads or follows now, and is synchronized. Only such members count for a
     /// quorum.
     var takesPart: Bool {
         (role == "leader" || role == "follower") && phase ?? "broadcast" == "broadcast"
+            && !isForeign
     }
 
     /// How many transactions the member is behind the leader. Nil if a zxid is unknown, or if the
     /// two zxids have different epochs.
     func lag(behind leader: Zxid?) -> Int64? {
-        guard let leader, let zxid, leader.epoch == zxid.epoch else { return nil }
+        guard !isForeign, let leader, let zxid, leader.epoch == zxid.epoch else { return nil }
         return max(0, Int64(leader.counter) - Int64(zxid.counter))
     }
 
@@ -150,7 +162,10 @@ struct ClusterMember: Equatable, Sendable {
     ///   - age: The time since this answer.
     ///   - longestSilence: If the answer is older than this, only its age and the program's version
     ///     are used, because the other values are out of date.
-    mutating func fill(from told: PeerReport, age: Duration, longestSilence: Duration) {
+    ///   - ensemble: The name of this node's ensemble, if a quorum confirms it.
+    mutating func fill(
+        from told: PeerReport, age: Duration, longestSilence: Duration, ensemble: String? = nil
+    ) {
         lastContactMs = max(0, age.milliseconds)
         version = told.version
         wasHeard = true
@@ -162,6 +177,10 @@ struct ClusterMember: Equatable, Sendable {
         disk = told.disk
         traffic = told.traffic
         process = told.process
+        setUp = told.setUp
+        if let ensemble, let other = told.ensemble {
+            isForeign = told.isSynchronized && other != ensemble
+        }
     }
 
     /// Fills in what this node's failure detector knows. If the member has failed, its role is
@@ -175,6 +194,7 @@ struct ClusterMember: Equatable, Sendable {
         phase = nil
         traffic = nil
         process = nil
+        (setUp, isForeign) = (nil, false)
     }
 
     /// Fills in what this node knows from the quorum protocol. For members without Aviary's HTTP
@@ -183,12 +203,16 @@ struct ClusterMember: Equatable, Sendable {
         if let learner = status.learners.first(where: { $0.id == id }), learner.isActive {
             role = isVoter ? "follower" : "observer"
             phase = Status.Phase.broadcast.rawValue
+            isForeign = false
             if zxid == nil { zxid = learner.acknowledged }
             lastContactMs = lastContactMs ?? 0
         } else if status.isSynchronized, status.protocolStatus.leader == id {
-            role = "leader"
+            (role, isForeign) = ("leader", false)
             phase = Status.Phase.broadcast.rawValue
             lastContactMs = lastContactMs ?? 0
+        } else if refusesHTTP, status.role == .leading {
+            // A leader knows all its learners.
+            role = Status.Role.looking.rawValue
         } else if status.isSynchronized, !wasHeard, status.connected.contains(id) {
             // The member has an open election connection, but has never answered over HTTP. Perhaps
             // it is a ZooKeeper server. So assume that it follows the leader.

@@ -73,6 +73,8 @@ final class ClusterWatch: Sendable {
         let ids = Set(announced).union(status.otherMembers).union([status.id])
         let disk = DiskSpace(of: options.cluster.dataDirectory)
         let ownAlarms = self.members.alarms(status, disk).map(\.rawValue)
+        let name = node.served.lineage?.name
+        let withoutHTTP = self.members.withoutHTTP
         let members = ids.sorted().map { id in
             let entry = status.membership[id]
             var member = ClusterMember(
@@ -94,6 +96,7 @@ final class ClusterWatch: Sendable {
                 member.disk = disk
                 member.traffic = metrics.traffic
                 member.process = meter.usage
+                member.setUp = options.setUp()
                 member.isUp = true
             } else {
                 if let dated = reports[id] {
@@ -104,8 +107,11 @@ final class ClusterWatch: Sendable {
                         } == true
                     member.fill(
                         from: dated.report, age: now - dated.receivedAt,
-                        longestSilence: isOutdated ? .zero : longestSilence)
+                        longestSilence: isOutdated ? .zero : longestSilence,
+                        ensemble: status.isSynchronized ? name : nil)
                 }
+                member.refusesHTTP =
+                    withoutHTTP.contains(id) && node.served.read { $0.hasRecord(ofMember: id) }
                 member.fill(from: status)
                 member.fill(from: detector.health(of: id), now: now)
             }
@@ -116,13 +122,14 @@ final class ClusterWatch: Sendable {
             ? status.protocolStatus.leader ?? (status.role == .leading ? status.id : nil)
             : members.first { $0.role == "leader" && $0.phase == "broadcast" }?.id
         let alarms = Set(members.flatMap(\.alarms)).sorted()
-        let name = node.served.lineage?.name
-        return ClusterView(
+        var view = ClusterView(
             id: options.clusterID ?? name, name: name, epoch: status.protocolStatus.epoch,
             leader: leader, zxid: zxid, members: members, quorum: status.quorum,
             alarms: alarms, historyFloor: node.history.floor,
             recovery: Recovery(node: node, options: options).recoveryView(),
             znodes: znodes, sessions: status.sessions)
+        view.findings = view.examine(now: Node.wallClock, expectsBackups: options.expectsBackups)
+        return view
     }
 
     /// Checks whether the state of the cluster has changed. If so, wakes the requests that wait for

@@ -16,7 +16,7 @@ struct Metrics: Sendable {
     let metrics: RequestMetrics
     let authenticator: Authenticator
     let auditor: Auditor
-    let meter: ProcessMeter
+    let watch: ClusterWatch
     let treeLimit: Int
 
     /// `GET /metrics`.
@@ -36,7 +36,7 @@ struct Metrics: Sendable {
         text.single(
             "aviary_tree_limit_bytes", "Above this, writes that add data are refused.", treeLimit)
         writeQuotas(of: tree, to: &text, for: call.credentials)
-        meter.write(to: &text)
+        watch.meter.write(to: &text)
         text.single(
             "aviary_scrubs_total", "Checks of the whole state in memory.",
             members.scrubs.load(ordering: .relaxed))
@@ -134,6 +134,11 @@ struct Metrics: Sendable {
         let alarms = members.alarms(status, DiskSpace(of: site.options.cluster.dataDirectory))
         for alarm in Alarm.allCases {
             text.sample(labels: [("alarm", alarm.rawValue)], alarms.contains(alarm) ? 1 : 0)
+        }
+        text.family("aviary_findings", "Mistakes in the set-up of any member, by their kind.")
+        let findings = watch.recentClusterState(within: .seconds(1)).view.findings
+        for kind in Finding.Kind.allCases {
+            text.sample(labels: [("kind", kind.rawValue)], findings.count { $0.kind == kind })
         }
         text.single(
             "aviary_log_slow_syncs_total",

@@ -21,6 +21,9 @@ package struct PeerReport: Equatable, Sendable {
     package var disk: DiskSpace?
     package var traffic: Traffic?
     package var process: ProcessUsage?
+    /// The name of the ensemble in its data; nil if it has none yet, or runs version 0.3.
+    package var ensemble: String?
+    package var setUp: MemberSetUp?
 
     /// What a member reports about a third member.
     package struct Peer: Equatable, Sendable {
@@ -61,6 +64,8 @@ package struct PeerReport: Equatable, Sendable {
         historyFloor = object["history"]?["oldest"]?.text.flatMap(Zxid.init(parsing:))
         traffic = Traffic(object["traffic"])
         process = ProcessUsage(object["process"])
+        ensemble = object["ensemble"]?.text
+        setUp = MemberSetUp(object["setUp"])
         time = object["time"]?.integer.map { .milliseconds($0) }
         if let total = object["disk"]?["totalBytes"]?.integer,
             let free = object["disk"]?["freeBytes"]?.integer

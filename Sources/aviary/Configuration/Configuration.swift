@@ -41,6 +41,10 @@ struct Configuration: Sendable {
     var deprecated = Deprecated()
     /// The value of each key that was set, as it was written.
     var texts: [String: String] = [:]
+    /// Whether there are no lines `server.N`, and `members` come from `aviary.members`.
+    var usesSavedMembers: Bool = false
+    /// Whether `aviary.members` has another address for a member than its line.
+    var hasIgnoredLines: Bool = false
 
     /// The value of `peerType`. If it differs from this member's server line, the line counts.
     var peerType: Server.Role?
@@ -234,5 +238,7 @@ extension Configuration {
         var interval = Duration.seconds(3_600)
         /// How many backups are kept (`backup.keep`).
         var keep = 24
+        /// `backup.expected`.
+        var isExpected: Bool = true
     }
 }

@@ -197,5 +197,8 @@ extension ConfigurationKey {
         .init(
             "backup.keep", .number(atLeast: 1), \.backup.keep, default: "24",
             "scheduled backups that are kept"),
+        .init(
+            "backup.expected", .flag, \.backup.isExpected, default: "true",
+            "warn if no member makes scheduled backups, unless all addresses are on loopback"),
     ]
 }

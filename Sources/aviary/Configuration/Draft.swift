@@ -176,9 +176,28 @@ extension Draft {
         guard let saved else { return nil }
         let path = configuration.dataDirectory + "/" + FileNames.members
         try allowChanges(because: path)
-        guard lines.isEmpty else { return nil }
+        guard lines.isEmpty else {
+            if let members = Membership(ifValid: saved.committed) {
+                compareLines(with: members, in: path)
+            }
+            return nil
+        }
+        configuration.usesSavedMembers = true
         try readLines(saved.committed, from: path)
         return saved.own
+    }
+
+    private mutating func compareLines(with saved: Membership, in path: String) {
+        guard saved.version > lines.version else { return }
+        for server in saved.servers
+        where lines.servers[server.id]?.hasAddresses(of: server) == false {
+            configuration.hasIgnoredLines = true
+            let problem = """
+                does not change the members: \(path) has \(server.addresses); see "Changing an address" in \
+                docs/operations/members.md
+                """
+            warnings.append("\(error("server.\(server.id)", problem))")
+        }
     }
 
     private mutating func readLines(_ text: [UInt8], from origin: String) throws(ConfigurationError)

@@ -194,6 +194,7 @@ extension GatewayOptions {
         allowsRemoteMembers = configuration.quorumTLS.isOn || configuration.quorumTLS.isInsecure
         cluster.dataDirectory = configuration.dataDirectory
         extraBytes = configuration.clients.extraBytes
+        expectsBackups = configuration.expectsBackups
         tick = configuration.timing.tick
         clientPort = configuration.clients.port
         logDirectory = configuration.dataLogDirectory

@@ -1,0 +1,133 @@
+import Jute
+import Node
+
+/// A mistake in the set-up of the ensemble. Most of them harm only later, such as at the next start.
+///
+/// - Source: docs/operations/monitoring.md, "Mistakes in the set-up".
+struct Finding: Equatable, Sendable {
+    enum Kind: String, CaseIterable, Sendable {
+        case otherEnsemble = "other-ensemble"
+        case certificateExpired = "certificate-expired"
+        case startsAlone = "starts-alone"
+        case linesIgnored = "lines-ignored"
+        case refusesHTTP = "refuses-http"
+        case certificateExpires = "certificate-expires"
+        case certificateUnused = "certificate-unused"
+        case tokensWrong = "tokens-wrong"
+        case tokensUnreadable = "tokens-unreadable"
+        case tokensDiffer = "tokens-differ"
+        case noBackups = "no-backups"
+
+        var isCritical: Bool { self == .otherEnsemble || self == .certificateExpired }
+    }
+
+    let kind: Kind
+    /// Nil if the whole ensemble is affected.
+    var member: PeerID?
+    /// The part of the text that varies.
+    var detail: String = ""
+}
+
+extension ClusterView {
+    /// - Parameters:
+    ///   - now: Milliseconds since 1970.
+    ///   - expectsBackups: The setting `backup.expected`.
+    /// - Returns: What the reports of the running members show.
+    func examine(now: Int64, expectsBackups: Bool) -> [Finding] {
+        let own = members.filter { !$0.isForeign && !$0.isRemoved && $0.role != "down" }
+        var found = members.flatMap { examine($0, now: now) }
+        let groups = Dictionary(grouping: own, by: \.setUp?.tokensDigest).filter { $0.key != nil }
+        if groups.count > 1 {
+            let lists = groups.values.map { $0.map { "\($0.id)" }.joined(separator: " and ") }
+            found.append(
+                Finding(kind: .tokensDiffer, detail: lists.sorted().joined(separator: "; ")))
+        }
+        if expectsBackups, isHealthy, own.allSatisfy({ $0.setUp?.makesBackups == false }) {
+            found.append(Finding(kind: .noBackups))
+        }
+        return found
+    }
+
+    private func examine(_ member: ClusterMember, now: Int64) -> [Finding] {
+        if member.isForeign { return [Finding(kind: .otherEnsemble, member: member.id)] }
+        if member.refusesHTTP { return [Finding(kind: .refusesHTTP, member: member.id)] }
+        guard let setUp = member.setUp, !member.isRemoved else { return [] }
+        let hasOtherVoters = members.contains { $0.isVoter && $0.id != member.id }
+        var found = MemberSetUp.Fault.allCases.filter(setUp.faults.contains).compactMap {
+            fault -> Finding.Kind? in
+            switch fault {
+            case .startsAlone: hasOtherVoters ? .startsAlone : nil
+            case .linesIgnored: isHealthy ? nil : .linesIgnored
+            case .certificateUnused: .certificateUnused
+            case .tokensWrong: .tokensWrong
+            case .tokensUnreadable: .tokensUnreadable
+            }
+        }.map { Finding(kind: $0, member: member.id) }
+        if let end = setUp.certificateEnd, case let days = (end - now) / 86_400_000, days < 30 {
+            found.append(
+                Finding(
+                    kind: end <= now ? .certificateExpired : .certificateExpires, member: member.id,
+                    detail: days < 1 ? "a day" : "\(days + 1) days"))
+        }
+        return found
+    }
+}
+
+extension Finding {
+    var advice: Advice {
+        let node = "Node \(member ?? 0)"
+        let renewal =
+            "Run `aviary certificates FOLDER --renew`, and copy the new file; see docs/operations/tls.md."
+        let check = "Run `aviary config check` there, and correct the file. No restart is needed."
+        let (problem, action) =
+            switch kind {
+            case .otherEnsemble:
+                (
+                    "\(node) belongs to another ensemble. Its clients get other data and other locks.",
+                    #"Stop it now. Then follow "A lost data directory" in docs/operations/members.md."#
+                )
+            case .startsAlone:
+                (
+                    "\(node) would begin a new, empty ensemble if it lost its data directory.",
+                    "Give its configuration the line reconfigEnabled=true and no line server.N, and restart it."
+                )
+            case .linesIgnored:
+                (
+                    "\(node) calls the addresses that it has saved, and not those in its lines server.N.",
+                    #"See "Changing an address" in docs/operations/members.md."#
+                )
+            case .refusesHTTP:
+                (
+                    "\(node) is running, but refuses HTTP at its address. Its role is not certain.",
+                    "Restart it if its IP address has changed. Otherwise check http.address and the firewall."
+                )
+            case .certificateExpired:
+                ("\(node) has an expired certificate, so new connections fail.", renewal)
+            case .certificateExpires:
+                ("\(node) has a certificate that ends within \(detail).", renewal)
+            case .certificateUnused:
+                (
+                    "\(node) cannot use its changed TLS files. The earlier ones work until it stops.",
+                    check
+                )
+            case .tokensWrong:
+                ("\(node) has a wrong line in http.tokens, and would not start again.", check)
+            case .tokensUnreadable:
+                (
+                    "\(node) cannot read http.tokens. Revoked tokens still work, and it would not start again.",
+                    check
+                )
+            case .tokensDiffer:
+                (
+                    "The files http.tokens differ (nodes \(detail)). A revoked token may still work.",
+                    "Copy the right file to all nodes."
+                )
+            case .noBackups:
+                (
+                    "No running member makes scheduled backups.",
+                    "Set backup.directory; see docs/operations/backup.md. If you make backups in another way, set backup.expected=false."
+                )
+            }
+        return Advice(member: member, isCritical: kind.isCritical, problem: problem, action: action)
+    }
+}

@@ -1,0 +1,41 @@
+package import JSON
+
+/// What a member reports about its own configuration and files.
+package struct MemberSetUp: Equatable, Sendable, JSONWritable {
+    package enum Fault: String, CaseIterable, Sendable {
+        /// With an empty data directory, the member would begin an ensemble of its own.
+        case startsAlone = "starts-alone"
+        /// A line `server.N` has another address than the saved members, which count.
+        case linesIgnored = "lines-ignored"
+        case certificateUnused = "certificate-unused"
+        case tokensWrong = "tokens-wrong"
+        case tokensUnreadable = "tokens-unreadable"
+    }
+
+    package var faults: Set<Fault> = []
+    /// When its first certificate ends, in milliseconds since 1970; nil without TLS.
+    package var certificateEnd: Int64?
+    /// Equal on members whose `http.tokens` give the same rights; nil if it is unknown.
+    package var tokensDigest: String?
+    package var makesBackups: Bool = false
+
+    package init() {}
+
+    /// Reads what `write` has written. Version 0.3 reports nothing.
+    init?(_ json: JSONValue?) {
+        guard let names = json?["faults"]?.array else { return nil }
+        faults = Set(names.compactMap(\.text).compactMap(Fault.init))
+        certificateEnd = json?["certificateEnd"]?.integer.map { max(0, $0) }
+        tokensDigest = json?["tokensDigest"]?.text
+        makesBackups = json?["makesBackups"] == .bool(true)
+    }
+
+    package func write(to json: inout JSONWriter) {
+        json.object { json in
+            json.member("faults", faults.map(\.rawValue).sorted())
+            json.member("certificateEnd", certificateEnd)
+            json.member("tokensDigest", tokensDigest)
+            json.member("makesBackups", makesBackups)
+        }
+    }
+}

@@ -1,0 +1,28 @@
+import Jute
+import Node
+import Zab
+
+extension Configuration {
+    /// Whether this node would elect itself if its data directory were empty.
+    var startsAloneWhenEmpty: Bool {
+        // Without lines, only the key itself keeps a node from starting as a single one.
+        usesSavedMembers
+            ? texts["reconfigEnabled"] == nil : members.voters.allSatisfy { $0 == myID }
+    }
+
+    /// An ensemble on loopback is only for trying things out.
+    var expectsBackups: Bool {
+        backup.isExpected
+            && (!http.address.isLoopback
+                || members.servers.contains { !$0.quorumAddress.isLoopback })
+    }
+
+    /// This member's report, with what `Security` knows of its files.
+    func setUp(adding files: MemberSetUp) -> MemberSetUp {
+        var setUp = files
+        setUp.makesBackups = backup.directory != nil
+        if startsAloneWhenEmpty { setUp.faults.insert(.startsAlone) }
+        if hasIgnoredLines { setUp.faults.insert(.linesIgnored) }
+        return setUp
+    }
+}
