@@ -36,6 +36,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}. Run `aviary status`."
 
+      - alert: AviaryCriticalFinding
+        expr: max by (job, kind) (aviary_findings{kind=~"other-ensemble|certificate-expired"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A member has the fault {{ $labels.kind }}. Run `aviary status`."
+
+      - alert: AviaryFinding
+        expr: max by (job, kind) (aviary_findings{kind!~"other-ensemble|certificate-expire."}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The set-up has the mistake {{ $labels.kind }}. Run `aviary status`."
+
       - alert: AviaryFrequentElections
         expr: changes(aviary_epoch[15m]) > 5
         labels: {severity: warning}
@@ -58,7 +71,7 @@ groups:
           summary: "{{ $labels.instance }} will soon refuse connections (http.connections.max)."
 
       - alert: AviaryCertificateExpires
-        expr: aviary_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        expr: aviary_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} ends within three weeks."
+          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} ends within 30 days."

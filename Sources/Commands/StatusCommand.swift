@@ -49,6 +49,7 @@ struct StatusCommand: ClientCommand {
             let phase = member["phase"]?.string.flatMap { $0 == "broadcast" ? nil : " (\($0))" }
             let traffic = member["traffic"] ?? .null
             let isHeld = member[all: "alarms"].contains { $0.string == "held" }
+            let role = member["foreign"] == .bool(true) ? "foreign" : member[cell: "role"]
             return [
                 member[cell: "id"], isHeld ? "held" : member[cell: "role"] + (phase ?? ""),
                 member["addresses"]?[cell: "url"] ?? "-", member[cell: "zxid"], member[cell: "lag"],
@@ -57,8 +58,17 @@ struct StatusCommand: ClientCommand {
             ]
         }
         output(table: [head] + rows)
-        for advice in cluster[all: "advice"] {
-            output(line: "\n\(advice[cell: "severity"].uppercased()): \(advice[cell: "problem"])")
+        let age = cluster[all: "members"].compactMap { $0["process"]?["backupAgeMs"]?.integer }
+            .min()
+        let backup = age.map { " The last backup is \($0 / 60_000) min old." } ?? ""
+        if cluster["id"]?.string != nil {
+            output(line: "\nEnsemble: \(cluster[cell: "id"]).\(backup)")
+        }
+        let all =
+            cluster[all: "advice"].map { ($0[cell: "severity"].uppercased(), $0) }
+            + cluster[all: "notices"].map { ("NOTICE", $0) }
+        for (label, advice) in all {
+            output(line: "\n\(label): \(advice[cell: "problem"])")
             output(line: "  What to do: \(advice[cell: "action"])")
         }
     }

@@ -26,7 +26,7 @@ export function showEnsemble(main, signal) {
     const { cluster } = state
     render(main,
       summary(cluster),
-      h('div.advice', cluster.advice.map(advice)),
+      h('div.advice', [...cluster.advice, ...cluster.notices ?? []].map(advice)),
       h('section.members', { 'aria-label': 'Members' }, cluster.members.map(member)),
       h('section.charts', { 'aria-label': 'Charts' }, samples.length > 0 && charts.map(each => chart({ ...each, samples, pointer, point }))),
       h('section.card', h('header', h('h2', 'Timeline'), curlButton(() => '/v1/cluster/timeline')),
@@ -47,7 +47,7 @@ function summary(cluster) {
     !state.isConnected ? ['critical', 'No node answers', 'These are the last figures. The page keeps trying.']
     : !cluster.healthy ? ['critical', 'There is no leader', 'Writes fail. Reads may show old values.']
     : [
-      cluster.advice.length ? 'warning' : 'good', `Node ${cluster.leader} leads`,
+      cluster.advice.length || cluster.notices?.length ? 'warning' : 'good', `Node ${cluster.leader} leads`,
       tolerance ? `${plural(tolerance, 'node')} can fail without stopping writes.` : 'If a node fails, writes stop.',
     ]
   return h(`section.summary.${level}`,
@@ -62,9 +62,9 @@ const advice = ({ severity, problem, action }) =>
 const tones = { election: 'changed', failure: 'critical', repair: 'good' }
 const incident = entry => h('li', h('span.muted', time(entry.time)), h(`span.tag.${tones[entry.kind] ?? 'warning'}`, entry.kind), entry.text)
 
-function member({ id, role, phase, lag, lastContactMs, disk, traffic, process, version, addresses, alarms }) {
+function member({ id, role, phase, lag, lastContactMs, disk, traffic, process, version, addresses, alarms, foreign }) {
   const isWorking = role !== 'down' && role !== 'looking' && (phase ?? 'broadcast') === 'broadcast'
-  const level = role === 'down' ? 'critical' : !isWorking || alarms.length ? 'warning' : 'good'
+  const level = role === 'down' || foreign ? 'critical' : !isWorking || alarms.length ? 'warning' : 'good'
   const figures = role === 'down'
     ? { 'Last heard': lastContactMs == null ? 'never' : `${duration(lastContactMs)} ago`, Version: version }
     : {
@@ -75,7 +75,7 @@ function member({ id, role, phase, lag, lastContactMs, disk, traffic, process, v
       Backup: process && (process.backupAgeMs == null ? 'none' : `${duration(process.backupAgeMs)} ago`),
     }
   return h(`article.card.member.${level}`, { 'data-key': id, 'data-role': role },
-    h('header', h('h2', `Node ${id}`), h(`span.pill.${role === 'leader' ? 'leader' : level}`, role === 'looking' && alarms.includes('held') ? 'held' : role)),
+    h('header', h('h2', `Node ${id}`), h(`span.pill.${role === 'leader' && !foreign ? 'leader' : level}`, foreign ? 'foreign' : role === 'looking' && alarms.includes('held') ? 'held' : role)),
     h('p.address', addresses.http ?? addresses.quorum ?? '', version && role !== 'down' && ` · ${version}`),
     facts(figures))
 }

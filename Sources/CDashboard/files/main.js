@@ -44,7 +44,7 @@ function showBar() {
     !isConnected && !cluster && !hasRole('read') ? ['warning', 'Not signed in']
     : !isConnected ? ['critical', 'Not connected']
     : !cluster?.healthy ? ['critical', `No leader · via node ${nodeID}`]
-    : cluster.advice.length ? ['warning', `Needs attention · via node ${nodeID}`]
+    : cluster.advice.length || cluster.notices?.length ? ['warning', `Needs attention · via node ${nodeID}`]
     : ['good', `Healthy · via node ${nodeID}`]
   const pill = document.getElementById('connection')
   pill.className = `pill ${level}`

@@ -16,3 +16,15 @@ tests:
           - {labels: '{alertname="AviaryNoLeader"}', value: 1}
           - {labels: '{alertname="AviaryNodeNotSynchronized"}', value: 1}
           - {labels: '{alertname="AviaryCriticalAlarm"}', value: 1}
+  # All members report a finding, and it gives one alert.
+  - interval: 1m
+    input_series:
+      - {series: 'aviary_findings{job="aviary",instance="a",kind="no-backups"}', values: 1x14}
+      - {series: 'aviary_findings{job="aviary",instance="b",kind="no-backups"}', values: 1x14}
+      - {series: 'aviary_findings{job="aviary",instance="a",kind="other-ensemble"}', values: 0x11 1x2}
+    promql_expr_test:
+      - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="AviaryFinding",kind="no-backups"}', value: 1}
+          - {labels: '{alertname="AviaryCriticalFinding",kind="other-ensemble"}', value: 1}
