@@ -3,105 +3,24 @@ import AviaryKit
 import Foundation
 import JSON
 package import Jute
-import TLS
 import Text
 
 /// A command that talks to a running ensemble.
 protocol ClientCommand: AsyncParsableCommand, Sendable {
     var connection: ConnectionOptions { get }
+    func connect() throws(AviaryError) -> EnsembleClient
     func run(_ client: EnsembleClient) async throws(AviaryError)
 }
 
 extension ClientCommand {
+    func connect() throws(AviaryError) -> EnsembleClient { try connection.client() }
+
     func run() async {
         do throws(AviaryError) {
-            try await run(connection.client())
+            try await run(connect())
         } catch {
             error.exit()
         }
-    }
-}
-
-/// Where the nodes are, and who the user is.
-package struct ConnectionOptions: ParsableArguments {
-    @Option(
-        name: .shortAndLong,
-        help: .init("The nodes (AVIARY_ENDPOINTS; default: 127.0.0.1:7181).", valueName: "a,b,c"))
-    var endpoints: String?
-
-    @Option(help: "A token, or @FILE (AVIARY_TOKEN). Other users can see arguments.")
-    var token: String?
-
-    @Option(help: .init("A user for ACLs (AVIARY_USER).", valueName: "name:password"))
-    var user: String?
-
-    @Option(
-        help: .init(
-            "The authority of the nodes (AVIARY_CACERT). Implies https.", valueName: "file"),
-        completion: .file())
-    var cacert: String?
-
-    @Option(help: .init("Your certificate (AVIARY_CERT).", valueName: "file"), completion: .file())
-    var cert: String?
-
-    @Option(
-        help: .init("Its key, if it is in another file (AVIARY_KEY).", valueName: "file"),
-        completion: .file())
-    var key: String?
-
-    @Option(
-        help: .init(
-            "How long to look for a node that works (default: 10s; 2s if none runs).",
-            valueName: "duration"))
-    var timeout: DurationArgument?
-
-    package init() {}
-
-    func client() throws(AviaryError) -> EnsembleClient {
-        let authorities = cacert ?? environment("AVIARY_CACERT")
-        let certificate = cert ?? environment("AVIARY_CERT")
-        let nodes = try Endpoint.list(
-            endpoints ?? environment("AVIARY_ENDPOINTS") ?? "127.0.0.1",
-            prefersTLS: authorities != nil || certificate != nil)
-        let settings = TLSContext.Settings(
-            certificate: certificate.map { KeyFile($0) },
-            key: (key ?? environment("AVIARY_KEY")).map { KeyFile($0) },
-            authorities: KeyFile(authorities ?? "/etc/ssl/certs/ca-certificates.crt"))
-        let tls: TLSContext?
-        do {
-            tls = nodes.contains(where: \.hasTLS) ? try TLSContext(settings) : nil
-        } catch {
-            throw AviaryError(.usage, "\(error)")
-        }
-        return EnsembleClient(
-            nodes, credentials: try headers(), transport: SocketTransport(tls: tls),
-            timeout: timeout?.value, wording: CommandWording(), report: note)
-    }
-
-    private func headers() throws(AviaryError) -> [String: String] {
-        var headers: [String: String] = [:]
-        if let token = token ?? environment("AVIARY_TOKEN") {
-            headers["Authorization"] = "Bearer " + (try readToken(token))
-        }
-        if let user = user ?? environment("AVIARY_USER") {
-            headers["Aviary-Auth"] = "digest " + user
-        }
-        guard headers.allSatisfy({ $0.value.utf8.allSatisfy { $0 >= 0x20 } }) else {
-            throw AviaryError(.usage, "a token or a user must be one line")
-        }
-        return headers
-    }
-
-    /// The variables with which a child process reaches the same ensemble as the same user.
-    var childVariables: [String: String] {
-        // The child may change its working directory.
-        func absolute(_ path: String) -> String { URL(fileURLWithPath: path).path }
-        let token = token.map { $0.hasPrefix("@") ? "@" + absolute(String($0.dropFirst())) : $0 }
-        return [
-            "AVIARY_ENDPOINTS": endpoints, "AVIARY_TOKEN": token, "AVIARY_USER": user,
-            "AVIARY_CACERT": cacert.map(absolute), "AVIARY_CERT": cert.map(absolute),
-            "AVIARY_KEY": key.map(absolute),
-        ].compactMapValues(\.self)
     }
 }
 

@@ -27,7 +27,7 @@ package enum ClientCommands {
                 UndoCommand.self, ForgetCommand.self,
                 ExportCommand.self,
                 ImportCommand.self, QuotaCommand.self,
-                SnapshotCommand.self, RecoveryCommand.self,
+                SnapshotCommand.self, RecoveryCommand.self, ContextCommand.self, WhoAmICommand.self,
             ]),
     ]
 
@@ -39,6 +39,9 @@ package enum ClientCommands {
         "AVIARY_ENDPOINTS", "AVIARY_TOKEN", "AVIARY_USER", "AVIARY_CACERT", "AVIARY_CERT",
         "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH", "AVIARY_FILE",
     ]
+
+    /// Finds the node of this machine's service. Only the program can read a node's configuration.
+    @TaskLocal package static var findService: @Sendable () -> Connection? = { nil }
 
     /// Does not return if this process was started as the `Keeper` of another command.
     package static func keepIfRequested() { Keeper.runIfRequested() }

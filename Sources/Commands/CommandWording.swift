@@ -23,7 +23,9 @@ struct CommandWording: Wording {
         guard hasReachedNode else {
             let hasService = FileManager.default.fileExists(atPath: "/etc/aviary/aviary.cfg")
             let start =
-                hasService ? "check `systemctl status aviary`." : "start some with `aviary local`."
+                hasService
+                ? "try `sudo aviary status` and `systemctl status aviary`."
+                : "start some with `aviary local`."
             return "Name the right nodes with --endpoints or AVIARY_ENDPOINTS, or " + start
         }
         if request.target == "/v1/cluster" { return "The logs of the nodes may say why." }

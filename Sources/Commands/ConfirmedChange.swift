@@ -63,7 +63,9 @@ struct ConfirmedChange {
         let next = manner.next(changesAnything: show(preview, manner.asJSON))
         if next == .stop { return nil }
         let tag = try approval.tag(of: answer)
-        if next == .ask { try confirm(name, question: question, mayAsk: !manner.asJSON) }
+        if next == .ask {
+            try await confirm(name, in: client, question: question, mayAsk: !manner.asJSON)
+        }
         return try await withProgress("applying") { () throws(AviaryError) in
             try await client.send(request(false).with(header: "If-Match", tag))
         }

@@ -113,7 +113,9 @@ struct RecoveryCommand: ClientCommand {
         let digest = try await showReport(of: node)
         if dryRun { return }
         if !yes {
-            try confirm("the decision", question: "Discard this node's data?", mayAsk: !format.json)
+            try await confirm(
+                "the decision", in: node, question: "Discard this node's data?",
+                mayAsk: !format.json)
         }
         _ = try await node.send(
             Request(.PUT, "/v1/recovery/flag").with(header: "If-Match", "\"\(digest)\"").with {

@@ -9,7 +9,9 @@ struct StatusCommand: ClientCommand {
         abstract: "Show the ensemble, what is wrong with it, and what to do.",
         discussion: """
             The exit status is 0 if all is well, 1 if something needs attention, and 69 if the \
-            ensemble has no leader or cannot be reached.
+            ensemble has no leader or cannot be reached. A NOTICE is a mistake that does no harm \
+            yet, and leaves the status at 0. On a member with the Debian package, \
+            `sudo aviary status` needs no options.
 
               aviary status
               aviary status --endpoints node1,node2,node3 --cacert ca.pem --cert me.pem
@@ -17,6 +19,8 @@ struct StatusCommand: ClientCommand {
 
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func connect() throws(AviaryError) -> EnsembleClient { try connection.inspectingClient() }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let answer = try await client.send(Request(.GET, "/v1/cluster"))
@@ -51,7 +55,7 @@ struct StatusCommand: ClientCommand {
             let isHeld = member[all: "alarms"].contains { $0.string == "held" }
             let role = member["foreign"] == .bool(true) ? "foreign" : member[cell: "role"]
             return [
-                member[cell: "id"], isHeld ? "held" : member[cell: "role"] + (phase ?? ""),
+                member[cell: "id"], isHeld ? "held" : role + (phase ?? ""),
                 member["addresses"]?[cell: "url"] ?? "-", member[cell: "zxid"], member[cell: "lag"],
                 traffic[cell: "readsPerSecond"], traffic[cell: "writesPerSecond"],
                 member["disk"]?["freeBytes"]?.integer.map(sizeText) ?? "-", member[cell: "version"],

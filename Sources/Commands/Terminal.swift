@@ -128,13 +128,14 @@ final class ProgressBar: Sendable {
 }
 
 /// Asks the user, and throws unless the answer is yes.
-func confirm(_ what: String, question: String = "Apply these changes?", mayAsk: Bool = true)
-    throws(AviaryError)
+func confirm(_ what: String, in client: EnsembleClient, question: String, mayAsk: Bool)
+    async throws(AviaryError)
 {
     guard isatty(STDIN_FILENO) == 1, mayAsk else {
         throw AviaryError(.usage, "nothing was changed; add --yes to apply \(what)")
     }
-    _ = writeAll(Array("\(question) [y/N] ".utf8), to: STDERR_FILENO)
+    let ensemble = await client.ensembleText()
+    _ = writeAll(Array("Ensemble: \(ensemble)\n\(question) [y/N] ".utf8), to: STDERR_FILENO)
     guard ["y", "yes"].contains(readLine()?.lowercased()) else {
         throw AviaryError(.other, "nothing was changed")
     }

@@ -65,7 +65,7 @@ enum Program {
             )
         }
         Task {
-            await run()
+            await ClientCommands.$findService.withValue(InstalledService.connection) { await run() }
             exit(0)
         }
         dispatchMain()

@@ -1,0 +1,103 @@
+import AviaryKit
+import Foundation
+import TLS
+
+/// Where the nodes are, and who the user is: as flags, variables or a context state it.
+package struct Connection: Codable, Equatable, Sendable {
+    package var endpoints: String?
+    package var token: String?
+    var user: String?
+    package var cacert: String?
+    var cert: String?
+    var key: String?
+
+    private static let fields:
+        [(variable: String, path: any WritableKeyPath<Connection, String?> & Sendable)] = [
+            ("AVIARY_ENDPOINTS", \.endpoints), ("AVIARY_TOKEN", \.token), ("AVIARY_USER", \.user),
+            ("AVIARY_CACERT", \.cacert), ("AVIARY_CERT", \.cert), ("AVIARY_KEY", \.key),
+        ]
+}
+
+extension Connection {
+    /// An empty variable counts as missing.
+    package init(variables: [String: String]) {
+        for field in Self.fields {
+            self[keyPath: field.path] = variables[field.variable].flatMap { $0.isEmpty ? nil : $0 }
+        }
+    }
+
+    /// The variables that a child process needs in addition to `exported`, to connect in the same way.
+    func variables(over exported: Connection) -> [String: String] {
+        var variables: [String: String] = [:]
+        for field in Self.fields where self[keyPath: field.path] != exported[keyPath: field.path] {
+            variables[field.variable] = withAbsolutePaths[keyPath: field.path] ?? ""
+        }
+        return variables
+    }
+
+    /// Takes each missing value from another connection.
+    func over(_ other: Connection) -> Connection {
+        var merged = self
+        for field in Self.fields where self[keyPath: field.path] == nil {
+            merged[keyPath: field.path] = other[keyPath: field.path]
+        }
+        return merged
+    }
+
+    /// Like `over`, but an own token or certificate replaces both saved ones. A node would prefer a
+    /// saved token to the stated certificate.
+    func over(saved: Connection) -> Connection {
+        var saved = saved
+        if token != nil || cert != nil { (saved.token, saved.cert, saved.key) = (nil, nil, nil) }
+        return over(saved)
+    }
+
+    /// For use in another working directory.
+    var withAbsolutePaths: Connection {
+        func absolute(_ path: String) -> String { URL(fileURLWithPath: path).path }
+        var copy = self
+        copy.token = token.map { $0.hasPrefix("@") ? "@" + absolute(String($0.dropFirst())) : $0 }
+        (copy.cacert, copy.cert, copy.key) = (
+            cacert.map(absolute), cert.map(absolute), key.map(absolute)
+        )
+        return copy
+    }
+
+    func nodes() throws(AviaryError) -> [Endpoint] {
+        try Endpoint.list(endpoints ?? "127.0.0.1", prefersTLS: cacert != nil || cert != nil)
+    }
+
+    /// Warns if the user's certificate ends within `warningDays`, or has ended.
+    func client(timeout: Duration?, warningDays: Int = 0) throws(AviaryError) -> EnsembleClient {
+        let nodes = try nodes()
+        let settings = TLSContext.Settings(
+            certificate: cert.map { KeyFile($0) }, key: key.map { KeyFile($0) },
+            authorities: KeyFile(cacert ?? "/etc/ssl/certs/ca-certificates.crt"))
+        let tls: TLSContext?
+        do {
+            tls = nodes.contains(where: \.hasTLS) ? try TLSContext(settings) : nil
+        } catch {
+            throw AviaryError(.usage, "\(error)")
+        }
+        if let cert, let end = tls?.certificate?.expiry, end < time(nil) + warningDays * 86_400 {
+            note(
+                """
+                warning: your certificate \(cert) \(end < time(nil) ? "expired" : "expires") on \
+                \(TimeText.local(1_000 * Int64(end))). `aviary certificates FOLDER --renew` makes a new one.
+                """)
+        }
+        return EnsembleClient(
+            nodes, credentials: try headers(), transport: SocketTransport(tls: tls),
+            timeout: timeout, wording: CommandWording(), report: note)
+    }
+
+    private func headers() throws(AviaryError) -> [String: String] {
+        var headers: [String: String] = [:]
+        if let token { headers["Authorization"] = "Bearer " + (try readToken(token)) }
+        if let user { headers["Aviary-Auth"] = "digest " + user }
+        guard headers.allSatisfy({ $0.value.utf8.allSatisfy { $0 >= 0x20 } }) else {
+            throw AviaryError(.usage, "a token or a user must be one line")
+        }
+        return headers
+    }
+}

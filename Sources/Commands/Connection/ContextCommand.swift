@@ -1,0 +1,106 @@
+import ArgumentParser
+import AviaryKit
+
+struct ContextCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "context",
+        abstract: "Save the nodes and credentials of an ensemble under a name.",
+        discussion: """
+            The contexts are in ~/.config/aviary/contexts.json, which only you can read.
+
+              aviary context save prod --endpoints a,b,c --cacert ca.pem --token @prod.token
+              aviary status --context prod
+              aviary context use prod
+            """,
+        subcommands: [List.self, Save.self, Use.self, Remove.self], defaultSubcommand: List.self)
+
+    struct List: ContextSubcommand {
+        static let configuration = CommandConfiguration(abstract: "Show the contexts.")
+
+        func carryOut() throws(AviaryError) {
+            let saved = try Contexts.atStart.get()
+            if saved.contexts.isEmpty {
+                return output(line: "There is no context. `aviary context save` makes one.")
+            }
+            let rows = saved.contexts.sorted { $0.key < $1.key }.map { name, context in
+                [name, name == saved.current ? "yes" : "no", context.endpoints ?? "-"].map {
+                    oneLine(Array($0.utf8))
+                }
+            }
+            output(table: [["NAME", "DEFAULT", "NODES"]] + rows)
+        }
+    }
+
+    struct Save: ContextSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Save these options as a context, or replace it. Variables are not saved.")
+        @Argument(help: "The name of the context.") var name: String
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func validate() throws {
+            if name.isEmpty { throw ValidationError("The name must not be empty.") }
+            if connection.endpoints == nil {
+                throw ValidationError("Name the nodes with --endpoints.")
+            }
+            if connection.context != nil || connection.timeout != nil {
+                throw ValidationError("A context cannot have --context or --timeout.")
+            }
+        }
+
+        func carryOut() throws(AviaryError) {
+            var context = connection.flags.withAbsolutePaths
+            // The token may come from a pipe, which can be read only once.
+            context.token = try context.token.map(readToken)
+            _ = try context.client(timeout: nil)
+            try Contexts.change { $0.contexts[name] = context }
+        }
+    }
+
+    struct Use: ContextSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Choose the context of commands that name no nodes.")
+        @Argument(help: "The name of the context.") var name: String?
+        @Flag(help: "Have no default context.") var none: Bool = false
+
+        func validate() throws {
+            if none == (name != nil) { throw ValidationError("Give a name or --none.") }
+        }
+
+        func carryOut() throws(AviaryError) {
+            try Contexts.change { saved throws(AviaryError) in
+                if let name { _ = try saved.context(name) }
+                saved.current = name
+            }
+            let winners = ConnectionOptions.exported.variables(over: Connection()).keys.sorted()
+            if name != nil, !winners.isEmpty {
+                note(
+                    "warning: these variables win over the context: \(winners.joined(separator: ", "))"
+                )
+            }
+        }
+    }
+
+    struct Remove: ContextSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Delete a context. Its token stays valid.")
+        @Argument(help: "The name of the context.") var name: String
+
+        func carryOut() throws(AviaryError) {
+            try Contexts.change { saved throws(AviaryError) in
+                _ = try saved.context(name)
+                saved.contexts[name] = nil
+                if saved.current == name { saved.current = nil }
+            }
+        }
+    }
+}
+
+protocol ContextSubcommand: ParsableCommand {
+    func carryOut() throws(AviaryError)
+}
+
+extension ContextSubcommand {
+    func run() {
+        do { try carryOut() } catch { error.exit() }
+    }
+}

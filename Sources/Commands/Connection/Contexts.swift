@@ -1,0 +1,94 @@
+import AviaryKit
+import Foundation
+import Text
+
+/// The user's named connections.
+///
+/// - Source: docs/guides/cli.md, "Several ensembles".
+struct Contexts: Codable, Equatable {
+    /// The name of the context for commands that name no nodes.
+    var current: String?
+    var contexts: [String: Connection] = [:]
+
+    func context(_ name: String) throws(AviaryError) -> Connection {
+        guard let found = contexts[name] else {
+            throw AviaryError(.usage, "there is no context '\(name)'; `aviary context` lists them")
+        }
+        return found
+    }
+
+    /// Combines flags, variables and contexts. Saved credentials go only to the saved nodes.
+    static func choose(
+        flags: Connection, exported: Connection, name: String?,
+        from load: () throws(AviaryError) -> Contexts
+    ) throws(AviaryError) -> Connection {
+        guard let name else {
+            let stated = flags.over(exported)
+            guard stated.endpoints == nil, case let saved = try load(), let current = saved.current
+            else { return stated }
+            return stated.over(saved: try saved.context(current))
+        }
+        let context = try load().context(name)
+        let (chosen, known) = (flags.over(saved: context), try context.nodes())
+        if let other = try chosen.nodes().first(where: { !known.contains($0) }) {
+            throw AviaryError(.usage, "\(other) is no node of the context '\(name)'")
+        }
+        return chosen
+    }
+}
+
+extension Contexts {
+    /// Nil for a user without a home.
+    private static var folder: String? {
+        (environment("XDG_CONFIG_HOME") ?? environment("HOME").map { $0 + "/.config" }).map {
+            $0 + "/aviary"
+        }
+    }
+
+    /// Read once, so that a command and its later children use the same ensemble.
+    static let atStart = Result { () throws(AviaryError) in try read() }
+
+    private static func read() throws(AviaryError) -> Contexts {
+        guard let path = folder.map({ $0 + "/contexts.json" }), access(path, F_OK) == 0 else {
+            return Contexts()
+        }
+        let lines = SavedText.lines(of: try readInput("@" + path))
+        do {
+            return try JSONDecoder().decode(
+                Contexts.self, from: Data(lines.joined(separator: [0x0A])))
+        } catch {
+            throw AviaryError(
+                .usage, "\(path) is not valid JSON with contexts; correct or remove it")
+        }
+    }
+
+    /// Changes the file, under a lock of its folder.
+    static func change(_ body: (inout Contexts) throws(AviaryError) -> Void) throws(AviaryError) {
+        guard let folder else { throw AviaryError(.usage, "set HOME or XDG_CONFIG_HOME") }
+        // `open` reports a folder that could not be made.
+        for path in [URL(fileURLWithPath: folder).deletingLastPathComponent().path, folder] {
+            mkdir(path, 0o700)
+        }
+        let lock = open(folder, O_RDONLY | O_CLOEXEC)
+        defer { close(lock) }
+        guard lock >= 0, flock(lock, LOCK_EX) == 0 else {
+            throw AviaryError(.other, "\(folder): \(systemError)")
+        }
+        var contexts = try read()
+        try body(&contexts)
+        let file = try NewFile(replacing: folder + "/contexts.json", permissions: 0o600)
+        guard chmod(file.temporaryPath, 0o600) == 0 else {
+            throw AviaryError(.other, "\(folder): \(systemError)")
+        }
+        try file.append(contexts.encoded())
+        try file.finish()
+    }
+
+    private func encoded() throws(AviaryError) -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+        do { return Array(try encoder.encode(self)) + [0x0A] } catch {
+            throw AviaryError(.other, "\(error)")
+        }
+    }
+}

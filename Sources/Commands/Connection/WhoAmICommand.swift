@@ -1,0 +1,40 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+
+struct WhoAmICommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "whoami", abstract: "Show which ensemble you reach, and your rights there.",
+        discussion: """
+              aviary whoami
+              aviary whoami --context prod
+            """)
+
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let me = try await client.send(Request(.GET, "/v1/whoami")).json()
+        if format.json { return output(json: me) }
+        let rights = me[all: "subtrees"].map { "\($0[cell: "role"]):\($0[cell: "path"])" }
+        let identities = me[all: "identities"].map { "\($0[cell: "scheme"]):\($0[cell: "id"])" }
+        output(table: [
+            ["ensemble", await client.ensembleText()],
+            ["name", me["name"]?.string == nil ? "(none)" : me[cell: "name"]],
+            ["rights", rights.isEmpty ? me[cell: "role"] : rights.joined(separator: " ")],
+            ["identities", identities.joined(separator: " ")],
+        ])
+    }
+}
+
+extension EnsembleClient {
+    /// Such as `prod at https://a:7181`.
+    func ensembleText() async -> String {
+        let addresses = endpoints.map { "\($0)" }.joined(separator: ", ")
+        // The addresses are enough for a client that may not read the name.
+        guard let cluster = try? await send(Request(.GET, "/v1/cluster"), within: .zero).json(),
+            cluster["id"]?.string != nil
+        else { return addresses }
+        return "\(cluster[cell: "id"]) at \(addresses)"
+    }
+}
