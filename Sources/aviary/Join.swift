@@ -37,6 +37,9 @@ struct Join: AsyncParsableCommand {
     @Flag(help: "Stay an observer, for example until `aviary members replace`.")
     var observer = false
 
+    @Flag(help: "Add the node as an observer, and exit. A service or `aviary serve` then runs it.")
+    var prepare: Bool = false
+
     @Option(help: "The configuration, as for `aviary serve`.")
     var config: String?
 
@@ -53,6 +56,11 @@ struct Join: AsyncParsableCommand {
             failure.exit()
         } catch {
             fail(error)
+        }
+        if prepare {
+            return print(
+                "Start the node. Then run `aviary members promote \(id)` or `aviary members replace OLD \(id)`."
+            )
         }
         await Serve.run(file: config, settings: settings) { node, logger in
             if !observer { await promote(id, in: members, node, logger) }
