@@ -88,6 +88,13 @@ spec:
               value: aviary-2.aviary.$(NAMESPACE).svc:2888:3888
             - name: AVIARY_SERVER_3
               value: aviary-3.aviary.$(NAMESPACE).svc:2888:3888
+            - name: AVIARY_RECONFIG_ENABLED
+              value: "true"
+            # Pods of another namespace can get the addresses of these ones.
+            - name: AVIARY_CLUSTER_ID
+              value: $(NAMESPACE)
+            - name: AVIARY_BACKUP_DIRECTORY
+              value: /var/backups/aviary
             # A new pod must be able to listen before the DNS knows its name.
             - name: AVIARY_QUORUM_LISTEN_ON_ALL_IPS
               value: "true"
@@ -139,6 +146,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/aviary }
+            - { name: backups, mountPath: /var/backups/aviary }
             - { name: tls, mountPath: /etc/aviary/tls, readOnly: true }
       volumes:
         - name: tls
@@ -148,6 +156,13 @@ spec:
   volumeClaimTemplates:
     - metadata:
         name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 16Gi }
+    # Give this claim a storageClassName that does not fail together with the data.
+    - metadata:
+        name: backups
       spec:
         accessModes: [ReadWriteOnce]
         resources:

@@ -246,7 +246,7 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
             [[ $* == *"secret generic {secret["secretName"]} "* ]] || return 0
             for word; do [[ $word != --from-file=* ]] || cp "${{word#*=}}" /tmp/secret; done
         }}
-        mkdir -p /tmp/secret {mounts["tls"]}
+        mkdir -p /tmp/secret {mounts["tls"]} {mounts["backups"]}
         cd /tmp
         {commands}
         chgrp {group} secret/*
@@ -260,6 +260,7 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
         entrypoint = json.loads(dict(instructions("last"))["ENTRYPOINT"])
         script = f"""
             mount --bind /tmp/data{n} {mounts["data"]}
+            mount --bind /tmp/backups{n} {mounts["backups"]}
             mount --bind -o ro /tmp/secret {mounts["tls"]}
             mount -o remount,bind,ro /
             mount -o remount,bind,ro /tmp
@@ -280,7 +281,7 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
     try:
         for n in ordinals:
             image.run(f"""
-                install -d -m 2775 -g {group} /tmp/data{n}
+                install -d -m 2775 -g {group} /tmp/data{n} /tmp/backups{n}
                 mkdir -m 700 /tmp/data{n}/lost+found
                 ip netns add pod{n}
                 ip link add port{n} up master bridge type veth peer name eth0 netns pod{n}
@@ -317,6 +318,8 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
             return cluster["healthy"] and cluster["failureTolerance"] == 1
 
         eventually(is_healthy, "the members see each other")
+        assert json.loads(image.run(f"{curl} {urls[1]}/cluster"))["notices"] == []
+        eventually(lambda: image.run("ls /tmp/backups1/*.sha256"), "there is a backup")
         assert not any("not used" in pod.output() for pod in pods.values())
     finally:
         for pod in pods.values():
