@@ -118,8 +118,13 @@ def test_the_undo_of_a_folder_with_an_ephemeral_names_its_rollback(http, top):
 
 def test_an_undo_in_two_subtrees_does_not_name_the_root(http, top):
     token = http.post("/v1/sessions", {}).json["token"]
-    operations = [{"op": "create", "path": top}, {"op": "create", "path": top + "2", "mode": "ephemeral"}]
-    written = http.post("/v1/transactions", {"operations": operations}, Aviary_Session=token).expect(200)
+    operations = [
+        {"op": "create", "path": top},
+        {"op": "create", "path": top + "2", "mode": "ephemeral"},
+    ]
+    written = http.post(
+        "/v1/transactions", {"operations": operations}, Aviary_Session=token
+    ).expect(200)
     assert f"Roll {top} and {top}2 back" in undo(http, written).expect(409).json["detail"]
 
 
