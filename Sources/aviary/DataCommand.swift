@@ -94,7 +94,10 @@ extension DataCommand {
             let lines = answer { () throws(StorageError) in
                 var source = source
                 if let file = try BackupFolder(source.directory, on: PosixDisk()).latestFile() {
-                    writeLine("aviary: using the newest backup, \(file)", to: STDERR_FILENO)
+                    let time = TimeText.local(
+                        try PosixDisk().modificationTime(of: file).milliseconds)
+                    writeLine(
+                        "aviary: using the newest backup, \(file) of \(time)", to: STDERR_FILENO)
                     source.directory = file
                 }
                 let restoration = try Restoration(to: to?.point, from: source.open())

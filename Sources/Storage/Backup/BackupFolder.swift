@@ -29,10 +29,20 @@ package struct BackupFolder: Sendable {
 
     /// The file of the backup with the highest zxid; nil if the path is no folder of backups.
     package func latestFile() throws(StorageError) -> String? {
+        let names: [String]
         do throws(StorageError) {
-            if try disk.names(in: path).contains(FileNames.version) { return nil }
+            names = try disk.names(in: path)
         } catch  where error.reason == .notADirectory || error.reason == .notFound {
             return nil
+        }
+        if names.contains(FileNames.version) { return nil }
+        let earlier = names.filter { $0.hasPrefix("ensemble-") }.sorted()
+        guard earlier.isEmpty else {
+            throw .refused(
+                """
+                \(path) has backups of several ensembles, and the newest may be of a node that began \
+                empty: name a snapshot file, or one of its folders \(earlier.joined(separator: ", "))
+                """)
         }
         return try list().first.map { path + "/" + SnapshotName($0).fileName }
     }

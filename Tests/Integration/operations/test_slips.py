@@ -1,7 +1,8 @@
-"""Slips with `aviary certificates`."""
+"""Slips with certificates and backups."""
 
 from harness import aviary
 from harness.tls import Authority
+from harness.waiting import eventually
 
 
 def test_a_client_in_the_wrong_folder(tmp_path):
@@ -27,3 +28,20 @@ def test_a_renewal_of_the_wrong_kind_changes_nothing(tmp_path):
     ended = aviary.run("certificates", authority.folder, "--clients", "admin,node1", "--renew")
     assert ended.returncode == 1 and "--nodes" in ended.stderr
     assert before == {file: file.read_bytes() for file in authority.folder.iterdir()}
+
+
+def test_the_backup_of_an_empty_successor_is_not_restored(make_ensemble, tmp_path):
+    folder = tmp_path / "backups"
+    folder.mkdir()
+    for pattern in ("*.sha256", "ensemble-*/*.sha256"):
+        (node,) = make_ensemble(["aviary"], {"backup.directory": folder, "backup.interval": "1s"})
+        eventually(
+            lambda p=pattern: list(folder.glob(p)) and (folder / "ensemble").read_text(),
+            "it has made a backup",
+        )
+        node.stop()
+    (earlier,) = folder.glob("ensemble-*")
+    refused = aviary.run("data", "restore", folder, "--output", tmp_path / "restored")
+    assert refused.returncode == 1 and earlier.name in refused.stderr
+    done = aviary.run("data", "restore", earlier, "--output", tmp_path / "restored")
+    assert done.returncode == 0 and "using the newest backup" in done.stderr
