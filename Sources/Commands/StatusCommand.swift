@@ -30,10 +30,34 @@ struct StatusCommand: ClientCommand {
         } else {
             show(cluster, seenBy: answer.header("Aviary-Node") ?? "?")
         }
+        let others = await endpoints(outside: cluster, client)
+        if !others.isEmpty {
+            note(
+                """
+                CRITICAL: these endpoints belong to another ensemble than the node that has answered, so \
+                clients get different data and locks. Run `aviary status -e \(others.joined(separator: ","))`.
+                """)
+        }
         if cluster["healthy"] != .bool(true) {
             Foundation.exit(AviaryError.Kind.unavailable.exitStatus)
         }
-        if !cluster[all: "advice"].isEmpty { Foundation.exit(1) }
+        if !cluster[all: "advice"].isEmpty || !others.isEmpty { Foundation.exit(1) }
+    }
+
+    /// A member that has begun an ensemble of its own knows nothing of the others, and looks healthy.
+    private func endpoints(outside cluster: JSONValue, _ client: EnsembleClient) async -> [String] {
+        guard client.endpoints.count > cluster[all: "members"].count,
+            let name = cluster["name"]?.string
+        else { return [] }
+        var found: [String] = []
+        for endpoint in client.endpoints {
+            // An address that does not answer may be that of a removed member.
+            let other = try? await client.only(endpoint, token: nil).send(
+                Request(.GET, "/v1/cluster"), within: .zero
+            ).json()
+            if other?["name"]?.string ?? name != name { found.append("\(endpoint)") }
+        }
+        return found
     }
 
     private func show(_ cluster: JSONValue, seenBy node: String) {

@@ -46,6 +46,8 @@ def test_a_founder_that_starts_again_with_an_empty_disk(make_ensemble):
     shown = status(second)
     assert shown.returncode == 1 and "CRITICAL: Node 1 belongs to another ensemble" in shown.stdout
     assert "foreign" in shown.stdout and second.cluster()["failureTolerance"] == 0
+    shown = aviary.run("status", "-e", ",".join(f"127.0.0.1:{node.seat.http}" for node in ensemble))
+    assert shown.returncode == 1 and "another ensemble" in shown.stderr
 
 
 def test_files_of_another_member(make_ensemble, tmp_path):

@@ -57,7 +57,7 @@ def machines(tmp_path):
 
 
 def add(machine, letter, first):
-    making, joining = (
+    making, joining, _ = (
         text.replace("d.example", f"{letter}.example")
         for text in steps("members", "On real machines")
     )
@@ -77,6 +77,9 @@ def test_growing_replacing_and_a_new_address(machines):
         add(machine, letter, a)
         run(a, f"aviary members promote {number} -e a.example.org {ADMIN}")
     wait_for_status(b, "Node 1 would begin a new")
+    run(a, steps("members", "On real machines")[2])
+    wait_for_status(a, "1 node may fail")
+    assert "would begin a new" not in run(a, "aviary status || true")
     run(c, "systemctl stop aviary")
     add(d, "d", a)
     run(a, f"aviary members replace 3 4 -e a.example.org {ADMIN}")
