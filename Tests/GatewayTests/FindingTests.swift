@@ -57,7 +57,8 @@ import Zab
 
     @Test func `members are compared only by what they report`() {
         #expect(kinds { _ in } == [])
-        #expect(kinds { $0.setUp = nil } == [])
+        #expect(kinds { ($0.setUp, $0.version) = (nil, "0.3.0") } == [])
+        #expect(kinds { $0.setUp = nil } == [.noBackups])
         #expect(kinds { $0.setUp?.tokensDigest = nil } == [])
         #expect(view { $0.setUp?.tokensDigest = "other" }.findings.map(\.detail) == ["1 and 2; 3"])
         #expect(kinds { $0.setUp?.makesBackups = false } == [.noBackups])

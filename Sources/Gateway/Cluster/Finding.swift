@@ -42,7 +42,7 @@ extension ClusterView {
             found.append(
                 Finding(kind: .tokensDiffer, detail: lists.sorted().joined(separator: "; ")))
         }
-        if expectsBackups, isHealthy, own.allSatisfy({ $0.setUp?.makesBackups == false }) {
+        if expectsBackups, isHealthy, !own.contains(where: \.mayMakeBackups) {
             found.append(Finding(kind: .noBackups))
         }
         return found
@@ -71,6 +71,11 @@ extension ClusterView {
         }
         return found
     }
+}
+
+extension ClusterMember {
+    /// A ZooKeeper server has no version here, and makes none.
+    fileprivate var mayMakeBackups: Bool { setUp?.makesBackups ?? (version != nil || refusesHTTP) }
 }
 
 extension Finding {
