@@ -57,13 +57,13 @@ package struct ConnectionOptions: ParsableArguments {
     }
 
     func client() throws(AviaryError) -> EnsembleClient {
-        warnOfUnusedVariables()
+        warnOfVariables()
         return try chosen().client(timeout: timeout?.value)
     }
 
     /// For `status`. If nothing names the nodes, it asks this machine's service.
     func inspectingClient() throws(AviaryError) -> EnsembleClient {
-        warnOfUnusedVariables()
+        warnOfVariables()
         var connection = try chosen()
         if connection.endpoints == nil, let service = ClientCommands.findService() {
             connection = connection.over(saved: service)
@@ -77,8 +77,14 @@ package struct ConnectionOptions: ParsableArguments {
         ((try? chosen()) ?? flags).variables(over: Self.exported)
     }
 
-    private func warnOfUnusedVariables() {
+    private func warnOfVariables() {
         guard endpoints == nil, context == nil else { return }
+        if token == nil, Self.exported.token != nil, Self.exported.endpoints == nil,
+            case .success(let saved) = Contexts.atStart, let name = saved.current,
+            let own = saved.contexts[name], own.token != nil || own.cert != nil
+        {
+            note("warning: AVIARY_TOKEN replaces the credentials of the context '\(name)'")
+        }
         for (name, meant) in [
             ("AVIARY_ENDPOINT", "AVIARY_ENDPOINTS"), ("AVIARY_CONTEXT", "--context"),
         ]
