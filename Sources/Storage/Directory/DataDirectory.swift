@@ -119,7 +119,8 @@ package final class DataDirectory: Sendable {
             throw .layout(
                 """
                 the data belong to node \(owner), and this is node \(id): correct \
-                myid, or empty dataDir and dataLogDir to join as a new member
+                myid. Only if other members have these data too, empty dataDir and dataLogDir to join \
+                as a new member
                 """)
         }
     }
