@@ -30,6 +30,7 @@ struct Trees: Sendable {
     let logger: Logger
     /// Each request of an owner keeps a tree in memory. They must not use up the administrator's slots.
     let owners = Slots(4, else: "Too many owners export, import or roll back right now.")
+    let uploads = UploadFile.Counter()
 
     /// `GET /v1/tree/{path}`: a subtree as JSON lines.
     func readTree(_ call: Call) throws(Problem) -> Reply {
@@ -100,12 +101,12 @@ struct Trees: Sendable {
     func uploadPolicy(for credentials: Credentials) throws(Problem) -> BodyPolicy {
         try node.checkServing()
         let isOwner = credentials.role < .admin
-        guard UploadFile.count < UploadFile.most / (isOwner ? 2 : 1) else {
+        guard uploads.count < UploadFile.most / (isOwner ? 2 : 1) else {
             throw Problem(.busy, "Too many imports are being received.")
         }
         let path = "\(uploadFolder)/\(UInt64.random(in: .min ... .max)).tmp"
         return .receive(
-            UploadFile(to: path, on: disk),
+            UploadFile(to: path, on: disk, counter: uploads),
             limit: min(options.maximumImportBytes, isOwner ? 2 * OwnerAccess.limits.bytes : .max))
     }
 

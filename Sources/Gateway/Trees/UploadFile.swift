@@ -21,10 +21,16 @@ final class UploadFile: HTTPBodyReceiver {
     private let state = Mutex(State())
     private let queue = DispatchQueue(label: "aviary.upload", qos: .utility)
 
-    /// The number of current uploads. At most `most` are allowed, because each upload needs a file
-    /// descriptor, and a client can send a large body very slowly.
-    static var count: Int { existing.load(ordering: .relaxed) }
-    private static let existing = Atomic(0)
+    private let counter: Counter
+
+    /// The number of a node's current uploads. At most `most` are allowed, because each upload needs a
+    /// file descriptor, and a client can send a large body very slowly.
+    final class Counter: Sendable {
+        fileprivate let existing = Atomic(0)
+
+        var count: Int { existing.load(ordering: .relaxed) }
+    }
+
     static let most = 32
 
     /// If `waitingBytes` is above this limit, receiving pauses.
@@ -37,13 +43,15 @@ final class UploadFile: HTTPBodyReceiver {
     /// - Parameters:
     ///   - path: The path of the file, which is replaced if it exists.
     ///   - disk: The disk for the file.
-    init(to path: String, on disk: any Disk) {
+    ///   - counter: Counts this upload while it exists.
+    init(to path: String, on disk: any Disk, counter: Counter) {
+        self.counter = counter
         self.path = path
         self.disk = disk
-        Self.existing.add(1, ordering: .relaxed)
+        counter.existing.add(1, ordering: .relaxed)
     }
 
-    deinit { Self.existing.subtract(1, ordering: .relaxed) }
+    deinit { counter.existing.subtract(1, ordering: .relaxed) }
 
     func receive(_ piece: [UInt8], resume: @escaping @Sendable () -> Void) -> Bool {
         let hasRoom = state.withLock { state in
