@@ -3,7 +3,7 @@ import Foundation
 
 extension Candidacy {
     /// Runs a command for as long as this process is the holder, and ends with the command's status.
-    func run(_ options: SupervisionOptions, _ connection: ConnectionOptions) async -> Never {
+    func run(_ options: SupervisionOptions, _ connection: ConnectionOptions) async {
         let supervisor = Supervisor()
         await supervisor.run {
             let lock = try await win(sessionTimeout: options.sessionTimeout.value) { session in

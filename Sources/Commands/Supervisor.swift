@@ -43,7 +43,9 @@ final class Supervisor: Sendable {
     }
 
     /// Runs `body`, cleans up, and ends the process with the status that `body` has returned.
-    func run(_ body: () async throws -> Int32) async -> Never {
+    ///
+    /// The result is not `Never`, because the optimizer of Swift 6.3 can drop such an asynchronous call.
+    func run(_ body: () async throws -> Int32) async {
         let listening = Task { while let number = await signals.next() { await take(number) } }
         let status: Int32
         var failure: (any Error)?
@@ -72,7 +74,7 @@ final class Supervisor: Sendable {
         if mustEnd { await end(128 + number) }
     }
 
-    private func end(_ status: Int32) async -> Never {
+    private func end(_ status: Int32) async {
         await state.withLock { $0.cleanUp }?()
         // A shell stops its script after Ctrl-C only if the signal has ended the command.
         if status == 128 + SIGINT, state.withLock({ $0.hasGotSIGINT }) {
