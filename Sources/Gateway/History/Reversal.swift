@@ -17,10 +17,7 @@ struct Reversal: Sendable {
 
     init(_ transaction: HistoricTransaction, for credentials: Credentials) throws(Problem) {
         changes = transaction.changes.filter { !$0.path.isAtOrBelow(SystemPath.outcomes) }
-        guard var top = changes.first?.path else { throw Self.nothingToUndo }
-        for change in changes {
-            while !change.path.isAtOrBelow(top), let parent = top.parent { top = parent }
-        }
+        guard let top = Self.top(of: changes.map(\.path)) else { throw Self.nothingToUndo }
         (zxid, self.top, self.credentials) = (transaction.zxid, top, credentials)
         var access = OwnerAccess(credentials)
         guard changes.allSatisfy({ credentials.role(at: $0.path) >= .owner && access.shows($0) })
@@ -55,20 +52,27 @@ struct Reversal: Sendable {
         return problem
     }
 
-    /// The fewest subtrees of the client that contain all changes. It avoids the root, whose rollback
-    /// would revert the work of all teams.
+    /// The fewest subtrees of the client that contain all changes, each as small as possible. It avoids
+    /// the root, whose rollback would revert the work of all teams.
     private var subtrees: [ZnodePath] {
-        Set(
-            changes.map { change in
-                var path = change.path
-                while path != top, let parent = path.parent, parent != .root,
-                    credentials.role(at: parent) >= .owner
-                {
-                    path = parent
-                }
-                return path
+        let groups = Dictionary(grouping: changes.map(\.path)) { changed in
+            var path = changed
+            while path != top, let parent = path.parent, parent != .root,
+                credentials.role(at: parent) >= .owner
+            {
+                path = parent
             }
-        ).sorted()
+            return path
+        }
+        return groups.values.compactMap(Self.top(of:)).sorted()
+    }
+
+    private static func top(of paths: [ZnodePath]) -> ZnodePath? {
+        guard var top = paths.first else { return nil }
+        for path in paths {
+            while !path.isAtOrBelow(top), let parent = top.parent { top = parent }
+        }
+        return top
     }
 
     func plan(_ basis: PlanBasis) throws(Problem) -> Edit {

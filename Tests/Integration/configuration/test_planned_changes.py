@@ -116,16 +116,16 @@ def test_the_undo_of_a_folder_with_an_ephemeral_names_its_rollback(http, top):
     assert undo(http, deletion).expect(409).json["rollbackPath"] == top
 
 
-def test_an_undo_in_two_subtrees_does_not_name_the_root(http, top):
-    token = http.post("/v1/sessions", {}).json["token"]
+def test_an_undo_in_two_subtrees_does_not_name_the_root(root, top):
+    token = root.post("/v1/sessions", {}).json["token"]
     operations = [
         {"op": "create", "path": top},
-        {"op": "create", "path": top + "2", "mode": "ephemeral"},
+        {"op": "create", "path": "/elsewhere", "mode": "ephemeral"},
     ]
-    written = http.post(
+    written = root.post(
         "/v1/transactions", {"operations": operations}, Aviary_Session=token
     ).expect(200)
-    assert f"Roll {top} and {top}2 back" in undo(http, written).expect(409).json["detail"]
+    assert f"Roll /elsewhere and {top} back" in undo(root, written).expect(409).json["detail"]
 
 
 def test_the_audit_log_tells_a_dry_run_from_its_write(node, http, top):
