@@ -17,6 +17,7 @@ import ZnodeTree
         ("PUT /v1/documents/app", #"{"a":2,"b":2}"#, "/app/b", 200, #"{"a":"2","b":"2"}"#),
         ("PATCH /v1/documents/app", #"{"b":2}"#, "/app/b", 200, #"{"a":"1","b":"2"}"#),
         ("PUT /v1/tree/app?prune", #"{"path":"/"}"#, "/app/b", 200, "{}"),
+        ("PUT /v1/tree/app/a?prune", #"{"path":"/","text":"1"}"#, "/app/a/b", 200, #"{"a":"1"}"#),
         ("DELETE /v1/znodes/app/a?recursive&atomic=false", "", "/app/a/b", 204, "{}"),
         ("PUT /v1/quotas/app", #"{"maxZnodes":9}"#, "/zookeeper/quota/app", 200, #"{"a":"1"}"#),
         ("POST /v1/cluster/secret", "", "/aviary/secret", 409, #"{"a":"1"}"#),

@@ -73,6 +73,12 @@ struct TreePlan: PlannedChange {
 
     func write(at step: Int) -> PlannedWrite? {
         if step < difference.stepCount { return isAtomic && fits ? all : batch(from: step) }
+        if step == 0, isAtomic, !changesACL || difference.acl.isEmpty,
+            difference.currentTree.find(difference.path) != nil
+        {
+            // Nothing differs. The guard alone makes sure that this also holds at the answer's zxid.
+            return PlannedWrite(write: all.write)
+        }
         // ACLs change one by one, because ZooKeeper's transactions cannot contain this operation.
         guard changesACL, let entry = difference.acl.dropFirst(step - difference.stepCount).first,
             let stat = entry.current.map(difference.currentTree.stat)
