@@ -46,7 +46,7 @@ class Container:
             *("nsenter", f"--net=/run/netns/{namespace}"),
             # All processes of a command end with it.
             *("unshare", "--pid", "--mount-proc", "--kill-child"),
-            *(*buildah.command, "run", "--isolation", "chroot"),
+            *(*buildah.command, "run", "--isolation", "chroot", "--no-hosts"),
             *(f"--volume={folder / volume}:{target}", f"--volume={folder}/hosts:/etc/hosts"),
             *(f"--env={key}={value}" for key, value in service["environment"].items()),
             *(container, "--"),
