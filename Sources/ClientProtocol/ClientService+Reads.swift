@@ -123,7 +123,7 @@ extension ClientService {
                 body.write(failedResult: .noNode)
                 continue
             }
-            guard read.path != SystemPath.secret, access.allows(.read, by: tree.acl(of: znode))
+            guard !SystemPath.isPrivate(read.path), access.allows(.read, by: tree.acl(of: znode))
             else {
                 body.write(failedResult: .noAuth)
                 continue
@@ -139,7 +139,8 @@ extension ClientService {
         of path: ZnodePath, _ acl: [ACL], _ identities: [Identity]
     ) throws(ErrorCode) {
         // Not even the super user may read the secret.
-        guard path != SystemPath.secret, AccessPolicy.allows(.read, to: identities, by: acl) else {
+        guard !SystemPath.isPrivate(path), AccessPolicy.allows(.read, to: identities, by: acl)
+        else {
             throw .noAuth
         }
     }

@@ -8,7 +8,9 @@ extension DataTree {
     /// The children of a znode that ZooKeeper's clients are not told of.
     func unlistedChildren(of path: ZnodePath) -> [ZnodeID] {
         guard path.bytes.count <= 1 || path == SystemPath.aviary else { return [] }
-        let paths = path.isRoot ? [SystemPath.aviary] : [SystemPath.secret, SystemPath.outcomes]
+        let paths =
+            path.isRoot
+            ? [SystemPath.aviary] : [SystemPath.secret, SystemPath.access, SystemPath.outcomes]
         return paths.compactMap { find($0) }
     }
 

@@ -9,6 +9,8 @@ package enum SystemPath {
     /// The key that signs session tokens. No HTTP client can read this znode, whatever its ACL
     /// allows.
     package static let secret: ZnodePath = "/aviary/secret"
+    /// The credentials of clients, and the keys of members. No client can read it either.
+    package static let access: ZnodePath = "/aviary/access"
     /// The names of the ensemble and of its history.
     package static let lineage: ZnodePath = "/aviary/lineage"
     /// The parent of the records of idempotency keys.
@@ -34,6 +36,9 @@ package enum SystemPath {
 
     /// The znode that says what a member runs, also while the member is down.
     package static func member(_ id: PeerID) -> ZnodePath { members.appending("\(id)".utf8) }
+
+    /// Whether no client may read this znode, not even an administrator.
+    package static func isPrivate(_ path: ZnodePath) -> Bool { path == secret || path == access }
 
     /// Whether to leave out `path` when the znodes below `above` are listed. True if `path` belongs
     /// to the system and `above` does not.

@@ -10,6 +10,7 @@ package final class ServedTree: Sendable {
     private let knownForgotten = Mutex(ForgottenValues())
 
     private let secretDeleted = Atomic(false)
+    private let accessChanges = Atomic(0)
     private let seals = SubtreeSeals()
 
     package init(_ tree: DataTree) {
@@ -56,6 +57,9 @@ package final class ServedTree: Sendable {
         set { secretDeleted.store(newValue, ordering: .releasing) }
     }
 
+    /// Grows whenever the access list may have changed. Each request reads it, without a lock.
+    package var accessVersion: Int { accessChanges.load(ordering: .acquiring) }
+
     /// The length of one key.
     package static let secretBytes = 32
 
@@ -89,6 +93,7 @@ package final class ServedTree: Sendable {
         tree.withLock { tree in
             let result = tree.apply(record, afterStep: afterStep)
             seals.breakSeals(around: result.changes)
+            if result.hasChanged(SystemPath.access) { accessChanges.add(1, ordering: .releasing) }
             return result
         }
     }
@@ -97,6 +102,7 @@ package final class ServedTree: Sendable {
     func write<Answer>(_ body: (inout DataTree) -> sending Answer) -> sending Answer {
         tree.withLock { tree in
             seals.breakAll()
+            accessChanges.add(1, ordering: .releasing)
             return body(&tree)
         }
     }

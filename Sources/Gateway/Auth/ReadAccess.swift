@@ -41,11 +41,11 @@ extension Credentials {
     /// Checks that the client has a permission on a znode.
     ///
     /// - Throws: The problem that `refusal` returns, if the ACL does not give the client the
-    ///   permission. `forbidden` for the znode with the key that signs session tokens.
+    ///   permission. `forbidden` for a private znode of the system.
     func check(
         _ permission: Permissions, on path: ZnodePath, _ acl: [ACL]
     ) throws(Problem) {
-        if path == SystemPath.secret { throw Problem(.forbidden, path: path) }
+        if SystemPath.isPrivate(path) { throw Problem(.forbidden, path: path) }
         if AccessPolicy.allows(permission, to: identities, by: acl) { return }
         throw refusal(permission, by: acl, path)
     }
@@ -83,7 +83,7 @@ struct ReadAccess {
     /// The rule for the past of a path: the ACL of that moment must allow the read. If the path exists
     /// now, its present ACL must allow it too, even if the znode was deleted and created again.
     mutating func allowsPast(of path: ZnodePath, then: [ACL], now: [ACL]?) -> Bool {
-        allows(then) && now.map { allows($0) } != false && path != SystemPath.secret
+        allows(then) && now.map { allows($0) } != false && !SystemPath.isPrivate(path)
     }
 
     mutating func refusal(

@@ -219,7 +219,7 @@ struct ChildrenRequest: Sendable {
         let name = tree.name(of: child)
         let isReadable =
             includesData && mayRead(tree.acl(of: child))
-            && parent.appending(name) != SystemPath.secret
+            && !SystemPath.isPrivate(parent.appending(name))
         return ListedChild(
             name: name, state: ZnodeState(child, in: tree),
             data: isReadable ? tree.data(of: child) ?? [] : nil)

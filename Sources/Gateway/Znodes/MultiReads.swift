@@ -100,7 +100,7 @@ struct MultiReads: Sendable {
         do throws(Problem) {
             guard json.bytes.count < Self.largestReads else { throw Problem(.tooLarge) }
             guard let znode = tree.find(path) else { throw Problem(.noNode) }
-            if path == SystemPath.secret { throw Problem(.forbidden) }
+            if SystemPath.isPrivate(path) { throw Problem(.forbidden) }
             let acl = tree.acl(of: znode)
             guard access.allows(acl) else { throw Problem(access.refusal(by: acl, path)) }
             json.member("status", 200)

@@ -60,7 +60,9 @@ extension Replica {
         environment.continueWork()
         write.sentIn = nil
         if write.isOutdated { return end(write, .refused(.init(.sessionMoved))) }
-        if isAbandoned(write) { return end(write, .unavailable(.abandoned)) }
+        if isAbandoned(write) || write.caller.hasLostRights?() == true {
+            return end(write, .unavailable(.abandoned))
+        }
         guard status.isSynchronized, let session = session(for: write, now) else {
             return writes.park(write)
         }

@@ -23,6 +23,9 @@ package struct Caller: Sendable {
     /// client has given up this request, and may have written something newer since then. Each call
     /// makes one system call.
     package var hasLeft: @Sendable () -> Bool
+    /// Whether the client's credentials were revoked or changed. A write that has waited for a leader
+    /// must not outlast them.
+    package var hasLostRights: (@Sendable () -> Bool)?
     /// Whether the first call of `hasLeft` can be saved, because the client was seen a moment ago.
     package var wasJustConnected = false
     /// If the outcome of a write is `unknown` at its deadline, this closure is called once at a
