@@ -34,6 +34,8 @@ package struct Notification: Equatable, Sendable {
     package var replaced: [EnsembleID] = []
     /// The sender's setting `cluster.id` as UTF-8 text; nil if it has none.
     package var clusterName: [UInt8]?
+    /// Whether the sender obeys the ensemble's access list, as Aviary does since version 0.4.
+    package var obeysAccessList: Bool = false
     /// Asks the receiver whether its log is empty, or answers this question; nil from ZooKeeper
     /// servers.
     package var emptiness: Emptiness?
@@ -104,7 +106,7 @@ package struct Notification: Equatable, Sendable {
     /// never overflows. Only a faulty server can cause such a high number.
     package static let highestRound: Int64 = 1 << 62
 
-    /// Aviary adds up to six fields after the configuration, in the order of these marks. Each
+    /// Aviary adds up to seven fields after the configuration, in the order of these marks. Each
     /// field begins with its mark. ZooKeeper ignores everything after the configuration, and
     /// earlier versions of Aviary ignore everything after the ensemble's id.
     static let ensembleMark = Array("aviary 1".utf8)
@@ -113,6 +115,7 @@ package struct Notification: Equatable, Sendable {
     private static let standingMark = Array("aviary 4".utf8)
     private static let proposedMark = Array("aviary 5".utf8)
     static let clusterMark = Array("aviary 6".utf8)
+    static let accessMark = Array("aviary 7".utf8)
 
     /// Reads one message without its length prefix.
     ///
@@ -171,6 +174,7 @@ package struct Notification: Equatable, Sendable {
         if reader.skip(prefix: Notification.clusterMark) {
             clusterName = try reader.readBuffer()
         }
+        obeysAccessList = reader.skip(prefix: Notification.accessMark)
     }
 
     /// The message without its length prefix, in the form of version 2, followed by Aviary's
@@ -215,6 +219,7 @@ package struct Notification: Equatable, Sendable {
             writer.write(raw: Notification.clusterMark)
             writer.write(buffer: clusterName)
         }
+        if obeysAccessList { writer.write(raw: Notification.accessMark) }
         return writer.bytes
     }
 }

@@ -12,6 +12,8 @@ package struct LearnerInfo: Equatable, Sendable {
     package var ensemble: EnsembleID?
     /// The learner's setting `cluster.id` as UTF-8 text; nil if it has none.
     package var clusterName: [UInt8]?
+    /// See `Notification.obeysAccessList`.
+    package var obeysAccessList: Bool = false
 
     /// ZooKeeper has used this version since 3.4.
     package static let currentProtocolVersion: Int32 = 0x10000
@@ -43,6 +45,7 @@ package struct LearnerInfo: Equatable, Sendable {
             ensemble = EnsembleID(bitPattern: try reader.readLong())
         }
         if reader.skip(prefix: Notification.clusterMark) { clusterName = try reader.readBuffer() }
+        obeysAccessList = reader.skip(prefix: Notification.accessMark)
     }
 
     package var data: [UInt8] {
@@ -50,7 +53,9 @@ package struct LearnerInfo: Equatable, Sendable {
         writer.write(long: id ?? -1)
         writer.write(int: protocolVersion)
         writer.write(long: configVersion)
-        guard line != nil || ensemble != nil || clusterName != nil else { return writer.bytes }
+        guard line != nil || ensemble != nil || clusterName != nil || obeysAccessList else {
+            return writer.bytes
+        }
         // Earlier versions of Aviary take an empty line for none, and ignore what follows it.
         writer.write(string: line ?? "")
         if let ensemble {
@@ -61,6 +66,7 @@ package struct LearnerInfo: Equatable, Sendable {
             writer.write(raw: Notification.clusterMark)
             writer.write(buffer: clusterName)
         }
+        if obeysAccessList { writer.write(raw: Notification.accessMark) }
         return writer.bytes
     }
 }

@@ -63,7 +63,7 @@ final class SocketLinks: PeerLinks {
             // Any host can send messages with new ids, so only configured members are remembered.
             if election?.peers[sender] != nil { core.heard(from: sender) }
             do throws(JuteError) {
-                core.step(.notification(try Notification(message: message), from: sender))
+                core.receive(try Notification(message: message), from: sender)
             } catch {
                 logger.warning("server \(sender) sent a malformed notification: \(error)")
             }

@@ -18,6 +18,10 @@ extension Core {
 
     /// The caller calls `wake` after the last packet that it has.
     package func receive(_ packet: QuorumPacket, from learner: LearnerConnection) {
+        if packet.kind == .followerInfo || packet.kind == .observerInfo, !admits(learner: packet) {
+            links.close(learner)
+            return closed(learner)
+        }
         let now = now
         statusWriter.heard(learner: learner, at: now)
         beatIfBusy(now)
@@ -68,7 +72,9 @@ extension Core {
         case .membersChanged(let servers): membersChanged(servers)
         // A node that has left the ensemble sends nothing more.
         case _ where !participation.isActive: break
-        case .notify(let notification, let peer): links.notify(notification, to: peer)
+        case .notify(var notification, let peer):
+            notification.obeysAccessList = true
+            links.notify(notification, to: peer)
         case .connect(let leader):
             statusWriter.heardLeader(at: nil)
             links.connect(to: leader)

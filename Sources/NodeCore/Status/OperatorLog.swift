@@ -10,10 +10,18 @@ struct OperatorLog {
     /// The path of the operator's file `initialize`.
     private let initializePath: String
     private var outsiders = Throttle()
+    private var olderMembers = Throttle()
     private var mixedQueues = Throttle()
 
     init(_ logger: Logger, initializePath: String) {
         (self.logger, self.initializePath) = (logger, initializePath)
+    }
+
+    mutating func reportOlderMember(_ server: PeerID, now: Milliseconds) {
+        guard olderMembers.isDue(after: 60_000, now: now) else { return }
+        logger.error(
+            "server \(server) is refused: replicated access needs Aviary 0.4 or later on every member"
+        )
     }
 
     /// `address` is that of an outsider.
