@@ -15,6 +15,10 @@ package struct Certificate: Equatable, Sendable {
     package let otherNames: [[UInt8]]
     /// The end of its validity, in seconds since 1970.
     package let expiry: Int
+    /// The beginning of its validity.
+    package let start: Int
+    /// The SHA-256 of its public key, as hex digits.
+    package let key: String
     /// Whether its key is an RSA key with fewer than 2,048 bits.
     let isWeak: Bool
 
@@ -43,10 +47,22 @@ package struct Certificate: Equatable, Sendable {
         rawSubject =
             gnutls_x509_crt_get_raw_dn(certificate, &name) == 0 ? [UInt8](taking: name) : []
         expiry = gnutls_x509_crt_get_expiration_time(certificate)
+        start = gnutls_x509_crt_get_activation_time(certificate)
+        var (id, size) = ([UInt8](repeating: 0, count: 32), 32)
+        let hasID =
+            gnutls_x509_crt_get_key_id(certificate, GNUTLS_KEYID_USE_SHA256.rawValue, &id, &size)
+            == 0
+        key = hasID ? id.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() : ""
         (hosts, otherNames) = Certificate.names(of: certificate)
         var bits: UInt32 = 0
         let algorithm = gnutls_x509_crt_get_pk_algorithm(certificate, &bits)
         isWeak = algorithm == GNUTLS_PK_RSA.rawValue && bits < 2_048
+    }
+
+    /// Whether `hosts` has exactly these names and addresses, however an address is written.
+    package func isFor(hosts wanted: [String]) -> Bool {
+        let sets = [hosts, wanted].map { Set($0.map { addressBytes($0) ?? Array($0.utf8) }) }
+        return sets[0] == sets[1]
     }
 
     private static let prefixes: [UInt32: String] = [

@@ -69,6 +69,11 @@ package final class CertificateAuthority {
         }
     }
 
+    /// A new key, with a certificate that it has signed itself. Nobody trusts that certificate.
+    package static func newKey() throws(TLSError) -> Pair {
+        try make("Aviary applicant", days: 1, signer: nil) { _ in [] }
+    }
+
     /// Whether the first certificate of a PEM file names this authority as its issuer.
     package func hasIssued(_ pem: [UInt8]) -> Bool {
         var other: gnutls_x509_crt_t?
@@ -78,9 +83,13 @@ package final class CertificateAuthority {
             && gnutls_x509_crt_check_issuer(other, certificate) != 0
     }
 
-    /// Makes a key, and a certificate with the subject `CN=name`.
-    package func issue(_ name: String, for owner: Owner, days: Int) throws(TLSError) -> Pair {
-        try CertificateAuthority.make(name, days: days, signer: self) { certificate in
+    /// Makes a key, and a certificate with the subject `CN=name`. `earlier` is a PEM file whose key
+    /// is used instead of a new one.
+    package func issue(_ name: String, for owner: Owner, days: Int, keyOf earlier: [UInt8]? = nil)
+        throws(TLSError) -> Pair
+    {
+        try CertificateAuthority.make(name, days: days, signer: self, keyOf: earlier) {
+            certificate in
             var codes = [
                 gnutls_x509_crt_set_basic_constraints(certificate, 0, -1),
                 gnutls_x509_crt_set_key_usage(certificate, UInt32(GNUTLS_KEY_DIGITAL_SIGNATURE)),
@@ -106,11 +115,12 @@ package final class CertificateAuthority {
     ///   - name: The common name of the owner.
     ///   - days: How long the certificate is valid.
     ///   - signer: The authority; nil for a certificate that is signed with its own key.
+    ///   - earlier: A PEM file with the key; nil for a new key.
     ///   - extend: Adds the extensions, and returns the result of each call of GnuTLS.
     /// - Returns: The certificate and the key.
     /// - Throws: If GnuTLS refuses a step.
     private static func make(
-        _ name: String, days: Int, signer: CertificateAuthority?,
+        _ name: String, days: Int, signer: CertificateAuthority?, keyOf earlier: [UInt8]? = nil,
         extend: (gnutls_x509_crt_t?) -> [Int32]
     ) throws(TLSError) -> Pair {
         let subject = "the certificate of \(name)"
@@ -120,7 +130,15 @@ package final class CertificateAuthority {
             gnutls_x509_privkey_deinit(key)
         }
         try check(gnutls_x509_crt_init(&certificate), subject)
-        try generate(&key, for: subject)
+        if let earlier {
+            try check(gnutls_x509_privkey_init(&key), subject)
+            try check(
+                earlier.withDatum {
+                    gnutls_x509_privkey_import2(key, $0, GNUTLS_X509_FMT_PEM, nil, 0)
+                }, subject)
+        } else {
+            try generate(&key, for: subject)
+        }
         // The first byte makes the serial number positive.
         let serial = [0x40] + (0..<15).map { _ in UInt8.random(in: .min ... .max) }
         let now = time(nil)

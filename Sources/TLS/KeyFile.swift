@@ -6,9 +6,11 @@ package struct KeyFile: Equatable, Sendable {
     package var path: String
     /// The password of a PKCS #12 file, or of an encrypted key.
     package var password: String?
+    /// If this is set, no file is read, and `path` is only a name for messages.
+    private let content: [UInt8]?
 
-    package init(_ path: String, password: String? = nil) {
-        self.path = path
+    package init(_ path: String, password: String? = nil, content: [UInt8]? = nil) {
+        (self.path, self.content) = (path, content)
         self.password = password
     }
 
@@ -16,6 +18,7 @@ package struct KeyFile: Equatable, Sendable {
     private static let largest = 4 << 20
 
     func read() throws(TLSError) -> [UInt8] {
+        if let content { return content }
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw systemError }
         defer { close(descriptor) }

@@ -45,17 +45,18 @@ package final class TLSContext: Sendable {
 
     private let settings: Settings
     private let state: Mutex<State>
+    let rules: PeerRules?
 
     /// Reads the files.
-    package init(_ settings: Settings) throws(TLSError) {
-        self.settings = settings
+    package init(_ settings: Settings, rules: PeerRules? = nil) throws(TLSError) {
+        (self.settings, self.rules) = (settings, rules)
         let contents = try TLSContext.read(settings)
         state = Mutex(
             State(credentials: try Credentials(settings, contents), lastRead: .success(contents)))
     }
 
     private init(_ settings: Settings, _ state: State) {
-        self.settings = settings
+        (self.settings, rules) = (settings, nil)
         self.state = Mutex(state)
     }
 

@@ -40,6 +40,9 @@ package final class TLSSession {
     private let members: TLSProfile?
     /// GnuTLS keeps pointers to these, so they must exist as long as the session.
     private var credentials: [Credentials]
+    private let rules: PeerRules?
+    /// The version of the rules that has last accepted the peer.
+    private var acceptedAt: Int?
 
     /// The other side's certificate, after it was checked.
     package private(set) var peer: Certificate?
@@ -57,7 +60,7 @@ package final class TLSSession {
     package init?(_ session: OpaquePointer, _ profile: TLSProfile, members: TLSProfile? = nil) {
         self.session = session
         self.members = members
-        check = profile.check
+        (check, rules) = (profile.check, profile.context.rules)
         credentials = [profile.context.credentials]
         guard credentials[0].apply(to: session) else { return nil }
         gnutls_certificate_server_set_request(session, check.request)
@@ -108,15 +111,38 @@ package final class TLSSession {
             gnutls_transport_set_errno(session, ECONNRESET)
             return -1
         }
+        guard isStillAccepted() else {
+            gnutls_transport_set_errno(session, ECONNRESET)
+            return -1
+        }
         let count = source(room)
         if count < 0 { gnutls_transport_set_errno(session, errno) }
         bytesWithoutContent += max(0, count)
         return count
     }
 
+    private var expectsMember: Bool { if case .server = check { true } else { false } }
+
+    /// False if the peer is not, or no longer, allowed by the rules.
+    private func isStillAccepted() -> Bool {
+        guard let rules, hasShakenHands, case let version = rules.version, version != acceptedAt
+        else { return true }
+        do throws(TLSError) {
+            if let peer { try rules.check(proven: peer, asMember: expectsMember) }
+            acceptedAt = version
+            return true
+        } catch {
+            refusal = error
+            return false
+        }
+    }
+
     /// Called before GnuTLS parses a message of the handshake.
     private func willParse(_ kind: UInt32, _ size: Int) -> Int32 {
-        if kind == GNUTLS_HANDSHAKE_FINISHED.rawValue { hasShakenHands = true }
+        if kind == GNUTLS_HANDSHAKE_FINISHED.rawValue {
+            hasShakenHands = true
+            if !isStillAccepted(), let refusal { return refuse(refusal) }
+        }
         // With TLS 1.3, GnuTLS would use the other side's key before it knows whether the key is
         // trusted. A stranger can make a key with which one signature takes ten seconds.
         if kind == GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY.rawValue { return verify() }
@@ -143,7 +169,9 @@ package final class TLSSession {
     private func verify() -> Int32 {
         if peer != nil { return 0 }
         do throws(TLSError) {
-            peer = try check.verify(session)
+            let shown = try check.verify(session)
+            if let shown { try rules?.check(shown, asMember: expectsMember) }
+            peer = shown
             return 0
         } catch {
             return refuse(error)
@@ -161,6 +189,7 @@ package final class TLSSession {
     /// - Returns: Whether all bytes were sent.
     @discardableResult
     package func send(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        guard isStillAccepted() else { return false }
         var rest = bytes[...]
         while let start = UnsafeRawBufferPointer(rebasing: rest).baseAddress, !rest.isEmpty {
             let count = gnutls_record_send(session, start, rest.count)
