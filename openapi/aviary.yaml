@@ -45,6 +45,8 @@ tags:
       notice shared holders. If a lock can have shared holders, use kazoo's `WriteLock`.
   - name: cluster
     description: The ensemble, this node, health and metrics.
+  - name: access
+    description: The tokens of clients, and invitations for new members.
   - name: backup
     description: Snapshots of a node, and exports and imports of subtrees.
   - name: recovery
@@ -1857,6 +1859,331 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/access:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [access]
+      operationId: listAccess
+      summary: The clients and their rights; for administrators.
+      description: |
+        Also lists the lines of this node's `http.tokens` that were not taken over. Needs a quorum.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: The clients, by name.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [replicated, entries]
+                properties:
+                  replicated: {type: boolean, description: Whether the ensemble keeps the tokens.}
+                  entries:
+                    description: One for each token or certificate. During an overlap, a name has several.
+                    type: array
+                    items:
+                      type: object
+                      required: [name, rights, kind, source, created, expires, expired]
+                      properties:
+                        name: {type: string}
+                        rights:
+                          description: A role for the whole tree, such as `read`, and roles with subtrees, such as `owner:/app`.
+                          type: array
+                          items: {type: string}
+                        kind: {type: string, enum: [token, certificate]}
+                        source: {type: string, enum: [ensemble, file]}
+                        created: {type: [integer, 'null'], format: int64, description: In milliseconds since 1970.}
+                        expires: {type: [integer, 'null'], format: int64, description: In milliseconds since 1970; null for never.}
+                        expired: {type: boolean}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      tags: [access]
+      operationId: enableAccess
+      summary: Turn replicated access on; for administrators.
+      description: |
+        Takes over the lines of `http.tokens`, which have no effect afterwards. This cannot be undone, and
+        ZooKeeper and Aviary before 0.4 can no longer be members. A later call takes over new lines.
+        The answer is 409 `needs-upgrade` if a member is too old, and `tokens-differ` if the files differ.
+      security: [{}, {admin: []}]
+      parameters:
+        - name: dryRun
+          in: query
+          description: Only checks the request, and changes nothing.
+          schema: {type: boolean}
+      responses:
+        '200':
+          description: Access is replicated.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [names]
+                properties:
+                  names:
+                    description: The names that were taken over.
+                    type: array
+                    items: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+    post:
+      tags: [access]
+      operationId: addAccess
+      summary: Make a token; for administrators.
+      description: |
+        Only this answer has the token. If the answer is lost, send the request again with `replace`.
+      security: [{}, {admin: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [name]
+              properties:
+                name: {type: string, description: 'At most 64 ASCII letters, digits and `._-@+`.'}
+                rights:
+                  description: A role for the whole tree, such as `read`, and roles with subtrees, such as `owner:/app`.
+                  type: array
+                  items: {type: string}
+                expiresIn: {type: string, description: A duration such as `90d`. At most ten years.}
+                replace:
+                  description: Replaces the token of this name. Its rights and its lifetime are the defaults.
+                  type: boolean
+                  default: false
+                overlap: {type: string, description: For how long the replaced token stays valid. The default is `0s`.}
+      responses:
+        '201':
+          description: The new token.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, token, rights, expires, unconfirmed]
+                properties:
+                  name: {type: string}
+                  token: {type: string}
+                  rights:
+                    description: A role for the whole tree, such as `read`, and roles with subtrees, such as `owner:/app`.
+                    type: array
+                    items: {type: string}
+                  expires: {type: [integer, 'null'], format: int64, description: In milliseconds since 1970; null for never.}
+                  unconfirmed:
+                    description: The members that have not confirmed the end of a token within three seconds.
+                    type: array
+                    items: {type: integer}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/access/{name}:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - name: name
+        in: path
+        required: true
+        description: The name of the client.
+        schema: {type: string}
+    delete:
+      tags: [access]
+      operationId: revokeAccess
+      summary: Revoke all tokens and certificates of a name; for administrators.
+      description: |
+        The client's waits and streams end, and its sessions expire. A name that has a line in
+        `http.tokens` gets 409 `name-in-file`, unless the line was taken over.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: The name is revoked.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, unconfirmed]
+                properties:
+                  name: {type: string}
+                  unconfirmed:
+                    description: The members that have not confirmed the end of a token within three seconds.
+                    type: array
+                    items: {type: integer}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/cluster/ca:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [access]
+      operationId: getCA
+      summary: The CA certificate of a managed ensemble.
+      description: |
+        Needs no credentials. Compare its fingerprint before you trust it.
+      responses:
+        '200':
+          description: The certificate, as PEM.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            text/plain:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/cluster/invitations:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    post:
+      tags: [access]
+      operationId: invite
+      summary: Make an invitation for one new member; for administrators.
+      description: |
+        `aviary invite` puts the answer into one code.
+      security: [{}, {admin: []}]
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                expiresIn: {type: string, description: A duration of at most `7d`. The default is `1h`.}
+      responses:
+        '201':
+          description: The invitation.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [secret, expires, nodes, ca]
+                properties:
+                  secret: {type: string}
+                  expires: {type: integer, format: int64, description: In milliseconds since 1970.}
+                  nodes:
+                    description: The URLs of the members.
+                    type: array
+                    items: {type: string}
+                  ca: {type: string, description: The CA certificate as PEM.}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/cluster/join:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    post:
+      tags: [access]
+      operationId: join
+      summary: Use an invitation, and become an observer.
+      description: |
+        `aviary join` sends this request. It needs no credentials besides the invitation.
+      parameters:
+        - name: dryRun
+          in: query
+          description: Only checks the request, and changes nothing.
+          schema: {type: boolean}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [secret, key, proof, host]
+              properties:
+                secret: {type: string}
+                key: {type: string, description: The SHA-256 of the node's public key.}
+                proof: {type: string, description: The SHA-256 of the file with its private key.}
+                host: {type: string}
+                quorumPort: {type: integer, default: 2888}
+                electionPort: {type: integer, default: 3888}
+                role: {type: string, enum: [participant, observer], description: Its role after the join.}
+                replaces: {type: integer, description: The member whose place it takes.}
+      responses:
+        '200':
+          description: What the new node needs.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [id, members, ensembles, generation, settings]
+                properties:
+                  id: {type: integer, description: The number of the new member.}
+                  members: {type: string, description: The lines `server.N` and `version`.}
+                  ensembles:
+                    description: The name of the ensemble, and of those that it has replaced.
+                    type: array
+                    items: {type: string}
+                  generation: {type: integer, description: The number in the subject of each member's certificate.}
+                  settings:
+                    description: The settings that all members share.
+                    type: object
+                    additionalProperties: {type: string}
+                  caKey: {type: string, description: The key of the CA as PEM. A dry run lacks it.}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -4543,3 +4870,10 @@ components:
         - cannot-undo
         - forgotten
         - needs-upgrade
+        - access-not-replicated
+        - name-exists
+        - no-name
+        - name-in-file
+        - tokens-differ
+        - not-managed
+        - bad-invitation

@@ -1,18 +1,10 @@
 import JSON
 
 extension JSONValue {
-    /// The text of a string; nil for anything else.
-    var string: String? {
-        if case .string(let utf8) = self { String(decoding: utf8, as: UTF8.self) } else { nil }
-    }
-
     /// A string or a number as a cell of a table; a dash for anything else.
     subscript(cell name: StaticString) -> String {
         self[name]?.string ?? self[name]?.integer.map(String.init) ?? "-"
     }
-
-    /// The elements of a member that is an array.
-    subscript(all name: StaticString) -> [JSONValue] { self[name]?.array ?? [] }
 
     /// The value of a znode or of an event; nil if there is none.
     var znodeValue: [UInt8]? {

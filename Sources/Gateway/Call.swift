@@ -125,6 +125,7 @@ final class Call: Sendable {
                 Uptime.now < request.head.receivedAt + .milliseconds(1)
         }
         if let principal = credentials.principal {
+            caller.hasLostRights = credentials.areOutdated
             caller.subtrees = credentials.subtrees(with: .write)
             caller.identities.append(Identity(author: principal.name))
         }

@@ -4,6 +4,7 @@ import JSON
 import Jute
 package import Logging
 package import Node
+import NodeCore
 import PeerTransport
 import Replica
 package import Storage
@@ -65,7 +66,13 @@ package final class Gateway: HTTPHandler {
 
     /// Begins the periodic work, after the node has started.
     package func start() {
-        tasks.start(pause: .milliseconds(200), of: handlers.cluster.watch) { $0.watchCluster() }
+        tasks.start(pause: .milliseconds(200), of: self) {
+            $0.handlers.cluster.watch.watchCluster()
+            $0.site.access.review()
+        }
+        if let duties = handlers.memberDuties {
+            tasks.start(pause: .milliseconds(500), of: duties) { await $0.perform() }
+        }
         tasks.start(pause: .seconds(1), of: self) {
             $0.responder.metrics.endInterval(waiting: $0.node.waits.count)
             $0.handlers.cluster.watch.meter.measure()
@@ -108,13 +115,18 @@ package final class Gateway: HTTPHandler {
                 if traits.contains(.uploads) {
                     return try handlers.trees.uploadPolicy(for: credentials)
                 }
-            } catch {
+            } catch var error {
+                if error.isOfNewToken, !node.status.isSynchronized {
+                    error = Authenticator.unsynchronized
+                }
                 return .refuse(
                     responder.refuse(head, credentials, requestIDs.id(for: head.headers), error))
             }
         }
-        // These requests need no body, and some of them need no role.
-        if [.get, .head, .options].contains(head.method) { return .accept(limit: 4 << 10) }
+        // These requests need no body, or no role.
+        if [.get, .head, .options].contains(head.method) || traits.contains(.open) {
+            return .accept(limit: 4 << 10)
+        }
         if traits.contains(.document) { return .accept(limit: DocumentWrites.largestBody) }
         let isJSON = traits.contains(.json) || ZnodeBody.isEnvelope(head.headers["Content-Type"])
         let extra = site.options.extraBytes
@@ -197,7 +209,7 @@ package final class Gateway: HTTPHandler {
     ///   - latest: After this time, the request is refused. Nil for a request that has not waited
     ///     in a queue.
     ///   - hasNewestSecret: Whether this node has just made sure that it knows the ensemble's
-    ///     secret.
+    ///     secret and tokens.
     /// - Returns: The answer, or nil if it comes later.
     private func begin(
         _ request: HTTPRequest, _ client: any Client, latest: Uptime? = nil,
@@ -206,10 +218,15 @@ package final class Gateway: HTTPHandler {
         let requestID = requestIDs.id(for: request.head.headers)
         var credentials = Credentials()
         let call: Call
+        let version = authenticator.version
         do throws(Problem) {
             if let latest, Uptime.now > latest { throw Problem.queuedTooLong }
             let match = try keeper.admit(request.head, &credentials, countsIfAdmitted: true)
             call = try Call(request, match, credentials, requestID, client, site, keeper.budget)
+        } catch  where error.isOfNewToken && !hasNewestSecret {
+            return postpone(request, credentials, requestID) {
+                beginWithNewestTokens(request, client, requestID, $0, after: version, else: error)
+            }
         } catch  where error.code == .sessionExpired && !hasNewestSecret {
             return postpone(request, credentials, requestID) {
                 beginWithNewestSecret(request, client, requestID, $0)
@@ -254,12 +271,33 @@ package final class Gateway: HTTPHandler {
         _ request: HTTPRequest, _ client: any Client, _ requestID: RequestID,
         _ reservation: RequestBudget.Reservation
     ) {
-        node.linearize(timeout: site.options.requestTimeout) { outcome in
+        beginAgain(request, client, requestID, reservation, within: site.options.requestTimeout) {
+            $0 == .ready ? nil : self.node.unconfirmed($0)
+        }
+    }
+
+    /// The same for an unknown token. If the tokens are still those of `version`, the refusal stands.
+    private func beginWithNewestTokens(
+        _ request: HTTPRequest, _ client: any Client, _ requestID: RequestID,
+        _ reservation: RequestBudget.Reservation, after version: Int, else refusal: Problem
+    ) {
+        beginAgain(request, client, requestID, reservation, within: .seconds(1)) {
+            $0 != .ready
+                ? Authenticator.unsynchronized
+                : self.authenticator.version == version ? refusal : nil
+        }
+    }
+
+    private func beginAgain(
+        _ request: HTTPRequest, _ client: any Client, _ requestID: RequestID,
+        _ reservation: RequestBudget.Reservation, within timeout: Duration,
+        unless refusal: @escaping @Sendable (ReadOutcome) -> Problem?
+    ) {
+        node.linearize(timeout: timeout) { outcome in
             self.responder.lanes.parsing.async {
                 reservation.end()
-                if outcome != .ready {
+                if let problem = refusal(outcome) {
                     request.receiver?.abandon()
-                    let problem = self.node.unconfirmed(outcome)
                     client.reply(
                         self.responder.refuse(request.head, Credentials(), requestID, problem))
                 } else if let response = self.begin(request, client, hasNewestSecret: true) {

@@ -45,6 +45,8 @@ package struct GatewayOptions: Sendable {
     package var cluster = Members.Options()
     /// Whether a member on another machine may be added: with `sslQuorum` or `quorum.insecure`.
     package var allowsRemoteMembers = false
+    /// Nil without `cluster.managed`.
+    package var management: Management?
     /// `cluster.id`; nil if it is not configured.
     package var clusterID: String?
     /// Returns when each of this node's certificates expires, in seconds since 1970.

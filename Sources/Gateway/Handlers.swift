@@ -26,6 +26,9 @@ struct Handlers: Sendable {
     let trees: Trees
     let cluster: Cluster
     let memberChanges: MemberChanges
+    let access: ClientAccess
+    let invitations: Invitations
+    let memberDuties: MemberDuties?
     let health: Health
     let metrics: Metrics
     let commands: Commands
@@ -82,6 +85,12 @@ struct Handlers: Sendable {
         memberChanges = MemberChanges(
             node: node, freshness: freshness, watch: watch,
             allowsRemoteMembers: options.allowsRemoteMembers)
+        let accessEditor = AccessEditor(runner: runner)
+        access = ClientAccess(
+            site: site, members: members, editor: accessEditor, auditor: responder.auditor)
+        invitations = Invitations(
+            site: site, members: members, editor: accessEditor, auditor: responder.auditor)
+        memberDuties = options.management.map { MemberDuties(site, $0, logger: logger) }
         health = Health(node: node)
         metrics = Metrics(
             node: node, site: site, members: members, metrics: counts, authenticator: authenticator,

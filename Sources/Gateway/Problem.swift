@@ -23,6 +23,8 @@ package struct Problem: Error, Sendable {
     package var allow: String?
     /// The value of the header `ETag`, in an answer with status 404 or 412: the current entity tag.
     package var etag: EntityTag?
+    /// Set if a token is refused that the ensemble may have added a moment ago.
+    var isOfNewToken: Bool = false
 
     package init(
         _ code: ProblemCode, _ detail: String? = nil, path: ZnodePath? = nil, zxid: Zxid? = nil,

@@ -309,6 +309,29 @@ package final class ProblemCode: Equatable, Sendable {
     package static let needsUpgrade = ProblemCode(
         "needs-upgrade", 409, "A member is too old",
         "A member runs ZooKeeper or an older Aviary, or has not been seen yet.")
+    package static let accessNotReplicated = ProblemCode(
+        "access-not-replicated", 409, "Access is not replicated",
+        "Each node of this ensemble has its own tokens file. `aviary access enable` lets the ensemble keep the tokens."
+    )
+    package static let nameExists = ProblemCode(
+        "name-exists", 409, "Name exists", "A client with this name exists.")
+    package static let noName = ProblemCode(
+        "no-name", 404, "No such name", "No client has this name.")
+    package static let nameInFile = ProblemCode(
+        "name-in-file", 409, "Name is in a file",
+        "The name comes from a node's own file, which the ensemble cannot change.")
+    package static let tokensDiffer = ProblemCode(
+        "tokens-differ", 409, "Tokens files differ",
+        "The members' files http.tokens differ, or one of them is wrong.")
+    package static let notManaged = ProblemCode(
+        "not-managed", 409, "Ensemble is not managed",
+        """
+        This ensemble was not set up with `aviary init`, so it has no CA of its own and no invitations. On a single \
+        node, `aviary init` keeps the data. Other ensembles grow with `aviary join URL`.
+        """)
+    package static let badInvitation = ProblemCode(
+        "bad-invitation", 403, "Invitation refused",
+        "The invitation is unknown, has been used, or has expired.")
 }
 
 extension ProblemCode: CaseIterable {
@@ -326,6 +349,8 @@ extension ProblemCode: CaseIterable {
         preconditionRequired, busy, throttled, headersTooLarge, internalError,
         needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
         httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, needsUpgrade,
+        accessNotReplicated, nameExists, noName, nameInFile, tokensDiffer, notManaged,
+        badInvitation,
     ]
 
     package static func named(_ name: String) -> ProblemCode? {

@@ -167,7 +167,7 @@ package enum Target: Equatable, Sendable {
     case member(PeerID)
     /// An idempotency key.
     case key([UInt8])
-    /// The name of a problem, a command or a file.
+    /// The name of a problem, a command, a file or a client.
     case name(String)
 }
 
@@ -252,6 +252,8 @@ extension HTTPHeaders {
 struct AddressPattern: Sendable {
     enum Parameter: String {
         case path, id, zxid, code, name, key, member
+        /// A name that may have any character, percent-encoded.
+        case text
     }
 
     private let head: [UInt8]
@@ -299,6 +301,11 @@ struct AddressPattern: Sendable {
         case nil: return .nothing
         case .path: return .path(try ZnodePath(percentEncoded: text))
         case .code, .name: return .name(String(ascii: text) ?? "")
+        case .text:
+            return .name(
+                String(
+                    decoding: PercentEncoding.decode(text, plusIsSpace: false) ?? [], as: UTF8.self)
+            )
         case .key: return .key(PercentEncoding.decode(text, plusIsSpace: false) ?? [])
         case .id:
             guard let id = String(ascii: text).flatMap({ SessionID(parsing: $0) }) else {

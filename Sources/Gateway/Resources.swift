@@ -151,6 +151,23 @@ extension Resource {
             "/v1/cluster/secret", metric: "secret",
             .post({ $0.sessions.replaceSecret }, ["revoke"], [.administrative, .unconditional])),
         Resource(
+            "/v1/cluster/ca", metric: "ca",
+            .get({ $0.invitations.readAuthority }, [], [.open, .unconditional])),
+        Resource(
+            "/v1/cluster/invitations", metric: "invitations",
+            .post({ $0.invitations.invite }, [], [.json, .administrative, .unconditional])),
+        Resource(
+            "/v1/cluster/join", metric: "join",
+            .post({ $0.invitations.join }, ["dryRun"], [.json, .open, .unconditional])),
+        Resource(
+            "/v1/access", metric: "access",
+            .get({ $0.access.list }, [], [.administrative, .unconditional]),
+            .put({ $0.access.enable }, ["dryRun"], [.administrative, .unconditional]),
+            .post({ $0.access.add }, [], [.json, .administrative, .unconditional])),
+        Resource(
+            "/v1/access/{name}", parameter: .text, metric: "access-name",
+            .delete({ $0.access.revoke }, [], [.administrative, .unconditional])),
+        Resource(
             "/v1/watchers", metric: "watchers",
             .get({ $0.events.readWatchers }, [], [.administrative, .unconditional])),
         Resource(

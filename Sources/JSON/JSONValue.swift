@@ -20,6 +20,22 @@ package enum JSONValue: Equatable, Sendable {
         if case .string(let utf8) = self { String(ascii: utf8) } else { nil }
     }
 
+    /// The text of a string; nil for anything else.
+    package var string: String? {
+        if case .string(let utf8) = self { String(decoding: utf8, as: UTF8.self) } else { nil }
+    }
+
+    /// The members of an object whose values are strings.
+    package var strings: [String: String] {
+        guard case .object(let object) = self else { return [:] }
+        return object.members.reduce(into: [:]) {
+            $0[String(decoding: $1.key, as: UTF8.self)] = $1.value.string
+        }
+    }
+
+    /// The elements of a member that is an array.
+    package subscript(all name: StaticString) -> [JSONValue] { self[name]?.array ?? [] }
+
     /// The value of an integer; nil for anything else.
     package var integer: Int64? { if case .integer(let number) = self { number } else { nil } }
 

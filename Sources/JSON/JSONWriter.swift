@@ -320,3 +320,16 @@ private func plainBlockBytes(atStartOf utf8: UnsafeBufferPointer<UInt8>) -> Int 
 private func mustBeEscaped(_ byte: UInt8) -> Bool {
     byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\")
 }
+
+extension JSONWriter {
+    /// Writes an object of strings, in the order of their names.
+    @export(interface)
+    package mutating func member(_ name: StaticString, strings: [String: String]) {
+        object(name) { json in
+            for (key, value) in strings.sorted(by: <) {
+                json.key(text: key)
+                json.string(value)
+            }
+        }
+    }
+}

@@ -51,7 +51,8 @@ enum Roles {
                     "/v1/quotas", "/v1/documents", "/v1/undo", "/v1/rollbacks", "/v1/forget")
             case "Bearer owner":
                 !isBelow(
-                    "/v1/forget", "/v1/snapshots", "/v1/recovery", "/v1/watchers", "/v1/restore")
+                    "/v1/forget", "/v1/snapshots", "/v1/recovery", "/v1/watchers", "/v1/restore",
+                    "/v1/access")
                     && !["b", "e", "l", "q"].contains { other in
                         isBelow(
                             "/v1/znodes/" + other, "/v1/documents/" + other, "/v1/tree/" + other)

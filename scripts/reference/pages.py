@@ -17,7 +17,7 @@ _PART = re.compile(r"^<!-- generated: (.+) -->\n(?:(?!<!-- ).*\n)*(<!-- end -->)
 def resource_pages() -> list[Path]:
     """The pages that describe resources, the most used first."""
     names = ["znodes", "documents", "transactions", "events", "sessions"]
-    names += ["backup", "cluster", "deprecated"]
+    names += ["backup", "cluster", "access", "deprecated"]
     return [FOLDER / f"http/{name}.md" for name in names]
 
 

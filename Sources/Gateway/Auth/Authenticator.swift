@@ -28,14 +28,20 @@ package struct AccessOptions: Sendable {
 package final class Authenticator: Sendable {
     private let options: AccessOptions
     private let principals: Mutex<Principals>
+    private let ensemble: ServedAccess?
     let guesses = GuessLimit()
     private let replacements = Atomic(0)
 
     /// Changes after the principals have changed.
-    var version: Int { replacements.load(ordering: .acquiring) }
+    var version: Int { replacements.load(ordering: .acquiring) + (ensemble?.version ?? 0) }
 
-    package init(_ options: AccessOptions) {
-        self.options = options
+    /// The content of the file `http.tokens`.
+    var file: Principals { principals.withLock { $0 } }
+
+    package convenience init(_ options: AccessOptions) { self.init(options, ensemble: nil) }
+
+    init(_ options: AccessOptions, ensemble: ServedAccess?) {
+        (self.options, self.ensemble) = (options, ensemble)
         principals = Mutex(options.principals)
     }
 
@@ -49,14 +55,18 @@ package final class Authenticator: Sendable {
 
     /// Whether the credentials still give the same rights. Streams check this while they are open.
     func isCurrent(_ credentials: Credentials) -> Bool {
-        guard let principal = credentials.principal else { return true }
-        return find(principal.proof) == principal
+        credentials.areOutdated?() != true
     }
 
     /// Refuses an answer if the rights with which its request began to wait no longer hold.
     func requireCurrent(_ credentials: Credentials) throws(Problem) {
-        guard let principal = credentials.principal, !isCurrent(credentials) else { return }
-        throw find(principal.proof) == nil
+        if let problem = loss(of: credentials) { throw problem }
+    }
+
+    /// The refusal for credentials that no longer give the same rights.
+    func loss(of credentials: Credentials) -> Problem? {
+        guard let principal = credentials.principal, !isCurrent(credentials) else { return nil }
+        return find(principal.proof) == nil
             ? Problem(.unauthenticated, "This node no longer knows the token.")
             : Problem(.overloaded, "Your rights have changed. Send the request again.")
     }
@@ -64,9 +74,11 @@ package final class Authenticator: Sendable {
     /// Reads the credentials in the head of a request.
     ///
     /// - Throws: `unauthenticated` if the credentials are malformed, or if a token is unknown.
-    ///   `throttled` if the client's address has tried too many wrong credentials.
+    ///   `throttled` if the client's address has tried too many wrong credentials. `electing`
+    ///   if only the ensemble can judge them, and this node has not synchronized yet.
     package func identify(_ head: HTTPRequestHead) throws(Problem) -> Credentials {
         var credentials = Credentials(identities: [Identity(scheme: "ip", id: head.peerAddress)])
+        let (isTrusted, readAt) = (ensemble?.isTrusted != false, version)
         if let certificate = head.certificate {
             credentials.hasMemberCertificate = certificate.isOfMember
             if !certificate.isOfMember, !certificate.subject.isEmpty {
@@ -87,6 +99,16 @@ package final class Authenticator: Sendable {
         {
             credentials.areGuessable = true
             try readGuessable(head, into: &credentials)
+        }
+        if let principal = credentials.principal {
+            if !isTrusted, principal.proof != options.adminToken,
+                ensemble?.table.verdicts[principal.proof] != nil
+            {
+                throw Authenticator.unsynchronized
+            }
+            credentials.areOutdated = { [self] in
+                version != readAt && find(principal.proof) != principal
+            }
         }
         if credentials.principal?.role == .admin || isSuperUser(credentials) {
             credentials.role = .admin
@@ -132,7 +154,7 @@ package final class Authenticator: Sendable {
         if let (scheme, value) = try Authenticator.split(headers.values("Authorization")) {
             if isSame(scheme, as: "bearer") {
                 guard let principal = find(Principal.Proof(token: value)) else {
-                    throw Problem(.unauthenticated, "This node does not know the token.")
+                    throw refusal(of: value)
                 }
                 credentials.principal = principal
             } else if isSame(scheme, as: "basic"), let pair = Base64.decode(value) {
@@ -152,8 +174,35 @@ package final class Authenticator: Sendable {
         if proof == options.adminToken {
             return Principal(name: "admin-token", role: .admin, proof: proof)
         }
-        return principals.withLock { $0[proof] }
+        return switch ensemble?.table.verdicts[proof] {
+        case .valid(let principal): principal
+        case .expired, .revoked: nil
+        case nil: principals.withLock { $0[proof] }
+        }
     }
+
+    private func refusal(of token: ArraySlice<UInt8>) -> Problem {
+        let table = ensemble?.table
+        switch table?.verdicts[Principal.Proof(token: token)] {
+        case .expired: return Problem(.unauthenticated, "The token has expired.")
+        case .revoked: return Problem(.unauthenticated, "The token was revoked.")
+        case .valid, nil:
+            guard table?.list != nil || token.starts(with: ClientRoll.tokenPrefix.utf8) else {
+                return Problem(.unauthenticated, "This node does not know the token.")
+            }
+            var problem = Problem(
+                .unauthenticated, "The ensemble does not know the token. It may have been revoked.")
+            problem.isOfNewToken = true
+            return problem
+        }
+    }
+
+    static let unsynchronized = Problem(
+        .electing,
+        """
+        This node cannot check your credentials until it is synchronized with a leader. Its admin-token works \
+        without one, as does `sudo aviary status` on its machine.
+        """)
 
     private func isSuperUser(_ credentials: Credentials) -> Bool {
         guard let digest = options.superDigest else { return false }

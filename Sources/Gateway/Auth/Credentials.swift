@@ -17,6 +17,8 @@ package struct Credentials: Sendable {
     var hasMemberCertificate = false
     /// Whether the request has a password or a short token, so that it passes the `GuessLimit`.
     var areGuessable = false
+    /// Whether the principal no longer has the same rights; nil without one.
+    var areOutdated: (@Sendable () -> Bool)?
 
     /// Whether the client has sent credentials. If not, a refusal may have status 401 instead of
     /// 403. Status 401 asks the client for credentials.

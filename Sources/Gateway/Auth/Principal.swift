@@ -30,6 +30,14 @@ package final class Principal: Equatable, Sendable {
 
         package init(subject: String) { self = .subject(Array(subject.utf8)) }
         package init(token: some Collection<UInt8>) { self = .token(Digest.sha256(Array(token))) }
+
+        /// As in the file.
+        var text: String {
+            switch self {
+            case .token(let hash): hash.hexadecimal
+            case .subject(let name), .otherName(let name): String(decoding: name, as: UTF8.self)
+            }
+        }
     }
 
     package let name: String
@@ -56,6 +64,16 @@ package final class Principal: Equatable, Sendable {
     /// The first subtree; nil if the client may use the whole tree.
     package var subtree: ZnodePath? { grants.first?.subtree }
 
+    /// Each grant as `role` or `role:subtree`.
+    var rights: [String] {
+        grants.map { grant in
+            guard let subtree = grant.subtree, grant.role > .none else {
+                return grant.role.rawValue
+            }
+            return grant.role.rawValue + ":" + String(decoding: subtree.bytes, as: UTF8.self)
+        }
+    }
+
     func role(at path: ZnodePath) -> Role {
         grants.reduce(.none) { highest, grant in
             grant.role > highest && grant.subtree.map(path.isAtOrBelow) != false
@@ -70,9 +88,9 @@ package final class Principal: Equatable, Sendable {
 
 /// The content of the file `http.tokens`.
 ///
-/// - Source: docs/operations/security.md, "Tokens and certificates".
+/// - Source: docs/operations/security.md, "Tokens files and certificates".
 package struct Principals: Equatable, Sendable {
-    private struct Mistake: Error {
+    struct Mistake: Error {
         let description: String
     }
 
@@ -116,11 +134,7 @@ package struct Principals: Equatable, Sendable {
     /// Equal for files that give the same rights, whatever their comments and their order.
     package var digest: String {
         let lines = byProof.values.map { principal in
-            let proof: [UInt8] =
-                switch principal.proof {
-                case .token(let hash): Array(hash.hexadecimal.utf8)
-                case .subject(let name), .otherName(let name): name
-                }
+            let proof = Array(principal.proof.text.utf8)
             let grants = principal.grants.map { "\($0.role.rawValue):\($0.subtree ?? .root)" }
             let words = ["", principal.name] + grants.sorted()
             return Digest.sha256(proof + words.joined(separator: "\n").utf8).hexadecimal
@@ -137,6 +151,24 @@ package struct Principals: Equatable, Sendable {
     }
 
     package subscript(proof: Principal.Proof) -> Principal? { byProof[proof] }
+
+    var all: [Principal] {
+        byProof.values.sorted { ($0.name, $0.proof.text) < ($1.name, $1.proof.text) }
+    }
+
+    /// Reads what `Proof.text` and `Principal.rights` have written.
+    static func principal(name: String, proof: String, rights: [String]) throws(Mistake)
+        -> Principal
+    {
+        let plain = rights.filter { !$0.utf8.contains(UInt8(ascii: ":")) }
+        guard !rights.isEmpty, plain.count <= 1 else {
+            throw Mistake(
+                description:
+                    "rights are a role such as read, or roles with subtrees such as owner:/app")
+        }
+        let words = [name, plain.first ?? "none", proof] + rights.filter { !plain.contains($0) }
+        return try principal(words.map { Array($0.utf8) })
+    }
 
     private static func principal(_ words: [[UInt8]]) throws(Mistake) -> Principal {
         guard words.allSatisfy({ String(validating: $0, as: UTF8.self) != nil }) else {
@@ -188,7 +220,7 @@ package struct Principals: Equatable, Sendable {
         }
     }
 
-    private static func proof(_ word: [UInt8]) throws(Mistake) -> Principal.Proof {
+    static func proof(_ word: [UInt8]) throws(Mistake) -> Principal.Proof {
         if let digest = Digest(sha256: word) { return .token(digest) }
         if ["URI:", "DNS:", "email:"].contains(where: { word.dropLast().starts(with: $0.utf8) }) {
             return .otherName(word)

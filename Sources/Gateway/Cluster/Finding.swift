@@ -82,7 +82,7 @@ extension Finding {
     var advice: Advice {
         let node = "Node \(member ?? 0)"
         let renewal =
-            "Run `aviary certificates FOLDER --renew`, and copy the new file; see docs/operations/tls.md."
+            "A managed node logs why it cannot renew. For others, run `aviary certificates FOLDER --renew`, and copy the new file; see docs/operations/tls.md."
         let check = "Run `aviary config check` there, and correct the file. No restart is needed."
         let (problem, action) =
             switch kind {

@@ -26,6 +26,11 @@ struct MemberChanges: Sendable {
 
     /// `POST /v1/cluster/members`.
     func addMember(_ call: Call) throws(Problem) -> Reply {
+        guard call.site.options.management == nil else {
+            throw Problem(
+                .badMembers,
+                "A new member of this ensemble needs an invitation. Run `aviary invite`.")
+        }
         let form =
             #"The body must be like {"id":4,"host":"d","quorumPort":2888,"electionPort":3888}."#
         let body = try JSONObject(call.request.body, Server.fields.union(["id"]), else: form)
@@ -45,6 +50,14 @@ struct MemberChanges: Sendable {
         let form = #"The body must be like {"role":"participant"}."#
         let body = try JSONObject(call.request.body, Server.fields.union(["replaces"]), else: form)
         let replaced = try body.serverID("replaces")
+        if call.site.options.management != nil,
+            body["host"] ?? body["quorumPort"] ?? body["electionPort"] != nil
+        {
+            throw Problem(
+                .badMembers,
+                "To give this member a new address, let it join again with --replace \(call.member)."
+            )
+        }
         guard replaced != call.member else {
             throw Problem(.badRequest, "A member cannot replace itself.")
         }
@@ -109,11 +122,7 @@ struct MemberChanges: Sendable {
         {
             throw Problem(.badMembers, "This node would end before it answers. Ask another one.")
         }
-        do throws(MembershipError) {
-            return try old.changed(joining: joining, leaving: leaving)
-        } catch {
-            throw Problem(.badMembers, "\(error).")
-        }
+        return try old.requested(joining: joining, leaving: leaving)
     }
 
     /// `POST /v1/cluster/leadership`.
@@ -211,7 +220,15 @@ struct MemberChanges: Sendable {
 extension Membership {
     fileprivate var tag: EntityTag { .raw(mzxid: version) }
 
-    fileprivate func server(_ id: PeerID) throws(Problem) -> Server {
+    func requested(joining: [Server], leaving: [PeerID]) throws(Problem) -> Membership {
+        do throws(MembershipError) {
+            return try changed(joining: joining, leaving: leaving)
+        } catch {
+            throw Problem(.badMembers, "\(error).")
+        }
+    }
+
+    func server(_ id: PeerID) throws(Problem) -> Server {
         guard let server = self[id] else { throw Problem(.noMember, "There is no member \(id).") }
         return server
     }
@@ -222,7 +239,7 @@ extension Server {
     fileprivate static let fields: Set = ["role", "host", "quorumPort", "electionPort", "client"]
 
     /// This server with the values that a request has given.
-    fileprivate func changed(by body: JSONObject) throws(Problem) -> Server {
+    func changed(by body: JSONObject) throws(Problem) -> Server {
         var server = self
         server.role =
             try body.value("role", "participant or observer") { $0.text.flatMap(Role.init) } ?? role
@@ -242,19 +259,7 @@ extension Server {
 }
 
 extension JSONObject {
-    /// Reads a member; nil if it is missing. If `read` returns nil, the request is refused with the
-    /// text `allowed`.
-    fileprivate func value<Value>(
-        _ name: StaticString, _ allowed: String, read: (JSONValue) -> Value?
-    ) throws(Problem) -> Value? {
-        guard let given = self[name] else { return nil }
-        guard let value = read(given) else {
-            throw Problem(.badRequest, "\(name) must be \(allowed).")
-        }
-        return value
-    }
-
-    fileprivate func serverID(_ name: StaticString) throws(Problem) -> PeerID? {
+    func serverID(_ name: StaticString) throws(Problem) -> PeerID? {
         try value(name, "a number from 0 to 254") { value in
             value.integer.flatMap { Server.ids.contains($0) ? $0 : nil }
         }

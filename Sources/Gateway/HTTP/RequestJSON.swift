@@ -65,3 +65,26 @@ extension JSONObject {
         }
     }
 }
+
+extension JSONObject {
+    /// Reads a member; nil if it is missing. If `read` returns nil, the request is refused with the
+    /// text `allowed`.
+    func value<Value>(
+        _ name: StaticString, _ allowed: String, read: (JSONValue) -> Value?
+    ) throws(Problem) -> Value? {
+        guard let given = self[name] else { return nil }
+        guard let value = read(given) else {
+            throw Problem(.badRequest, "\(name) must be \(allowed).")
+        }
+        return value
+    }
+
+    /// A member such as `"30d"`, in milliseconds.
+    func milliseconds(_ name: StaticString, atMostDays days: Int) throws(Problem) -> Int64? {
+        try value(name, "a duration such as 1h, of at most \(days) days") { value in
+            value.text.flatMap { Duration(parsing: $0) }.flatMap {
+                $0 <= .seconds(86_400 * days) ? $0.milliseconds : nil
+            }
+        }
+    }
+}

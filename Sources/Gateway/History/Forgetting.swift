@@ -12,9 +12,6 @@ struct Forgetting: Sendable {
     let members: Members
     let runner: ChangeRunner
 
-    /// For how long the answer waits for the reports of the other members, which come every second.
-    private static let patience: Duration = .seconds(3)
-
     func forget(_ call: Call) throws(Problem) -> Reply {
         let body = try JSONObject(
             call.request.body, ["path", "dryRun"], else: #"The body must be {"path":…}."#)
@@ -43,7 +40,7 @@ struct Forgetting: Sendable {
             let zxid = try await runner.run(
                 call, as: call.administrator, on: .editing, .untilDeadline, planner
             ).last.zxid
-            let unconfirmed = await unconfirmed(zxid, within: min(Self.patience, call.timeLeft))
+            let unconfirmed = await members.unconfirmed(zxid, call)
             return call.json(zxid: zxid) { json in
                 json.member("path", path)
                 json.member("exists", node.exists(path))
@@ -68,28 +65,7 @@ struct Forgetting: Sendable {
     static func plan(_ path: ZnodePath, in tree: DataTree, others: [PeerID]) throws(Problem)
         -> PlannedWrite
     {
-        let old = Set(others.filter { !tree.hasRecord(ofMember: $0) })
-        guard old.isEmpty else {
-            throw Problem(
-                .needsUpgrade,
-                """
-                These members are not known to run Aviary 0.4 or later, and would not obey: \
-                \(old.listed). Upgrade, start or remove them first.
-                """)
-        }
+        try tree.requireUpgraded(others)
         return PlannedWrite(ForgottenValues.operations(toForget: path, in: tree))
-    }
-
-    /// The members that have not reported in time that they have applied a transaction.
-    private func unconfirmed(_ zxid: Zxid, within patience: Duration) async -> [PeerID] {
-        let deadline = ContinuousClock.now + patience
-        while true {
-            let reports = members.datedReports
-            let open = node.status.otherMembers.filter { id in
-                reports[id].map { !$0.report.isSynchronized || $0.report.zxid < zxid } ?? true
-            }
-            if open.isEmpty || .now > deadline { return open }
-            do { try await Task.sleep(for: .milliseconds(50)) } catch { return open }
-        }
     }
 }

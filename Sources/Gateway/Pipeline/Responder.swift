@@ -65,7 +65,8 @@ final class Responder: Sendable {
     func answer(_ call: Call, _ make: () throws(Problem) -> Reply) -> HTTPResponse? {
         do throws(Problem) {
             guard var response = try perform(make(), call) else { return nil }
-            if call.wait != nil, call.method == .get || call.method == .head {
+            if call.method == .get || call.method == .head || call.match.traits.contains(.onlyReads)
+            {
                 try call.requireCurrentRights()
             }
             finish(&response, call)
@@ -74,6 +75,9 @@ final class Responder: Sendable {
             if let check = outcomes.recheck(error, call) { return answer(call) { check } }
             call.request.receiver?.abandon()
             var problem = error
+            if error.code == .abandoned, error.outcome == .notApplied {
+                problem = site.authenticator.loss(of: call.credentials) ?? error
+            }
             // A client that asks about a key wants to know the outcome of the key's write.
             if case .key = call.match.target, problem.outcome == .notApplied {
                 problem.outcome = .unknown

@@ -9,6 +9,7 @@ import Zab
 final class Site: Sendable {
     let node: any NodeInterface
     let options: GatewayOptions
+    let access: ServedAccess
     let authenticator: Authenticator
     let startedAt = ContinuousClock.now
     /// The value of the header `Aviary-Node`: the id of this node.
@@ -21,7 +22,8 @@ final class Site: Sendable {
 
     init(_ node: any NodeInterface, _ options: GatewayOptions) {
         (self.node, self.options, nodeName) = (node, options, Array(String(node.id).utf8))
-        authenticator = Authenticator(options.access)
+        access = ServedAccess(node)
+        authenticator = Authenticator(options.access, ensemble: access)
     }
 
     func attach(_ server: HTTPServer) { self.server.withLock { $0.server = server } }

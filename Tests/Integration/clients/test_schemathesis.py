@@ -58,6 +58,15 @@ CHANGE_THE_ENSEMBLE = {
     "POST /v1/cluster/leadership",
 }
 
+# These need an ensemble of `aviary init`, or a real name. operations/test_managed.py has them.
+NEED_A_SET_UP = {
+    "GET /v1/cluster/ca",
+    "POST /v1/cluster/invitations",
+    "POST /v1/cluster/join",
+    "POST /v1/access",
+    "DELETE /v1/access/{name}",
+}
+
 
 @pytest.fixture
 def run(make_ensemble, tmp_path):
@@ -105,7 +114,7 @@ def run(make_ensemble, tmp_path):
 def test_examples_limits_and_methods(run):
     """There is no time limit, so a slow machine checks as much as a fast one."""
     succeeded = run("--phases", "examples,coverage")
-    others = NEED_A_HELD_NODE | NEED_A_CHANGE | NEED_FILES | CHANGE_THE_ENSEMBLE
+    others = NEED_A_HELD_NODE | NEED_A_CHANGE | NEED_FILES | NEED_A_SET_UP | CHANGE_THE_ENSEMBLE
     assert _operations() - succeeded <= others
 
 

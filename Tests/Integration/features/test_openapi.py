@@ -479,3 +479,12 @@ def test_documents_and_their_neighbours(contract, http):
         contract.check("/v1/undo", "post", http.post("/v1/undo", {"zxid": zxid})).expect(status)
     dry = contract.check("/v1/forget", "post", http.post("/v1/forget", {"path": "/shapes", "dryRun": True}))
     contract.check("/v1/forget", "post", http.post("/v1/forget", {"path": "/shapes"}, If_Match=dry.etag)).expect(200)
+
+
+def test_access(contract, http):
+    contract.check("/v1/access", "put", http.put("/v1/access")).expect(200)
+    for status in (201, 409):
+        contract.check("/v1/access", "post", http.post("/v1/access", {"name": "a", "rights": ["read"]})).expect(status)
+    contract.check("/v1/access", "get", http.get("/v1/access")).expect(200)
+    for status in (200, 404):
+        contract.check("/v1/access/{name}", "delete", http.delete("/v1/access/a")).expect(status)

@@ -1,0 +1,66 @@
+import JSON
+import Jute
+import Replica
+package import ZnodeTree
+
+/// Who may use the ensemble, and who may be a member: the value of `/aviary/access`. All times are
+/// milliseconds since 1970.
+///
+/// - Source: docs/internals/trust.md.
+package struct AccessList: Equatable, Sendable {
+    package var clients = ClientRoll()
+    package var members = MemberRoll()
+    /// What a new or restored member writes into its configuration.
+    package var settings: [String: String] = [:]
+
+    static let mostBytes: Int = 768 << 10
+}
+
+extension AccessList {
+    /// Nil if access is not replicated.
+    package init?(in tree: DataTree) {
+        guard tree.hasAccessList else { return nil }
+        // Only nodes write this value. If it is damaged nevertheless, it gives no rights.
+        let json = (try? JSONParser.parse((tree.data(of: SystemPath.access) ?? nil) ?? [])) ?? .null
+        self.init(
+            clients: ClientRoll(json), members: MemberRoll(json),
+            settings: json["settings"]?.strings ?? [:])
+    }
+
+    package var data: [UInt8] {
+        JSONWriter.object { json in
+            clients.write(to: &json)
+            members.write(to: &json)
+            json.member("settings", strings: settings)
+        }
+    }
+
+    /// The next write on the way from the list in `tree` to this one. It fails if that list has changed.
+    func write(over tree: DataTree) throws(Problem) -> PlannedWrite {
+        let (path, data) = (SystemPath.access, data)
+        let stat = tree.stat(of: path)
+        guard data.count <= max(Self.mostBytes, Int(stat?.dataLength ?? 0)) else {
+            throw Problem(
+                .tooLarge, "The access list is full (768 KiB). Revoke tokens that nobody uses.")
+        }
+        guard let stat else {
+            return PlannedWrite([
+                .create(CreateOperation(path: path, data: data, acl: AccessZnode.acl))
+            ])
+        }
+        guard tree.hasAccessList else {
+            // A client has put a znode there.
+            return PlannedWrite(
+                write: .delete(path, .version(stat.version), recursive: true), isPartial: true)
+        }
+        return PlannedWrite([.setData(path: path, data: data, version: stat.version)])
+    }
+}
+
+/// 256 random bits as hex digits.
+package func newSecret() -> String {
+    (0..<4).map { _ in hexadecimal(UInt64.random(in: .min ... .max)) }.joined()
+}
+
+/// The form in which the access list keeps a secret.
+func storedHash(of secret: String) -> String { Digest.sha256(Array(secret.utf8)).hexadecimal }

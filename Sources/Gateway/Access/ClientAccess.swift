@@ -1,0 +1,151 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import NodeCore
+import Replica
+
+/// `/v1/access`.
+struct ClientAccess: Sendable {
+    let site: Site
+    let members: Members
+    let editor: AccessEditor
+    let auditor: Auditor
+
+    private var file: Principals { site.authenticator.file }
+
+    /// `GET /v1/access`.
+    func list(_ call: Call) -> Reply {
+        .task { () throws(Problem) in
+            try await site.node.linearized(call)
+            let (list, now) = (site.access.table.list, Node.wallClock)
+            let roll = list?.clients ?? ClientRoll()
+            let rows: [(principal: Principal, entry: ClientRoll.Credential?)] =
+                roll.credentials.map { ($0.principal, $0) }
+                + roll.remaining(of: file).map { ($0, nil) }
+            return call.json(zxid: site.node.servedZxid) { json in
+                json.member("replicated", list != nil)
+                json.objects("entries", rows.sorted { $0.principal.name < $1.principal.name }) {
+                    json, row in
+                    let kind =
+                        if case .token = row.principal.proof { "token" } else { "certificate" }
+                    json.member("name", row.principal.name)
+                    json.member("rights", row.principal.rights)
+                    json.member("kind", kind)
+                    json.member("source", row.entry == nil ? "file" : "ensemble")
+                    json.member("created", row.entry?.created)
+                    json.member("expires", row.entry?.expires)
+                    json.member("expired", row.entry?.isValid(at: now) == false)
+                }
+            }
+        }
+    }
+
+    /// `PUT /v1/access`.
+    func enable(_ call: Call) throws(Problem) -> Reply {
+        // A client that sends {"dryRun":true} must not get a change that cannot be undone.
+        guard call.request.body.isEmpty else {
+            throw Problem(
+                .badRequest,
+                "This request has no body. POST adds a token, and ?dryRun=true previews.")
+        }
+        let (isDryRun, file) = (try call.query.flag("dryRun"), file)
+        try requireAgreement(on: file)
+        return .task { () throws(Problem) in
+            let (names, zxid) = try await editor.change(call, mayCreate: true, isDryRun: isDryRun) {
+                list, _ throws(Problem) in
+                try list.clients.takeOver(file, now: Node.wallClock)
+            }
+            if !isDryRun {
+                auditor.audit(
+                    change: "access at \(zxid): took over \(names.joined(separator: ", "))")
+            }
+            return call.json(zxid: zxid) { $0.member("names", names) }
+        }
+    }
+
+    /// An outdated file would give a revoked token to all members.
+    private func requireAgreement(on file: Principals) throws(Problem) {
+        guard file.mistakes.isEmpty, !site.options.setUp().faults.contains(.tokensUnreadable) else {
+            throw Problem(
+                .tokensDiffer,
+                "This node's http.tokens is wrong or cannot be read. Run `aviary config check`.")
+        }
+        let harmless: [String?] = [nil, file.digest]
+        let others = members.datedReports.filter {
+            !harmless.contains($0.value.report.setUp?.tokensDigest)
+        }
+        guard others.isEmpty else {
+            throw Problem(
+                .tokensDiffer,
+                "These members have another http.tokens than node \(site.node.id): \(Set(others.keys).listed). Copy the right file to all."
+            )
+        }
+    }
+
+    /// `POST /v1/access`.
+    func add(_ call: Call) throws(Problem) -> Reply {
+        let (order, token) = (
+            try Self.order(call.request.body), ClientRoll.tokenPrefix + newSecret()
+        )
+        return .task { () throws(Problem) in
+            let (new, zxid) = try await editor.change(call) { list, _ throws(Problem) in
+                try list.clients.add(
+                    order, hash: storedHash(of: token), beside: file, now: Node.wallClock)
+            }
+            auditor.audit(
+                change:
+                    "access at \(zxid): a token for \(order.name), \(new.principal.rights.joined(separator: " "))"
+            )
+            let unconfirmed = order.overlap == nil ? [] : await members.unconfirmed(zxid, call)
+            return call.json(status: 201, zxid: zxid) { json in
+                json.member("name", order.name)
+                json.member("token", token)
+                json.member("rights", new.principal.rights)
+                json.member("expires", new.expires)
+                json.member("unconfirmed", unconfirmed)
+            }
+        }
+    }
+
+    private static func order(_ bytes: [UInt8]) throws(Problem) -> ClientRoll.Order {
+        let form = #"The body must be like {"name":"alice","rights":["owner:/app"]}."#
+        let body = try JSONObject(
+            bytes, ["name", "rights", "expiresIn", "replace", "overlap"], else: form)
+        guard let name = body["name"]?.string, name.utf8.count <= 1_024 else {
+            throw Problem(.badRequest, form)
+        }
+        let rights = try body.value("rights", "a list of at most 100 texts") { value in
+            value.array.flatMap {
+                $0.count <= 100 && $0.allSatisfy { $0.string != nil }
+                    ? $0.compactMap(\.string) : nil
+            }
+        }
+        let (replaces, overlap) = (
+            try body.flag("replace"), try body.milliseconds("overlap", atMostDays: 3_650)
+        )
+        if overlap != nil, !replaces { throw Problem(.badRequest, "overlap needs replace.") }
+        let lifetime = try body.milliseconds("expiresIn", atMostDays: 3_650)
+        if lifetime == 0 {
+            throw Problem(.badRequest, "For a token that never expires, leave the expiry out.")
+        }
+        return ClientRoll.Order(
+            name: name, rights: rights ?? [], lifetime: lifetime,
+            overlap: replaces ? overlap ?? 0 : nil)
+    }
+
+    /// `DELETE /v1/access/{name}`.
+    func revoke(_ call: Call) throws(Problem) -> Reply {
+        guard case .name(let name) = call.match.target else { throw Problem(.noName) }
+        return .task { () throws(Problem) in
+            let zxid = try await editor.change(call) { list, _ throws(Problem) in
+                try list.clients.revoke(name, beside: file)
+            }.zxid
+            let unconfirmed = await members.unconfirmed(zxid, call)
+            return call.json(zxid: zxid) { json in
+                json.member("name", name)
+                json.member("unconfirmed", unconfirmed)
+            }
+        }
+    }
+}

@@ -1,0 +1,150 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import NodeCore
+import Replica
+import TLS
+import Zab
+import ZnodeTree
+
+/// The requests by which a node joins a managed ensemble.
+///
+/// - Source: docs/internals/trust.md, "Joining".
+struct Invitations: Sendable {
+    let site: Site
+    let members: Members
+    let editor: AccessEditor
+    let auditor: Auditor
+
+    private var node: any NodeInterface { site.node }
+
+    private func management() throws(Problem) -> Management {
+        guard let management = site.options.management else { throw Problem(.notManaged) }
+        return management
+    }
+
+    /// `GET /v1/cluster/ca`.
+    func readAuthority(_ call: Call) throws(Problem) -> Reply {
+        .now(
+            call.text(
+                zxid: node.servedZxid,
+                String(decoding: try management().authority.certificate, as: UTF8.self)))
+    }
+
+    /// `POST /v1/cluster/invitations`.
+    func invite(_ call: Call) throws(Problem) -> Reply {
+        let body =
+            try call.request.body.isEmpty
+            ? JSONObject()
+            : JSONObject(
+                call.request.body, ["expiresIn"],
+                else: #"The body must be like {"expiresIn":"1h"}."#)
+        let end = try Node.wallClock + (body.milliseconds("expiresIn", atMostDays: 7) ?? 3_600_000)
+        let (management, secret) = (try management(), newSecret())
+        return .task { () throws(Problem) in
+            let zxid = try await editor.change(call) { list, _ in
+                list.members.invite(secret, until: end, now: Node.wallClock)
+                list.settings = management.settings
+            }.zxid
+            let others = members.announcements(in: node.served.view()).filter {
+                node.status.otherMembers.contains($0.key)
+            }
+            return call.json(status: 201, zxid: zxid) { json in
+                json.member("secret", secret)
+                json.member("expires", end)
+                json.member("nodes", [management.url] + others.map(members.url).sorted())
+                json.member("ca", utf8: management.authority.certificate)
+            }
+        }
+    }
+
+    /// `POST /v1/cluster/join`.
+    func join(_ call: Call) throws(Problem) -> Reply {
+        let (application, isDryRun) = (
+            try Self.application(call.request.body), try call.query.flag("dryRun")
+        )
+        let management = try management()
+        return .task { () throws(Problem) in
+            let ((record, planned, settings), zxid) = try await editor.change(
+                call, isDryRun: isDryRun
+            ) { list, tree throws(Problem) in
+                let present = node.members(in: tree)
+                let record = try list.members.admit(application, to: present, now: Node.wallClock)
+                guard
+                    present.servers.allSatisfy({
+                        $0.quorumAddress.isLoopback == application.server.quorumAddress.isLoopback
+                    })
+                else {
+                    throw Problem(
+                        .badMembers, "Either all members have a loopback address, or none has.")
+                }
+                return (
+                    record, try record.added(at: application.server, to: present), list.settings
+                )
+            }
+            let members = isDryRun ? planned : try await add(record, at: application.server, call)
+            let lineage = node.served.lineage
+            return call.json(zxid: zxid) { json in
+                json.member("id", record.id)
+                json.member("members", utf8: members.text)
+                json.member(
+                    "ensembles",
+                    (lineage.map { [$0.ensemble] + $0.replaced } ?? []).map { hexadecimal($0) })
+                json.member("generation", management.peers.generation)
+                json.member("settings", strings: settings)
+                if !isDryRun { json.member("caKey", utf8: management.authority.key) }
+            }
+        }
+    }
+
+    /// Adds the observer, and waits for the joins of other nodes if it must.
+    private func add(_ record: MemberRoll.Record, at address: Server, _ call: Call)
+        async throws(Problem) -> Membership
+    {
+        for attempt in 1... {
+            let old = node.members(in: node.served.view())
+            let new = try record.added(at: address, to: old)
+            if new == old { break }
+            let outcome = await node.submitted(
+                .changeMembers(to: new, expected: old.version), call.administrator, call)
+            if case .committed = outcome { break }
+            guard case .refused = outcome, attempt < 30 else { throw call.problem(outcome, nil) }
+            do { try await Task.sleep(for: .milliseconds(100)) } catch { throw Problem(.stopping) }
+        }
+        _ = try await editor.change(call) { list, _ in
+            list.members.advance(record.key, from: .invited, to: .joining)
+        }
+        auditor.audit(
+            change:
+                "member \(record.id) at \(address.addresses) has used an invitation, from \(call.request.head.peerAddress)"
+        )
+        return node.members(in: node.served.view())
+    }
+
+    private static func application(_ bytes: [UInt8]) throws(Problem) -> MemberRoll.Application {
+        let form = "The body needs secret, key, proof and host. `aviary join` sends it."
+        let body = try JSONObject(
+            bytes,
+            ["secret", "key", "proof", "replaces", "role", "host", "quorumPort", "electionPort"],
+            else: form)
+        guard let secret = body["secret"]?.text, let key = body["key"]?.text,
+            let proof = body["proof"]?.text,
+            key.count == 64, proof.count == 64, body["host"] != nil
+        else { throw Problem(.badRequest, form) }
+        let usual = Server(
+            id: 0, host: "", quorumPort: 2888, electionPort: 3888, role: .participant)
+        return MemberRoll.Application(
+            secret: secret, key: key, proof: proof, server: try usual.changed(by: body),
+            replaces: try body.serverID("replaces"))
+    }
+}
+
+extension NodeInterface {
+    /// The committed members. The status alone may be a moment older than the tree.
+    func members(in tree: DataTree) -> Membership {
+        let published = status.membership
+        return Membership(in: tree).flatMap { $0.version > published.version ? $0 : nil }
+            ?? published
+    }
+}

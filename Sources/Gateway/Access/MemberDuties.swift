@@ -1,0 +1,105 @@
+import Jute
+import Logging
+import Node
+import NodeCore
+import Replica
+import Synchronization
+package import TLS
+import Zab
+import ZnodeTree
+
+/// What a member of a managed ensemble (`cluster.managed`) knows from its own files.
+package struct Management: Sendable {
+    let authority: CertificateAuthority.Pair
+    /// The fingerprint of this member's key.
+    let key: String
+    let url: String
+    /// The settings that new members get from this one.
+    let settings: [String: String]
+    let peers: PeerRules
+
+    package init(
+        authority: CertificateAuthority.Pair, key: String, url: String, settings: [String: String],
+        peers: PeerRules
+    ) {
+        (self.authority, self.key, self.url) = (authority, key, url)
+        (self.settings, self.peers) = (settings, peers)
+    }
+}
+
+/// What a managed member does by itself: it refuses the keys of removed members, enters its own key
+/// after it has founded an ensemble, and finishes its join. A failed step is tried again at the next call.
+final class MemberDuties: Sendable {
+    private let site: Site
+    private let management: Management
+    private let logger: Logger
+    private let failures = Atomic(0)
+    /// The versions of the list and of the members from which the refused keys were computed.
+    private let reviewed = Mutex<(Int, Zxid)>((-1, .zero))
+
+    /// Runs before the node opens its ports, so a removed member is refused from the first moment.
+    init(_ site: Site, _ management: Management, logger: Logger) {
+        (self.site, self.management, self.logger) = (site, management, logger)
+        refuseRemovedKeys()
+    }
+
+    func perform() async {
+        refuseRemovedKeys()
+        guard site.access.table.list?.members.record(of: management.key)?.stage != .joined,
+            site.node.status.isSynchronized
+        else { return }
+        do throws(Problem) {
+            let tree = site.node.served.view()
+            if let write = try nextWrite(in: tree, site.node.members(in: tree)) {
+                try await submit(write)
+            }
+        } catch {
+            guard failures.add(1, ordering: .relaxed).newValue % 60 == 10 else { return }
+            logger.warning("this node has not finished its join, and keeps trying: \(error.detail)")
+        }
+    }
+
+    private func refuseRemovedKeys() {
+        let versions = (site.access.version, site.node.status.membership.version)
+        guard reviewed.withLock({ exchange(&$0, with: versions) }) != versions else { return }
+        let roll = site.access.table.list?.members
+        management.peers.refuse(
+            roll?.refusedKeys(among: site.node.members(in: site.node.served.view())) ?? [])
+    }
+
+    private func nextWrite(in tree: DataTree, _ members: Membership) throws(Problem) -> Write? {
+        var list = AccessList(in: tree) ?? AccessList()
+        if let record = list.members.record(of: management.key) {
+            guard record.stage == .joining else { return nil }
+            let new = try record.finished(in: members)
+            guard new.lines == members.lines else {
+                return .changeMembers(to: new, expected: members.version)
+            }
+            list.members.advance(record.key, from: .joining, to: .joined)
+        } else {
+            guard !list.members.records.contains(where: { $0.id == site.node.id }) else {
+                throw Problem(.forbidden, "The ensemble knows another key for this member.")
+            }
+            list.members.addFounder(site.node.id, key: management.key)
+            list.settings = management.settings
+        }
+        return try list.write(over: tree).write
+    }
+
+    private func submit(_ write: Write) async throws(Problem) {
+        let caller = Caller(identities: [Identity(scheme: "super", id: ""), AccessZnode.keeper])
+        let outcome = await awaiting(orIfDropped: .unavailable(.stopping)) {
+            site.node.submit(write, caller, timeout: .seconds(1), complete: $0)
+        }
+        switch outcome {
+        case .committed:
+            if case .changeMembers = write {
+                logger.notice("this node has joined as member \(site.node.id)")
+            }
+        case .refused(let refusal):
+            guard case .code(let code) = refusal.reason else { throw Problem(.changeInProgress) }
+            throw Problem(.matching(code) ?? .badMembers)
+        default: throw Problem(.noQuorum)
+        }
+    }
+}

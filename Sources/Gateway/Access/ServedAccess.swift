@@ -1,0 +1,65 @@
+import Jute
+import Node
+import NodeCore
+import Replica
+import Synchronization
+import ZnodeTree
+
+/// The access list of the served tree. It is read again only after a change.
+final class ServedAccess: Sendable {
+    enum Verdict: Equatable {
+        case valid(Principal)
+        case expired
+        /// It came from the tokens file, where its line may still be.
+        case revoked
+    }
+
+    /// What the list says at one moment.
+    struct Table {
+        let list: AccessList?
+        private(set) var verdicts: [Principal.Proof: Verdict] = [:]
+        private(set) var nextExpiry: Int64 = .max
+
+        init(_ list: AccessList?, now: Int64) {
+            self.list = list
+            for proof in list?.clients.takenOver ?? [] { verdicts[proof] = .revoked }
+            for entry in list?.clients.credentials ?? [] {
+                let isValid = entry.isValid(at: now)
+                verdicts[entry.principal.proof] = isValid ? .valid(entry.principal) : .expired
+                if isValid { nextExpiry = min(nextExpiry, entry.expires ?? .max) }
+            }
+        }
+    }
+
+    private let node: any NodeInterface
+    private let served: ServedTree
+    private let expiries = Atomic(0)
+    private let announced = Atomic(0)
+    private let known = Mutex<(version: Int, table: Table)>((-1, Table(nil, now: 0)))
+
+    init(_ node: any NodeInterface) { (self.node, served) = (node, node.served) }
+
+    /// Grows when a verdict may have changed.
+    var version: Int { served.accessVersion + expiries.load(ordering: .acquiring) }
+
+    /// False from the node's start until it has synchronized.
+    var isTrusted: Bool { node.standing.hasServed }
+
+    var table: Table {
+        known.withLock { known in
+            if case let version = version, version != known.version {
+                known = (version, Table(AccessList(in: served.view()), now: Node.wallClock))
+            }
+            return known.table
+        }
+    }
+
+    /// Lets credentials expire, and ends the waits of clients whose rights have changed.
+    func review() {
+        if table.nextExpiry <= Node.wallClock { expiries.add(1, ordering: .releasing) }
+        let version = version
+        if announced.exchange(version, ordering: .relaxed) != version, table.list != nil {
+            node.waits.recheck(nil)
+        }
+    }
+}
