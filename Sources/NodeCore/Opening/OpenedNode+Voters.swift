@@ -1,9 +1,9 @@
-import Jute
+package import Jute
 import Logging
 import Replica
 package import Storage
 import Zab
-import ZnodeTree
+package import ZnodeTree
 
 extension OpenedNode {
     /// Opens the data directory, and compares the configured voters with those of the last start.
@@ -124,7 +124,7 @@ extension OpenedNode {
 
     /// Whether the data contain only the znodes that every node creates itself, and no znodes of
     /// clients.
-    private static func isUnused(
+    package static func isUnused(
         _ configuration: DataDirectory.Configuration, by node: PeerID, on disk: any Disk
     ) throws(StorageError) -> Bool {
         let directory = try DataDirectory(configuration, on: disk, readOnly: true)
@@ -147,7 +147,7 @@ extension OpenedNode {
 
 extension DataDirectory {
     /// Like `newestTree`, but nil for every error except `.disk`.
-    fileprivate func readableTree(skippingDamage: Bool) throws(StorageError) -> DataTree? {
+    package func readableTree(skippingDamage: Bool) throws(StorageError) -> DataTree? {
         do throws(StorageError) {
             return try newestTree(skippingDamage: skippingDamage)
         } catch {

@@ -1,4 +1,5 @@
 package import Jute
+import ZnodeTree
 
 /// A folder of backups, perhaps on another disk. Each backup is a snapshot with ZooKeeper's file
 /// name. A second file has the snapshot's SHA-256. `sha256sum -c *.sha256` checks all backups, and
@@ -37,14 +38,23 @@ package struct BackupFolder: Sendable {
         }
         if names.contains(FileNames.version) { return nil }
         let earlier = names.filter { $0.hasPrefix("ensemble-") }.sorted()
-        guard earlier.isEmpty else {
+        let latest = try list().first.map { path + "/" + SnapshotName($0).fileName }
+        guard Set(earlier).isSubset(of: try foldersReplaced(by: earlier.isEmpty ? nil : latest))
+        else {
             throw .refused(
                 """
                 \(path) has backups of several ensembles, and the newest may be of a node that began \
                 empty: name a snapshot file, or one of its folders \(earlier.joined(separator: ", "))
                 """)
         }
-        return try list().first.map { path + "/" + SnapshotName($0).fileName }
+        return latest
+    }
+
+    /// The folders of the ensembles from which that of a backup was restored.
+    private func foldersReplaced(by file: String?) throws(StorageError) -> [String] {
+        guard let file else { return [] }
+        let lineage = Lineage(in: try SnapshotStore.verifiedTree(file, on: disk))
+        return (lineage?.replaced ?? []).map { "ensemble-" + hexadecimal($0) }
     }
 
     /// The newest backup; nil if there is none. `time` is in milliseconds since 1970.

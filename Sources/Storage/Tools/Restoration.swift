@@ -1,6 +1,6 @@
 internal import Glibc
 package import Jute
-import ZnodeTree
+package import ZnodeTree
 
 /// An earlier state that was read from a source. It can be written as a new data directory.
 ///
@@ -14,7 +14,7 @@ import ZnodeTree
 /// member of the old ensemble starts again, it is excluded as soon as it learns that the new
 /// ensemble exists.
 package struct Restoration: Sendable {
-    let tree: DataTree
+    package let tree: DataTree
     /// The last transaction in the tree.
     package var zxid: Zxid { tree.lastApplied }
     /// Whether the last transaction is known to be committed. The end of a log may have
@@ -24,7 +24,9 @@ package struct Restoration: Sendable {
     private let loss: Loss?
     /// The accepted epoch and the current epoch of the new directory.
     package let epoch: Epoch
-    private let source: DataSource
+    /// The first zxid of the new ensemble.
+    package var base: Zxid { Zxid(epoch: epoch, counter: 0) }
+    let source: DataSource
 
     /// The epoch of the new ensemble: the number of seconds since 2020. So a later restore has a
     /// higher epoch, even if its source is older. A small random number is added. Otherwise, two
@@ -118,14 +120,16 @@ package struct Restoration: Sendable {
         }
     }
 
-    private static func tree(
-        at target: Zxid, in directory: DataDirectory, _ history: LogSurvey
+    /// `observe` gets each transaction after the newest usable snapshot up to `start`.
+    static func tree(
+        at target: Zxid, in directory: DataDirectory, _ history: LogSurvey, from start: Zxid? = nil,
+        observe: (TxnResult) throws(StorageError) -> Void = { _ in }
     ) throws(StorageError) -> DataTree {
         var firstFailure: StorageError?
-        for name in try directory.snapshots.names() where name.zxid <= target {
+        for name in try directory.snapshots.names() where name.zxid <= start ?? target {
             do throws(StorageError) {
                 guard var tree = try base(name, directory, history, target) else { continue }
-                try replay(directory, to: target, over: &tree)
+                try replay(directory, to: target, over: &tree, observe)
                 return tree
             } catch {
                 firstFailure = firstFailure ?? error
@@ -164,7 +168,8 @@ package struct Restoration: Sendable {
     }
 
     private static func replay(
-        _ directory: DataDirectory, to target: Zxid, over tree: inout DataTree
+        _ directory: DataDirectory, to target: Zxid, over tree: inout DataTree,
+        _ observe: (TxnResult) throws(StorageError) -> Void
     ) throws(StorageError) {
         guard tree.lastApplied < target else { return }
         var log = try LogReader(directory, after: tree.lastApplied, through: target)
@@ -174,6 +179,7 @@ package struct Restoration: Sendable {
                 throw .layout(
                     "after transaction \(record.zxid), the tree does not have the right digest")
             }
+            try observe(result)
         }
     }
 
@@ -184,11 +190,14 @@ package struct Restoration: Sendable {
     /// - Parameter output: The `dataDir`. It must be missing or empty.
     /// - Throws: `.refused` if the directory is not empty, `.disk`.
     package func write(to output: String) throws(StorageError) {
+        try write(successor().tree, to: output)
+    }
+
+    func write(_ tree: DataTree, to output: String) throws(StorageError) {
         let disk = source.disk
         if try disk.exists(output), try !disk.names(in: output).isEmpty {
             throw .refused("\(output) is not empty: choose a new or empty directory")
         }
-        let tree = successor()
         let folder = output + "/" + FileNames.version
         try disk.makeDirectory(folder)
         // The epochs are written before the snapshot, so that a crash cannot leave a snapshot
@@ -211,9 +220,8 @@ package struct Restoration: Sendable {
         }
     }
 
-    /// The tree for the new directory. It has the id of a new ensemble.
-    private func successor() -> DataTree {
-        let base = Zxid(epoch: epoch, counter: 0)
+    /// The tree for the new directory. It has the id of a new ensemble, which `change` has given it.
+    func successor() -> (tree: DataTree, change: TxnResult) {
         var successor = tree
         // The new ensemble has the members of its configuration. Members with a higher version than
         // 0 would replace them.
@@ -231,8 +239,8 @@ package struct Restoration: Sendable {
             session: .none, cxid: 0, zxid: base,
             time: tree.stat(of: SystemPath.lineage)?.mtime ?? 0,
             type: txn.type)
-        _ = successor.apply(TxnRecord(header: header, txn: txn, digest: nil))
-        return successor
+        let change = successor.apply(TxnRecord(header: header, txn: txn, digest: nil))
+        return (successor, change)
     }
 
     /// The text that `aviary data restore` prints.
@@ -254,6 +262,12 @@ package struct Restoration: Sendable {
                 before any member starts: with old or empty data, they would elect their own leader
                 """)
         }
+        return lines + doubts
+    }
+
+    /// Why the state may differ from the last one that clients have seen.
+    package var doubts: [String] {
+        var lines: [String] = []
         if !isKnownCommitted {
             lines.append(
                 """

@@ -1,0 +1,137 @@
+package import Jute
+import ZnodeTree
+
+/// Replaces the data of a stopped node in its own folders. Nothing is deleted.
+package struct DataReplacement {
+    private let directory: DataDirectory.Configuration
+    private let disk: any Disk
+    /// In milliseconds since 1970.
+    private let now: Int64
+
+    package init(in directory: DataDirectory.Configuration, now: Int64, on disk: any Disk) {
+        (self.directory, self.now, self.disk) = (directory, now, disk)
+    }
+
+    /// Where the old files go. It is a data directory itself, so it can be restored.
+    package var place: String { place(in: directory.dataDirectory) }
+
+    private func place(in folder: String) -> String { "\(folder)/set-aside/\(now)" }
+
+    /// Moves the node's state, members and history to `place`. Durable on return.
+    ///
+    /// - Returns: Whether there was a state.
+    package func setAsideAll() throws(StorageError) -> Bool {
+        let hadState = try setStateAside()
+        try setAside(ChangeHistory.folderName)
+        return hadState
+    }
+
+    private func setStateAside() throws(StorageError) -> Bool {
+        // The members go first. Without them, a managed node does not start with the rest.
+        for name in [FileNames.members, FileNames.myID] { try setAside(name) }
+        try setAside(FileNames.initialize, of: directory.logDirectory)
+        if let logs = directory.logDirectory { try setAside(FileNames.version, of: logs) }
+        return try setAside(FileNames.version)
+    }
+
+    /// Moves one file or folder, if it exists.
+    @discardableResult
+    package func setAside(_ name: String, of folder: String? = nil) throws(StorageError) -> Bool {
+        let folder = folder ?? directory.dataDirectory
+        guard try disk.exists(folder + "/" + name) else { return false }
+        try disk.makeDirectory(place(in: folder))
+        try disk.rename(folder + "/" + name, to: place(in: folder) + "/" + name)
+        for changed in [place(in: folder), folder] { try disk.syncDirectory(changed) }
+        return true
+    }
+
+    /// Puts a restored state into the place of the node's own, without any session. The caller must then
+    /// save the members.
+    ///
+    /// - Parameters:
+    ///   - restoration: The state.
+    ///   - id: The number of the node.
+    ///   - values: New values for znodes of the system.
+    /// - Returns: Whether the history goes on. It does if the state is the node's own.
+    /// - Throws: `.disk`. The old state stays in place until the new one is complete.
+    package func install(
+        _ restoration: Restoration, as id: PeerID, setting values: [(ZnodePath, [UInt8])]
+    )
+        throws(StorageError) -> Bool
+    {
+        let (tree, change) = successor(of: restoration, setting: values)
+        let (data, staging) = (directory.dataDirectory, place + "/unfinished")
+        try restoration.write(tree, to: staging)
+        let history = try continueHistory(of: restoration, with: change)
+        _ = try history == nil ? setAsideAll() : setStateAside()
+        try disk.rename(staging + "/" + FileNames.version, to: data + "/" + FileNames.version)
+        try disk.syncDirectory(data)
+        if let logs = directory.logDirectory {
+            try disk.makeDirectory(logs + "/" + FileNames.version)
+        }
+        let markers = Markers(directory, on: disk)
+        try markers.save(
+            StorageIdentity(
+                history: history ?? .random(in: .min ... .max), node: id,
+                disk: .random(in: .min ... .max)))
+        try markers.restored.remove()
+        return history != nil
+    }
+
+    /// The new tree, and all its differences as one transaction.
+    private func successor(of restoration: Restoration, setting values: [(ZnodePath, [UInt8])]) -> (
+        DataTree, HistoricTransaction
+    ) {
+        var (tree, renaming) = restoration.successor()
+        var steps: [(SessionID, Txn)] = tree.sessions.map {
+            ($0.id, .closeSession(paths: tree.ephemerals(of: $0.id)))
+        }
+        steps += values.map {
+            (.none, .setData(path: $0, data: $1, version: (tree.stat(of: $0)?.version ?? 0) + 1))
+        }
+        var changes = renaming.changes
+        for (session, txn) in steps {
+            let header = TxnHeader(
+                session: session, cxid: 0, zxid: restoration.base, time: now, type: txn.type)
+            changes += tree.apply(TxnRecord(header: header, txn: txn, digest: nil)).changes
+        }
+        for index in changes.indices { changes[index].position = Int32(index) }
+        return (
+            tree,
+            HistoricTransaction(
+                zxid: restoration.base, time: now, session: .none, operation: .multi,
+                changes: changes)
+        )
+    }
+
+    /// Adds the end of the log and the restore to the node's history. A start with the old data would cut
+    /// both off again.
+    ///
+    /// - Returns: The id of the history; nil if it does not lead to the restored state.
+    private func continueHistory(of restoration: Restoration, with last: HistoricTransaction)
+        throws(StorageError) -> UInt64?
+    {
+        let folder = directory.dataDirectory + "/" + ChangeHistory.folderName
+        guard restoration.source.path == directory.dataDirectory,
+            case .directory(let own) = restoration.source.kind,
+            let identity = own.findings.identity, try disk.exists(folder)
+        else { return nil }
+        let files = try HistoryFiles(in: folder, of: identity, through: restoration.zxid, on: disk)
+        guard files.floor != nil else { return nil }
+        do throws(StorageError) {
+            let log = try LogSurvey(of: own, path: directory.dataDirectory)
+            _ = try Restoration.tree(at: restoration.zxid, in: own, log, from: files.last) {
+                result throws(StorageError) in
+                if result.zxid > files.last, !result.changes.isEmpty {
+                    try files.append([HistoricTransaction(result)])
+                }
+            }
+        } catch {
+            if case .disk = error { throw error }
+            return nil
+        }
+        if !last.changes.isEmpty { try files.append([last]) }
+        try files.sync(through: last.zxid)
+        return identity.history
+    }
+}
