@@ -205,7 +205,8 @@ let package = Package(
                 "HTTPServer",
                 "AviaryKit", "Gateway", "Commands", "ClientPort", "ClientProtocol", "JSON", "TLS",
                 "CDeflate",
-                "CJemalloc", "CProcess", "Kerberos", "Text", arguments, logging, nioCore, nioPosix,
+                "CJemalloc", "CProcess", "Kerberos", "Text", "ZnodeTree", arguments, logging,
+                nioCore, nioPosix,
             ],
             swiftSettings: unoptimized),
 

@@ -24,6 +24,13 @@ extension ClientCommand {
     }
 }
 
+/// If nothing names the nodes, such a command asks this machine's service, however that was set up.
+protocol AdministrativeCommand: ClientCommand {}
+
+extension AdministrativeCommand {
+    func connect() throws(AviaryError) -> EnsembleClient { try connection.administrativeClient() }
+}
+
 /// A token, or the one in `@FILE`.
 func readToken(_ argument: String) throws(AviaryError) -> String {
     argument.hasPrefix("@") ? SavedText.value(in: try readInput(argument)) : argument.trimmed

@@ -1,5 +1,5 @@
 package import ArgumentParser
-import AviaryKit
+package import AviaryKit
 import Foundation
 
 /// What the program needs to know about the commands that talk to an ensemble over HTTP.
@@ -23,11 +23,13 @@ package enum ClientCommands {
         CommandGroup(
             name: "Administration",
             subcommands: [
-                StatusCommand.self, MembersCommand.self, HistoryCommand.self, RollbackCommand.self,
+                StatusCommand.self, AccessCommand.self, InviteCommand.self, MembersCommand.self,
+                HistoryCommand.self, RollbackCommand.self,
                 UndoCommand.self, ForgetCommand.self,
                 ExportCommand.self,
                 ImportCommand.self, QuotaCommand.self,
-                SnapshotCommand.self, RecoveryCommand.self, ContextCommand.self, WhoAmICommand.self,
+                SnapshotCommand.self, RecoveryCommand.self, LoginCommand.self, ContextCommand.self,
+                WhoAmICommand.self,
             ]),
     ]
 
@@ -40,8 +42,8 @@ package enum ClientCommands {
         "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH", "AVIARY_FILE",
     ]
 
-    /// Finds the node of this machine's service. Only the program can read a node's configuration.
-    @TaskLocal package static var findService: @Sendable () -> Connection? = { nil }
+    /// Only the program can read a node's configuration.
+    @TaskLocal package static var localNodes: (any LocalNodes)?
 
     /// Does not return if this process was started as the `Keeper` of another command.
     package static func keepIfRequested() { Keeper.runIfRequested() }
@@ -51,6 +53,13 @@ package enum ClientCommands {
         note(reason)
         exit(AviaryError.Kind.usage.exitStatus)
     }
+}
+
+/// Finds a node on this machine.
+package protocol LocalNodes: Sendable {
+    /// The administrator's connection to the node in a folder, or else to the package's service. Nil if
+    /// there is no such service. Without `anyService`, only a managed one counts.
+    func connection(in folder: String?, anyService: Bool) throws(AviaryError) -> Connection?
 }
 
 package func machineName() -> String {

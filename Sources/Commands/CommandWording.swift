@@ -8,11 +8,13 @@ struct CommandWording: Wording {
         case ("not-empty", _): "The znode has children; -r deletes them too."
         case ("no-parent", _): problem.text.replacing("?parents=true", with: "--parents")
         case ("precondition-failed", let version?): "The znode exists with the version \(version)."
+        case ("name-exists", _):
+            problem.text.replacing("replace its token", with: "add --replace for a new token")
         case ("history-gone", _):
             problem.text.replacing("the zxid in oldest", with: problem.oldest ?? "a later zxid")
         case ("unauthenticated", _):
             """
-            \(problem.text) Use --cert, --token TOKEN or --token @FILE. The administrator's token is in \
+            \(problem.text) Use `aviary login`, --cert, --token TOKEN or --token @FILE. The administrator's token is in \
             the file admin-token, in the node's data directory. For an ACL with passwords, use --user.
             """
         default: problem.text

@@ -9,11 +9,17 @@ import TLS
 /// The transport of the commands. It uses the node's own libraries, and can send and receive files.
 struct SocketTransport: AviaryTransport {
     let tls: TLSContext?
+    /// False only for a request without secrets, whose answer is checked in another way.
+    var checksServer: Bool = true
 
     func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
         -> Exchange.Outcome
     {
-        await Exchange.send(request, to: endpoint, tls: tls, patience: patience).mapError {
+        let profile = tls.map {
+            TLSProfile($0, checksServer ? .server(hosts: [endpoint.host]) : .none)
+        }
+        return await Exchange.send(request, to: endpoint, tls: profile, patience: patience).mapError
+        {
             failure in
             guard failure.stage == .refusedCertificate else { return failure }
             let reason = failure.reason.trimmingCharacters(in: [" ", "."])
@@ -32,7 +38,7 @@ final class Exchange: ChannelInboundHandler {
     typealias Outcome = Result<Answer, Failure>
 
     static func send(
-        _ request: Request, to endpoint: Endpoint, tls: TLSContext?, patience: Duration
+        _ request: Request, to endpoint: Endpoint, tls: TLSProfile?, patience: Duration
     ) async -> Outcome {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let outcome = loop.makePromise(of: Outcome.self)
@@ -60,8 +66,7 @@ final class Exchange: ChannelInboundHandler {
                     }
                 }
                 guard endpoint.hasTLS, let tls else { return begin() }
-                let profile = TLSProfile(tls, .server(hosts: [host]))
-                try secureClient(channel, serverName: host, profile) { error in
+                try secureClient(channel, serverName: host, tls) { error in
                     if let error { fail(error) } else { begin() }
                 }
             }.whenFailure(fail)

@@ -1,15 +1,15 @@
-import AviaryKit
+package import AviaryKit
 import Foundation
 
 /// A file that replaces another one in one step when it is complete. Otherwise it is removed.
-final class NewFile: Sendable {
+package final class NewFile: Sendable {
     /// In the same folder, and hidden, so that patterns such as `*.conf` do not find it.
     let temporaryPath: String
     private let path: String
     private let descriptor: Int32
 
     /// The file gets the permissions and, if possible, the owner of the one that it replaces.
-    init(replacing name: String, permissions: mode_t) throws(AviaryError) {
+    package init(replacing name: String, permissions: UInt32) throws(AviaryError) {
         let url = URL(fileURLWithPath: name).resolvingSymlinksInPath()
         var old = stat()
         let exists = stat(url.path, &old) == 0
@@ -38,12 +38,12 @@ final class NewFile: Sendable {
         unlink(temporaryPath)
     }
 
-    func append(_ bytes: [UInt8]) throws(AviaryError) {
+    package func append(_ bytes: [UInt8]) throws(AviaryError) {
         try require(writeAll(bytes, to: descriptor))
     }
 
     /// Durable on return.
-    func finish() throws(AviaryError) {
+    package func finish() throws(AviaryError) {
         try require(fsync(descriptor) == 0 && rename(temporaryPath, path) == 0)
         let folder = open(
             URL(fileURLWithPath: path).deletingLastPathComponent().path, O_RDONLY | O_CLOEXEC)

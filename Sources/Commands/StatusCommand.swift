@@ -3,7 +3,7 @@ import AviaryKit
 import Foundation
 import JSON
 
-struct StatusCommand: ClientCommand {
+struct StatusCommand: AdministrativeCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show the ensemble, what is wrong with it, and what to do.",
@@ -19,8 +19,6 @@ struct StatusCommand: ClientCommand {
 
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
-
-    func connect() throws(AviaryError) -> EnsembleClient { try connection.inspectingClient() }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let answer = try await client.send(Request(.GET, "/v1/cluster"))

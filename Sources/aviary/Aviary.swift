@@ -21,7 +21,7 @@ struct Aviary: AsyncParsableCommand {
               aviary watch /app/color
               aviary lock /locks/backup -- ./backup.sh
 
-            For other nodes, set AVIARY_ENDPOINTS=a:7181,b:7181,c:7181. Each command has examples \
+            For real machines, begin with `sudo aviary init`. To reach other nodes, use `aviary login`, or set AVIARY_ENDPOINTS=a:7181,b:7181,c:7181. Each command has examples \
             in its own --help. For completion with Tab, load the output of \
             `aviary --generate-completion-script bash` (or zsh, or fish).
 
@@ -32,7 +32,8 @@ struct Aviary: AsyncParsableCommand {
             CommandGroup(
                 name: "Server",
                 subcommands: [
-                    Serve.self, Join.self, Local.self, CertificatesCommand.self, TokenCommand.self,
+                    InitCommand.self, Join.self, RestoreCommand.self, Serve.self, Local.self,
+                    CertificatesCommand.self, TokenCommand.self,
                     ConfigCommand.self,
                     DataCommand.self,
                 ])
@@ -65,7 +66,7 @@ enum Program {
             )
         }
         Task {
-            await ClientCommands.$findService.withValue(InstalledService.connection) { await run() }
+            await ClientCommands.$localNodes.withValue(InstalledService()) { await run() }
             exit(0)
         }
         dispatchMain()

@@ -1,28 +1,58 @@
+import AviaryKit
 import Commands
+import Foundation
 import Jute
 import Storage
 
-/// The node that the Debian package runs.
-enum InstalledService {
-    private static let folder: String = "/etc/aviary"
+/// Finds the node that the Debian package runs, or the one in a folder of `aviary init --dir`.
+struct InstalledService: LocalNodes {
+    static let folder: String = "/etc/aviary"
 
-    /// Nil unless the node runs, and this user may read its data directory.
-    @Sendable static func connection() -> Connection? {
-        // Each failure means that there is no such node, so the usual address applies.
-        guard let draft = try? Draft(file: folder + "/aviary.cfg", environment: [:], arguments: []),
-            case let data = absolute(draft.configuration.dataDirectory),
+    func connection(in folder: String?, anyService: Bool) throws(AviaryError) -> Connection? {
+        let file = (folder ?? Self.folder) + "/aviary.cfg"
+        var configuration: Configuration
+        do {
+            configuration = try Draft(file: file, environment: [:], arguments: []).configuration
+        } catch {
+            // Without the package, the usual address applies.
+            if folder == nil { return nil }
+            throw AviaryError(.usage, "\(error)")
+        }
+        if folder == nil {
+            configuration.dataDirectory = Self.absolute(configuration.dataDirectory)
+        }
+        let data = configuration.dataDirectory
+        // The lock cannot be examined if the folder is missing, or belongs to another user.
+        let isRunning =
             (try? PosixDisk().isLocked("\(data)/\(FileNames.version)/\(FileNames.lock)")) == true
-        else { return nil }
-        return connection(to: draft.configuration)
+        guard configuration.ensemble.isManaged else {
+            if folder != nil {
+                throw AviaryError(
+                    .usage,
+                    "\(file) was not made by `aviary init` or `aviary join`; use --endpoints")
+            }
+            return anyService && isRunning ? Self.connection(to: configuration) : nil
+        }
+        if let lack = configuration.lackOfData { throw AviaryError(.unavailable, lack) }
+        var connection = Self.connection(to: configuration)
+        if access(data, X_OK) != 0 {
+            // Other users of this machine need a token of their own.
+            (connection.token, connection.cacert) = (nil, (folder ?? Self.folder) + "/ca.pem")
+        }
+        return connection
     }
 
     static func connection(to configuration: Configuration) -> Connection {
         let http = configuration.http
         let host = ["0.0.0.0", "::"].contains(http.address.host) ? "localhost" : http.address.host
-        let scheme = http.certificate == nil ? "http" : "https"
+        let isManaged = configuration.ensemble.isManaged
+        let scheme = http.certificate == nil && !isManaged ? "http" : "https"
         var connection = Connection(variables: [:])
         connection.endpoints = "\(scheme)://\(HostPort(host: host, port: http.address.port))"
-        connection.cacert = http.clientAuthorities.map(absolute)
+        connection.cacert =
+            (isManaged
+            ? MemberFiles(in: configuration.dataDirectory).authority.path("ca.pem")
+            : http.clientAuthorities).map(absolute)
         connection.token = http.token ?? "@\(absolute(configuration.dataDirectory))/admin-token"
         return connection
     }

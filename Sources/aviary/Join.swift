@@ -15,24 +15,37 @@ import Zab
 /// becomes a voter only when it has the whole state. So no quorum needs a node that cannot start.
 struct Join: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Add a new node to a running ensemble, and run it.",
+        abstract: "Add a new node to a running ensemble.",
         discussion: """
-            The ensemble needs reconfigEnabled=true. The new node needs no lines server.N: it keeps \
-            its number and the members in its data directory. Later, start it with `aviary serve` \
-            and the same settings. The URL comes first, and replaces --endpoints.
+            With the invitation that `aviary invite` prints, this sets up the node's certificate and settings, and \
+            starts the service. With --dir, it keeps everything in that folder, and you start the node. If the \
+            command is interrupted, run it again.
+
+              sudo aviary join INVITATION --address b.example.org
+              sudo aviary join INVITATION --address d.example.org --replace 2
+              aviary join INVITATION --address 127.0.0.1:2889:3889 --http-port 7182 --dir node2
+
+            An ensemble that was not set up with `aviary init` is joined by its URL, and needs \
+            reconfigEnabled=true. The command then runs the node, which needs no lines server.N. Later, start it \
+            with `aviary serve` and the same settings.
 
               aviary join https://a:7181 --address d --config aviary.cfg --cacert ca.pem --cert admin.pem
               aviary join 127.0.0.1:7181 --address 127.0.0.1:2891:3891 --data-dir n4 --http-port 7184
             """)
 
-    @Argument(help: "A node of the ensemble, or several with commas.")
+    @Argument(
+        help: .init(
+            "An invitation (or @FILE, or - for standard input), or the URLs of nodes with commas.",
+            valueName: "invitation-or-url"))
     var url: String
+
+    @Option(help: MemberAddress.help) var address: MemberAddress
 
     @Option(
         help: .init(
-            "Where the other members reach this node. The ports are 2888 and 3888 by default.",
-            valueName: "host[:quorumPort:electionPort]"))
-    var address: MemberAddress
+            "With an invitation: take the place of this member, which is removed.",
+            valueName: "number"))
+    var replace: PeerID?
 
     @Flag(help: "Stay an observer, for example until `aviary members replace`.")
     var observer = false
@@ -48,7 +61,33 @@ struct Join: AsyncParsableCommand {
     @Argument(parsing: .allUnrecognized, help: "Any key as a flag, such as --myid 4.")
     var settings: [String] = []
 
+    func validate() throws {
+        if InvitationCode.isMeant(by: url) {
+            if prepare || config != nil {
+                throw ValidationError(
+                    "With an invitation, use --dir instead of --prepare and --config.")
+            }
+            if observer, replace != nil {
+                throw ValidationError(
+                    "With --replace, the node gets the role of that member; leave --observer out.")
+            }
+        } else if replace != nil || connection.dir != nil {
+            throw ValidationError(
+                "--replace and --dir need an invitation as the first argument. `aviary invite` prints one."
+            )
+        }
+    }
+
     func run() async throws {
+        if InvitationCode.isMeant(by: url) {
+            return await settingUp {
+                try await InvitedJoin(
+                    invitation: InvitationCode(argument: url),
+                    present: PresentNode(dir: connection.dir, flags: settings),
+                    address: address, replaced: replace, staysObserver: observer
+                ).run()
+            }
+        }
         let (id, members): (PeerID, MemberList)
         do {
             (id, members) = try await addObserver()

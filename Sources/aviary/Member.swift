@@ -24,13 +24,17 @@ struct Member {
     ///   - configuration: The operator's configuration.
     ///   - logger: The log of the node.
     ///   - onRestart: Called when the member must be stopped and started again.
+    ///   - onDismissal: Gets the reason when a managed member must stop for good.
     /// - Returns: The running node.
     /// - Throws: `NodeError`, `HTTPServerError`, `BindError`, or an error of `Security`.
     static func start(
-        _ configuration: Configuration, logger: Logger, onRestart: @escaping @Sendable () -> Void
+        _ configuration: Configuration, logger: Logger, onRestart: @escaping @Sendable () -> Void,
+        onDismissal: @escaping @Sendable (String) -> Void = { _ in }
     ) async throws -> Member {
         try checkTakeover(configuration)
-        let security = try Security(configuration)
+        let managed = configuration.ensemble.isManaged ? try ManagedMember(configuration) : nil
+        managed?.renew(logger: logger)
+        let security = try Security(configuration, managed: managed)
         security.checkOwnCertificate(logger: logger)
         if let folder = try ReplacedHistory.setAside(
             in: configuration.dataDirectory, now: Node.wallClock, on: PosixDisk())
@@ -90,7 +94,10 @@ struct Member {
         gateway.start()
         let reload = { @Sendable in security.reload(for: gateway, logger: logger) }
         let reloads = PeriodicTasks()
-        reloads.start(pause: .seconds(1), of: gateway) { _ in reload() }
+        reloads.start(pause: .seconds(1), of: gateway) { _ in
+            reload()
+            if let reason = managed?.dismissal() { onDismissal(reason) }
+        }
         let name = security.https == nil ? "HTTP" : "HTTPS"
         logger.info(
             "serving \(name) on \(configuration.http.address.host):\(server.port)")

@@ -25,8 +25,13 @@ struct Preflight {
     }
 
     init(_ draft: consuming Draft) {
+        let lack = draft.configuration.lackOfData
         draft.finish()
         configuration = draft.configuration
+        if let lack {
+            (problems, warnings) = ([lack], [])
+            return
+        }
         (problems, warnings) = (draft.problems.map(\.description), draft.warnings)
         problems += Security.problems(of: configuration)
         if !draft.hasRefused(["dataDir", "dataLogDir"]) {

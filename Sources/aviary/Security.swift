@@ -17,6 +17,7 @@ final class Security: Sendable {
         let description: String
     }
 
+    let managed: ManagedMember?
     /// Nil for plain HTTP.
     let https: TLSProfile?
     /// Nil if the members do not use TLS.
@@ -34,11 +35,12 @@ final class Security: Sendable {
     private let lastSetUp = Mutex(MemberSetUp())
 
     /// - Throws: `TLSError` or `Failure`, if a file cannot be used.
-    init(_ configuration: Configuration) throws {
+    init(_ configuration: Configuration, managed: ManagedMember? = nil) throws {
+        self.managed = managed
         let http = configuration.http
-        https = try Security.httpsProfile(http)
-        members = try Security.memberTLS(configuration)
-        clients = try Security.clientTLS(configuration.clients)
+        https = try Security.httpsProfile(http, managed?.peers)
+        members = try Security.memberTLS(configuration, managed?.peers)
+        clients = try Security.clientTLS(configuration.clients, managed?.peers)
         tokensFile = http.tokensFile
         var tokens = TokensFile()
         principals = tokens.read(try tokensFile.map(Security.content) ?? []) ?? Principals()
@@ -56,7 +58,8 @@ final class Security: Sendable {
     private func publish(_ tokens: TokensFile) {
         var setUp = MemberSetUp()
         setUp.tokensDigest = tokens.digest
-        setUp.certificateEnd = expiries.map { 1_000 * Int64($0.time) }.min()
+        setUp.certificateEnd = (expiries.map(\.time) + [managed?.authorityEnd].compactMap(\.self))
+            .min().map { 1_000 * Int64($0) }
         if let fault = tokens.fault { setUp.faults.insert(fault) }
         if contexts.contains(where: \.context.hasUnusedChange) {
             setUp.faults.insert(.certificateUnused)
@@ -81,22 +84,28 @@ final class Security: Sendable {
 
     /// Why the other members would refuse this node's certificate.
     static func problemsAmongMembers(of configuration: Configuration) -> [String] {
-        // `problems` reports the files that cannot be used.
-        guard let members = try? memberTLS(configuration) else { return [] }
+        // `problems` reports the files that cannot be used. A managed node renews at its start.
+        guard !configuration.ensemble.isManaged, let members = try? memberTLS(configuration) else {
+            return []
+        }
         return problem(of: members, at: configuration.me?.host).map { [$0] } ?? []
     }
 
-    private static func httpsProfile(_ http: Configuration.HTTP) throws -> TLSProfile? {
+    private static func httpsProfile(_ http: Configuration.HTTP, _ rules: PeerRules? = nil) throws
+        -> TLSProfile?
+    {
         guard let certificate = http.certificate else { return nil }
         let password = try http.passwordPath.map { firstLine(try content(of: $0)) } ?? http.password
         let settings = TLSContext.Settings(
             certificate: KeyFile(certificate, password: password),
             key: http.key.map { KeyFile($0, password: password) },
             authorities: http.clientAuthorities.map { KeyFile($0) })
-        return TLSProfile(try TLSContext(settings), http.clientCheck)
+        return TLSProfile(try TLSContext(settings, rules: rules), http.clientCheck)
     }
 
-    private static func memberTLS(_ configuration: Configuration) throws -> MemberTLS? {
+    private static func memberTLS(_ configuration: Configuration, _ rules: PeerRules? = nil) throws
+        -> MemberTLS?
+    {
         let tls = configuration.quorumTLS
         guard tls.isUsed, configuration.me != nil else { return nil }
         var settings = TLSContext.Settings(
@@ -104,19 +113,21 @@ final class Security: Sendable {
         settings.versions = tls.versions.usable
         let hosts = Set(configuration.members.servers.map(\.host)).sorted()
         var members = MemberTLS(
-            context: try TLSContext(settings), hosts: tls.checksHosts ? hosts : nil)
+            context: try TLSContext(settings, rules: rules), hosts: tls.checksHosts ? hosts : nil)
         members.acceptsNewHosts = configuration.ensemble.allowsChanges
         members.dialsWithTLS = tls.isOn
         members.acceptsPlain = tls.acceptsBoth
         return members
     }
 
-    private static func clientTLS(_ clients: Configuration.Clients) throws -> TLSProfile? {
+    private static func clientTLS(_ clients: Configuration.Clients, _ rules: PeerRules? = nil)
+        throws -> TLSProfile?
+    {
         guard clients.usesTLS else { return nil }
         var settings = TLSContext.Settings(
             certificate: try file(clients.keyStore), authorities: try file(clients.trustStore))
         settings.versions = clients.versions.usable
-        return TLSProfile(try TLSContext(settings), clients.clientAuth.check)
+        return TLSProfile(try TLSContext(settings, rules: rules), clients.clientAuth.check)
     }
 
     private static func file(_ store: Configuration.Store) throws -> KeyFile? {
@@ -196,6 +207,7 @@ final class Security: Sendable {
         }
         lastTokens.withLock { last in
             defer { publish(last) }
+            managed?.renew(members?.context.certificate, logger: logger)
             for (use, context) in contexts {
                 do {
                     guard try context.reload(unless: { objection(to: $0, replacing: context) })
@@ -234,7 +246,7 @@ final class Security: Sendable {
             if let content = try disk.content(of: path) {
                 return try ValueFormat<String>.token(SavedText.value(in: content))
             }
-            let token = (0..<4).map { _ in hexadecimal(UInt64.random(in: .min ... .max)) }.joined()
+            let token = newSecret()
             try disk.replaceContent(of: path, with: Array((token + "\n").utf8))
             try disk.syncDirectory(configuration.dataDirectory)
             logger.info("the administrator's token is in \(path)")

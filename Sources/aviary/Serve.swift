@@ -23,13 +23,15 @@ struct Serve: AsyncParsableCommand {
     var settings: [String] = []
 
     /// What a running member is told to do.
-    private enum Order {
+    private enum Order: Equatable {
         /// Read the configuration, the certificates and the tokens again.
         case reload
         case stop
         /// The same process starts the member again, for example when an administrator has ordered
         /// a rebuild, or when a full disk has space again.
         case restart
+        /// The ensemble no longer wants this node, for this reason.
+        case dismiss(String)
     }
 
     func run() async {
@@ -51,7 +53,8 @@ struct Serve: AsyncParsableCommand {
         var task = task
         let (signals, hangups) = (Signals(SIGINT, SIGTERM), Signals(SIGHUP))
         let preflight = Preflight(Preflight.draft(file: file, arguments: settings))
-        preflight.report()
+        let lack = preflight.configuration.lackOfData
+        if lack == nil { preflight.report() }
         var configuration = preflight.configuration
         OutputLogHandler.configure(configuration.output)
         LoggingSystem.bootstrap { _ in OutputLogHandler() }
@@ -79,11 +82,13 @@ struct Serve: AsyncParsableCommand {
                 told.yield(.stop)
             }
         }
+        if let lack { return await standBy(because: lack, &orders, logger) }
         guard case .success = await names.result else { return logger.info("stopped") }
         do {
             while true {
                 let member = try await Member.start(
-                    configuration, logger: logger, onRestart: { told.yield(.restart) })
+                    configuration, logger: logger, onRestart: { told.yield(.restart) },
+                    onDismissal: { told.yield(.dismiss($0)) })
                 if !aviary_notify_ready() {
                     logger.warning("cannot tell systemd that the node has started")
                 }
@@ -102,6 +107,9 @@ struct Serve: AsyncParsableCommand {
                 beside.cancel()
                 if await beside.value { task = nil }
                 await member.stop()
+                if case .dismiss(let reason) = order {
+                    return await standBy(because: reason, &orders, logger)
+                }
                 if order != .restart { break }
                 logger.info("restarting the node")
             }
@@ -109,6 +117,16 @@ struct Serve: AsyncParsableCommand {
         } catch {
             fail(error)
         }
+    }
+
+    /// Waits for an operator, with all ports closed. After an exit, a service would only start again.
+    private static func standBy(
+        because reason: String, _ orders: inout AsyncStream<Order>.Iterator, _ logger: Logger
+    ) async {
+        logger.error("\(reason)")
+        if !aviary_notify_ready() { logger.warning("cannot tell systemd that the node waits") }
+        while let order = await orders.next(), order != .stop {}
+        logger.info("stopped")
     }
 
     /// Takes the new values of the keys that can change, and names the other keys that differ.

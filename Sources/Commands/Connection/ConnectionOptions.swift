@@ -1,4 +1,4 @@
-import ArgumentParser
+package import ArgumentParser
 import AviaryKit
 import Foundation
 
@@ -17,7 +17,7 @@ package struct ConnectionOptions: ParsableArguments {
 
     @Option(
         help: .init(
-            "The authority of the nodes (AVIARY_CACERT). Implies https.", valueName: "file"),
+            "The CA certificate of the nodes (AVIARY_CACERT). Implies https.", valueName: "file"),
         completion: .file())
     var cacert: String?
 
@@ -41,7 +41,21 @@ package struct ConnectionOptions: ParsableArguments {
             valueName: "name"))
     var context: String?
 
+    @Option(
+        help: .init(
+            "The folder of a node on this machine, as in `aviary init --dir`.", valueName: "folder"),
+        completion: .directory)
+    package var dir: String?
+
     package init() {}
+
+    package func validate() throws {
+        if dir != nil, endpoints != nil || context != nil {
+            throw ValidationError(
+                "--dir names the node, so it cannot have --endpoints or --context.")
+        }
+        if dir == "" { throw ValidationError("--dir must not be empty.") }
+    }
 
     static var exported: Connection { Connection(variables: ProcessInfo.processInfo.environment) }
 
@@ -50,35 +64,51 @@ package struct ConnectionOptions: ParsableArguments {
             endpoints: endpoints, token: token, user: user, cacert: cacert, cert: cert, key: key)
     }
 
-    private func chosen() throws(AviaryError) -> Connection {
-        try Contexts.choose(
+    /// What the user has stated or saved.
+    func chosen() throws(AviaryError) -> Connection {
+        if dir != nil { return flags }
+        return try Contexts.choose(
             flags: flags, exported: Self.exported, name: context,
             from: { () throws(AviaryError) in try Contexts.atStart.get() })
     }
 
-    func client() throws(AviaryError) -> EnsembleClient {
-        warnOfVariables()
-        return try chosen().client(timeout: timeout?.value)
+    /// If nothing names the nodes, this is the managed node of this machine. With `anyService`, the
+    /// package's node need not be managed.
+    func effective(anyService: Bool = false) throws(AviaryError) -> Connection {
+        let stated = try chosen()
+        guard stated.endpoints == nil,
+            let local = try ClientCommands.localNodes?.connection(in: dir, anyService: anyService)
+        else { return stated }
+        return stated.over(saved: local)
     }
 
-    /// For `status`. If nothing names the nodes, it asks this machine's service.
-    func inspectingClient() throws(AviaryError) -> EnsembleClient {
+    func client() throws(AviaryError) -> EnsembleClient {
         warnOfVariables()
-        var connection = try chosen()
-        if connection.endpoints == nil, let service = ClientCommands.findService() {
-            connection = connection.over(saved: service)
-        }
-        return try connection.client(timeout: timeout?.value, warningDays: 30)
+        return try effective().client(timeout: timeout?.value)
+    }
+
+    /// See `AdministrativeCommand`.
+    func administrativeClient() throws(AviaryError) -> EnsembleClient {
+        warnOfVariables()
+        return try effective(anyService: true).client(timeout: timeout?.value, warningDays: 30)
     }
 
     /// The variables with which a child process reaches the same ensemble as the same user.
     var childVariables: [String: String] {
-        // A command has ended at its start if `chosen` fails.
-        ((try? chosen()) ?? flags).variables(over: Self.exported)
+        // A command has ended at its start if `effective` fails.
+        ((try? effective()) ?? flags).variables(over: Self.exported)
+    }
+
+    static func warnOfWinningVariables() {
+        let winners = exported.variables(over: Connection()).keys.sorted()
+        if !winners.isEmpty {
+            note(
+                "warning: these variables win over the context: \(winners.joined(separator: ", "))")
+        }
     }
 
     private func warnOfVariables() {
-        guard endpoints == nil, context == nil else { return }
+        guard endpoints == nil, dir == nil, context == nil else { return }
         if token == nil, Self.exported.token != nil, Self.exported.endpoints == nil,
             case .success(let saved) = Contexts.atStart, let name = saved.current,
             let own = saved.contexts[name], own.token != nil || own.cert != nil

@@ -20,7 +20,8 @@ struct ContextCommand: AsyncParsableCommand {
         func carryOut() throws(AviaryError) {
             let saved = try Contexts.atStart.get()
             if saved.contexts.isEmpty {
-                return output(line: "There is no context. `aviary context save` makes one.")
+                return output(
+                    line: "There is no context. `aviary login` or `aviary context save` makes one.")
             }
             let rows = saved.contexts.sorted { $0.key < $1.key }.map { name, context in
                 [name, name == saved.current ? "yes" : "no", context.endpoints ?? "-"].map {
@@ -42,8 +43,8 @@ struct ContextCommand: AsyncParsableCommand {
             if connection.endpoints == nil {
                 throw ValidationError("Name the nodes with --endpoints.")
             }
-            if connection.context != nil || connection.timeout != nil {
-                throw ValidationError("A context cannot have --context or --timeout.")
+            if connection.context != nil || connection.timeout != nil || connection.dir != nil {
+                throw ValidationError("A context cannot have --context, --dir or --timeout.")
             }
         }
 
@@ -71,12 +72,7 @@ struct ContextCommand: AsyncParsableCommand {
                 if let name { _ = try saved.context(name) }
                 saved.current = name
             }
-            let winners = ConnectionOptions.exported.variables(over: Connection()).keys.sorted()
-            if name != nil, !winners.isEmpty {
-                note(
-                    "warning: these variables win over the context: \(winners.joined(separator: ", "))"
-                )
-            }
+            if name != nil { ConnectionOptions.warnOfWinningVariables() }
         }
     }
 

@@ -1,5 +1,6 @@
 import AviaryKit
 import Foundation
+import Jute
 import Text
 
 /// The user's named connections.
@@ -15,6 +16,21 @@ struct Contexts: Codable, Equatable {
             throw AviaryError(.usage, "there is no context '\(name)'; `aviary context` lists them")
         }
         return found
+    }
+
+    /// Adds the context of a login. The name in a code never replaces the context of another ensemble.
+    mutating func logIn(_ new: Connection, as name: String, isNamedByUser: Bool) throws(AviaryError)
+    {
+        if let old = contexts[name], !isNamedByUser,
+            old.cacert != new.cacert || (new.cacert == nil && old.endpoints != new.endpoints)
+        {
+            throw AviaryError(
+                .conflict,
+                "the context '\(name)' has other nodes or another CA; to replace it or to choose another name, add --context NAME"
+            )
+        }
+        if contexts.isEmpty { current = name }
+        contexts[name] = new
     }
 
     /// Combines flags, variables and contexts. Saved credentials go only to the saved nodes.
@@ -62,13 +78,27 @@ extension Contexts {
         }
     }
 
-    /// Changes the file, under a lock of its folder.
-    static func change(_ body: (inout Contexts) throws(AviaryError) -> Void) throws(AviaryError) {
+    private static func madeFolder() throws(AviaryError) -> String {
         guard let folder else { throw AviaryError(.usage, "set HOME or XDG_CONFIG_HOME") }
-        // `open` reports a folder that could not be made.
+        // The first use reports a folder that could not be made.
         for path in [URL(fileURLWithPath: folder).deletingLastPathComponent().path, folder] {
             mkdir(path, 0o700)
         }
+        return URL(fileURLWithPath: folder).path
+    }
+
+    /// - Returns: The path of a file with these CA certificates. Its name depends on its content.
+    static func save(authorities: [UInt8]) throws(AviaryError) -> String {
+        let path = "\(try madeFolder())/ca-\(Digest.sha256(authorities).hexadecimal.prefix(32)).pem"
+        let file = try NewFile(replacing: path, permissions: 0o600)
+        try file.append(authorities)
+        try file.finish()
+        return path
+    }
+
+    /// Changes the file, under a lock of its folder.
+    static func change(_ body: (inout Contexts) throws(AviaryError) -> Void) throws(AviaryError) {
+        let folder = try madeFolder()
         let lock = open(folder, O_RDONLY | O_CLOEXEC)
         defer { close(lock) }
         guard lock >= 0, flock(lock, LOCK_EX) == 0 else {

@@ -104,7 +104,9 @@ struct HealthCheck: ParsableArguments, Sendable {
                 ? try TLSContext(
                     .init(certificate: nil, key: nil, authorities: KeyFile(checkCacert))) : nil
             switch await Exchange.send(
-                Request(.GET, target), to: endpoint, tls: tls, patience: checkTimeout.value)
+                Request(.GET, target), to: endpoint,
+                tls: tls.map { TLSProfile($0, .server(hosts: [endpoint.host])) },
+                patience: checkTimeout.value)
             {
             case .success(let answer): return answer.status < 400 ? nil : "status \(answer.status)"
             case .failure(let error): return String(error.reason.prefix { $0 != "(" })

@@ -27,13 +27,17 @@ struct AuthorityFolder {
             try write("ca.key") { pair.key }
             try write("ca.pem") { pair.certificate }
         }
+        return try CertificateAuthority(pair())
+    }
+
+    func pair() throws -> CertificateAuthority.Pair {
         guard let certificate = try disk.content(of: path("ca.pem")),
             let key = try disk.content(of: path("ca.key"))
         else {
             throw TLSError(
-                "\(directory) has only one of ca.pem and ca.key: run this where you keep both")
+                "\(directory) needs both ca.pem and ca.key: name the folder where you keep them")
         }
-        return try CertificateAuthority(.init(certificate: certificate, key: key))
+        return .init(certificate: SavedText.utf8(of: certificate), key: SavedText.utf8(of: key))
     }
 
     func certificates(of authority: CertificateAuthority) throws -> [String: CertificatePlan

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import Gateway
 import JSON
 import Jute
 import Text
@@ -9,7 +10,7 @@ struct TokenCommand: ParsableCommand {
         commandName: "token", abstract: "Make a token, and its line for the file http.tokens.",
         discussion: """
             The line has only a hash, so it is no secret. Each node needs it in its file. The roles are \
-            read, write, owner and admin. To revoke a token, delete its line.
+            read, write, owner and admin. To revoke a token, delete its line. `aviary access` needs no file.
 
               aviary token deploy owner:/app
               aviary token web read:/app write:/services/web --add-to tls/tokens > web.token
@@ -24,7 +25,7 @@ struct TokenCommand: ParsableCommand {
     @Flag(help: "Print JSON.") var json: Bool = false
 
     func run() throws {
-        let token = (0..<4).map { _ in hexadecimal(UInt64.random(in: .min ... .max)) }.joined()
+        let token = newSecret()
         let hash = Digest.sha256(Array(token.utf8)).hexadecimal
         let line = try TokensLine(name: name, proof: hash, rights: rights)
         if let addTo { try append(line, to: addTo) }

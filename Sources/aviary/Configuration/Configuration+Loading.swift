@@ -61,7 +61,7 @@ extension Draft {
         check { draft throws(ConfigurationError) in try draft.read(arguments: arguments) }
     }
 
-    private mutating func read(_ properties: PropertiesFile, named file: String) {
+    mutating func read(_ properties: PropertiesFile, named file: String) {
         let last = Dictionary(properties.lines.map { ($0.key, $0.number) }) { $1 }
         for line in properties.lines {
             let origin = "\(file):\(line.number)"
@@ -227,7 +227,7 @@ extension Draft {
         }
     }
 
-    private static func key(_ name: String) -> ConfigurationKey? {
+    static func key(_ name: String) -> ConfigurationKey? {
         ConfigurationKey.all.first { $0.name == name }
     }
 

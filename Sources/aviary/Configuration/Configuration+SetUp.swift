@@ -5,8 +5,9 @@ import Zab
 extension Configuration {
     /// Whether this node would elect itself if its data directory were empty.
     var startsAloneWhenEmpty: Bool {
+        if ensemble.isManaged { return false }
         // Without lines, only the key itself keeps a node from starting as a single one.
-        usesSavedMembers
+        return usesSavedMembers
             ? texts["reconfigEnabled"] == nil : members.voters.allSatisfy { $0 == myID }
     }
 

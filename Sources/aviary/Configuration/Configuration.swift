@@ -58,6 +58,8 @@ extension Configuration {
     struct Ensemble: Sendable {
         /// Whether the members can change at run time (`reconfigEnabled`).
         var allowsChanges = false
+        /// Whether the node keeps its members and certificates itself (`cluster.managed`).
+        var isManaged: Bool = false
         /// `standaloneEnabled`.
         var mayStandAlone = true
         /// A file with the lines `server.N` (`dynamicConfigFile`).

@@ -47,6 +47,10 @@ extension ConfigurationKey {
         .init(
             "cluster.id", .name, \.gateway.clusterID,
             "name of the ensemble; other ensembles and their data are refused"),
+        .init(
+            "cluster.managed", .flag, \.ensemble.isManaged, default: "false",
+            "set by aviary init, join and restore: the node keeps its members and certificates in dataDir"
+        ),
         .init("peerType", .role, \.peerType, "participant or observer, as the server line says"),
         .init(
             "reconfigEnabled", .flag, \.ensemble.allowsChanges, default: "false",

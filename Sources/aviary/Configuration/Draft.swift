@@ -17,6 +17,8 @@ struct Draft {
     var problems: [ConfigurationError] = []
     /// What `~` stands for in a path.
     var home: String?
+    /// Whether the number and the members in the data directory are about to be replaced.
+    var isSettingUp: Bool = false
 }
 
 extension Draft {
@@ -35,6 +37,7 @@ extension Draft {
         if origins["dataLogDir"] == nil {
             configuration.dataLogDirectory = configuration.dataDirectory
         }
+        if configuration.ensemble.isManaged { applyManaged() }
         check { draft throws(ConfigurationError) in try draft.finishSessions() }
         check { draft throws(ConfigurationError) in try draft.finishEnsemble() }
         applyDeprecated()
@@ -85,6 +88,7 @@ extension Draft {
             throw ConfigurationError(problem: "a node that joins must have no lines server.N")
         }
         try readLines(members.text, from: "the ensemble")
+        isSettingUp = configuration.ensemble.isManaged
         configuration.myID = id
         origins["myid"] = origins["myid"] ?? "the ensemble"
         try allowChanges(because: "a node that joins")
@@ -92,7 +96,7 @@ extension Draft {
     }
 
     private mutating func finishEnsemble() throws(ConfigurationError) {
-        let savedLine = try readMembersFiles()
+        let savedLine = isSettingUp ? nil : try readMembersFiles()
         if hasRefused(MembershipLines.families + ["myid", "dataDir"]) { return }
         if try standsAloneWithoutNumber() { return }
         do throws(MembershipError) {
@@ -220,7 +224,7 @@ extension Draft {
 
     /// The value of the key `myid` or of the file `myid`; nil if there is neither.
     func givenIdentity() throws(ConfigurationError) -> PeerID? {
-        let stored = try Self.storedIdentity(identityPath)
+        let stored = isSettingUp ? nil : try Self.storedIdentity(identityPath)
         let given = origins["myid"] == nil ? nil : configuration.myID
         if let given, let stored, stored != given {
             throw error("myid", "is \(given), but \(identityPath) says \(stored)")

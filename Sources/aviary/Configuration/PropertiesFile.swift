@@ -26,7 +26,7 @@ struct PropertiesFile {
 
     /// A comment starts with `#` or `!`. A key ends at the first `=`, `:` or blank. If a line ends
     /// with a backslash, it continues on the next line.
-    private init(lines physical: [[UInt8]]) {
+    init(lines physical: [[UInt8]]) {
         var (logical, start, isLatin1) = (Scalars(), 0, false)
         for (number, bytes) in zip(1..., physical + [[]]) {
             let text = String(validating: bytes, as: UTF8.self)

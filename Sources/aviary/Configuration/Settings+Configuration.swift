@@ -168,6 +168,7 @@ extension GatewayOptions {
         hasTLS = security.https != nil
         hosts += security.https?.context.certificate?.hosts ?? []
         cluster.tls = security.members
+        management = security.managed?.management
         certificateExpiries = { security.expiries }
     }
 
@@ -212,7 +213,7 @@ extension GatewayOptions {
 extension Configuration {
     /// The folder of the logs; nil if it is the same folder as the data directory, even if the two
     /// paths differ.
-    fileprivate var separateLogDirectory: String? {
+    var separateLogDirectory: String? {
         let paths = [dataDirectory, dataLogDirectory].map { path in
             path.last == "/" ? path : path + "/"
         }

@@ -1,0 +1,55 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+
+struct LoginCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "login",
+        abstract: "Save the nodes, the CA certificate and the token of a login code as a context.",
+        discussion: """
+            An administrator makes the code with `aviary access add NAME RIGHTS --login`. The code contains your \
+            token, so keep it secret. Your first context becomes the default one.
+
+              aviary login avylogin_…
+              aviary login --context prod < code.txt
+            """)
+
+    @Argument(help: "The code, or @FILE. Without it, the code is read from standard input.")
+    var code: String = "-"
+    @Option(
+        help: .init(
+            "The name of the context (default: the name of the ensemble).", valueName: "name"))
+    var context: String?
+
+    func run() async {
+        do { try await logIn(LoginCode(argument: code)) } catch { error.exit() }
+    }
+
+    private func logIn(_ code: LoginCode) async throws(AviaryError) {
+        let name = context ?? code.ensemble
+        if name.isEmpty { throw AviaryError(.usage, "the name of a context must not be empty") }
+        var new = Connection(endpoints: code.nodes, token: code.token)
+        if !code.authorities.isEmpty {
+            new.cacert = try Contexts.save(authorities: code.authorities.flatMap(PEM.text))
+        }
+        let me = try await new.client(timeout: nil).send(Request(.GET, "/v1/whoami")).json()
+        var isDefault = false
+        try Contexts.change { saved throws(AviaryError) in
+            try saved.logIn(new, as: name, isNamedByUser: context != nil)
+            isDefault = saved.current == name
+        }
+        output(
+            line:
+                "Logged in as \(me[cell: "name"]). The context '\(name)' has the nodes \(code.nodes)."
+        )
+        if let file = new.cacert {
+            output(line: "For curl and browsers, the CA certificate is in \(file).")
+        }
+        isDefault
+            ? ConnectionOptions.warnOfWinningVariables()
+            : output(
+                line:
+                    "It is not your default context. Choose it with --context, or with `aviary context use`."
+            )
+    }
+}

@@ -1,0 +1,197 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+import Jute
+import Text
+
+struct AccessCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "access",
+        abstract: "Add, list and revoke the tokens of the ensemble (administrators).",
+        discussion: """
+            A change reaches all members, also those that are down now. On a member, sudo needs no options.
+
+              sudo aviary access add deploy owner:/app > deploy.token
+              sudo aviary access add alice admin --login
+              sudo aviary access add deploy --replace --overlap 1d
+              sudo aviary access revoke alice
+            """,
+        subcommands: [List.self, Add.self, Revoke.self, Enable.self], defaultSubcommand: List.self)
+
+    struct List: AdministrativeCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show the names and their rights.")
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func run(_ client: EnsembleClient) async throws(AviaryError) {
+            let list = try await client.send(Request(.GET, "/v1/access")).json()
+            if format.json { return output(json: list) }
+            let rows = list[all: "entries"].map { entry in
+                let end = entry["expires"]?.integer.map { TimeText.local($0) } ?? "never"
+                return [
+                    entry[cell: "name"],
+                    entry[all: "rights"].compactMap(\.string).joined(separator: " "),
+                    entry[cell: "kind"], entry[cell: "source"],
+                    entry["expired"] == .bool(true) ? end + " (expired)" : end,
+                ]
+            }
+            output(table: [["NAME", "RIGHTS", "KIND", "SOURCE", "EXPIRES"]] + rows)
+            if list["replicated"] != .bool(true) {
+                note(
+                    "this is one node's tokens file. `aviary access enable` lets the ensemble keep the tokens."
+                )
+            }
+        }
+    }
+
+    struct Add: AdministrativeCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make a token, and print it. It cannot be shown again.")
+        @Argument(help: "The name in the history and the audit log.") var name: String
+        @Argument(help: "A role for the whole tree (read, write, owner or admin), or ROLE:SUBTREE.")
+        var rights: [String] = []
+        @Option(
+            help: .init("Let the token expire after this time, such as 90d.", valueName: "duration")
+        ) var expires: String?
+        @Flag(
+            help:
+                "Replace the token of this name. It keeps its rights and its lifetime, unless you give new ones."
+        )
+        var replace: Bool = false
+        @Option(
+            help: .init(
+                "With --replace: for how long the earlier token stays valid (default: 0s).",
+                valueName: "duration"))
+        var overlap: String?
+        @Flag(
+            help: "Print a command `aviary login` with the nodes, the CA certificate and the token."
+        ) var login: Bool = false
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func validate() throws {
+            if rights.isEmpty, !replace {
+                throw ValidationError("Give the rights, such as read or owner:/app.")
+            }
+            if overlap != nil, !replace { throw ValidationError("--overlap needs --replace.") }
+            for text in [expires, overlap].compactMap(\.self)
+            where Duration(parsing: text) == nil || text.last?.isNumber == true {
+                throw ValidationError("'\(text)' is no duration with a unit, such as 12h or 90d.")
+            }
+        }
+
+        func run(_ client: EnsembleClient) async throws(AviaryError) {
+            // This comes first, so that its failure cannot lose a token.
+            var code = login ? try await loginCode(client) : nil
+            let request = Request(.POST, "/v1/access").with { json in
+                json.member("name", name)
+                json.member("rights", rights)
+                json.member("expiresIn", ifPresent: expires)
+                json.member("replace", replace)
+                json.member("overlap", ifPresent: overlap)
+            }
+            let answer = try await client.send(request).json()
+            code?.token = answer[cell: "token"]
+            if format.json, case .object(var object) = answer {
+                if let code {
+                    object.members.append(.init(key: Array("login".utf8), value: .text(code.text)))
+                }
+                output(json: .object(object))
+            } else {
+                output(line: code.map { "aviary login " + $0.text } ?? answer[cell: "token"])
+            }
+            warnOfUnconfirmed(answer)
+        }
+
+        private func loginCode(_ client: EnsembleClient) async throws(AviaryError) -> LoginCode {
+            let (used, cluster) = (
+                try connection.effective(anyService: true),
+                try await client.send(Request(.GET, "/v1/cluster")).json()
+            )
+            let given = client.endpoints.map { "\($0)" }
+            let members = cluster[all: "members"].compactMap { $0["addresses"]?["url"]?.string }
+            // Other addresses are those of a balancer, behind which the members may be out of reach.
+            let reachesMembers =
+                try connection.chosen().endpoints == nil || given.allSatisfy(members.contains)
+            var authorities: [[UInt8]] = []
+            if let file = used.cacert {
+                authorities = PEM.certificates(in: try readInput("@" + file))
+                guard 1...8_192 ~= authorities.joined().count else {
+                    throw AviaryError(
+                        .usage,
+                        "--login needs a PEM file with at most 8 KiB of CA certificates, and \(file) is none"
+                    )
+                }
+            }
+            return LoginCode(
+                ensemble: cluster["id"]?.string ?? "aviary",
+                nodes: (reachesMembers && !members.isEmpty ? members : given).joined(
+                    separator: ","), authorities: authorities)
+        }
+    }
+
+    struct Revoke: AdministrativeCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "End all tokens and certificates of a name.")
+        @Argument(help: "The name, as `aviary access list` shows it.") var name: String
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func validate() throws {
+            if name.isEmpty { throw ValidationError("The name must not be empty.") }
+        }
+
+        func run(_ client: EnsembleClient) async throws(AviaryError) {
+            let target = "/v1/access/" + Request.escaped(name.utf8).replacing("/", with: "%2f")
+            let answer = try await client.send(Request(.DELETE, target)).json()
+            format.json ? output(json: answer) : output(line: "Revoked \(name).")
+            warnOfUnconfirmed(answer)
+        }
+    }
+
+    struct Enable: AdministrativeCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Let the ensemble keep the tokens, and take over the lines of http.tokens.",
+            discussion:
+                "`aviary init` has done this already. Run it again to take over new lines, such as those of client certificates."
+        )
+        @Flag(help: "Only show what would be taken over.") var dryRun: Bool = false
+        @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
+        @OptionGroup var format: FormatOptions
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+        func run(_ client: EnsembleClient) async throws(AviaryError) {
+            let change = ConfirmedChange(
+                name: "it", question: "Turn replicated access on?", approval: .none,
+                request: {
+                    Request(.PUT, "/v1/access", query: ["dryRun": $0 ? "true" : nil]).repeatable()
+                },
+                show: { preview, asJSON in
+                    let names = preview[all: "names"].compactMap(\.string).joined(separator: ", ")
+                    let text = """
+                        The ensemble takes over these names of http.tokens: \(names.isEmpty ? "(none)" : names).
+                        Their lines then have no effect, and only `aviary access revoke` revokes them.
+                        This cannot be undone. ZooKeeper, and Aviary before 0.4, can no longer be members.
+                        """
+                    asJSON ? note(text) : output(line: text)
+                    return true
+                })
+            guard
+                let done = try await change.carryOut(
+                    .init(isDryRun: dryRun, isAgreed: yes, asJSON: format.json), client)?.json()
+            else { return }
+            format.json ? output(json: done) : output(line: "Access is replicated.")
+        }
+    }
+}
+
+private func warnOfUnconfirmed(_ answer: JSONValue) {
+    for id in answer[all: "unconfirmed"].compactMap(\.integer) {
+        note(
+            """
+            warning: member \(id) has not confirmed the change. If it is stopped, it obeys from its start. If it is \
+            only cut off, the earlier token can read old values there until the member is back.
+            """)
+    }
+}

@@ -1,0 +1,50 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+import Jute
+
+struct InviteCommand: AdministrativeCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "invite",
+        abstract: "Print the command with which one new machine joins (administrators).",
+        discussion: """
+            The ensemble must have been set up with `aviary init`. An invitation works once. Keep it secret \
+            until it is used, because a member can read and change everything.
+
+              sudo aviary invite
+              sudo aviary invite | ssh b sudo aviary join - --address b.example.org
+            """)
+
+    @Option(
+        help: .init("For how long the invitation is valid (default: 1h).", valueName: "duration"))
+    var expires: DurationArgument?
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let request = Request(.POST, "/v1/cluster/invitations").with {
+            $0.member("expiresIn", ifPresent: expires.map { "\($0.value.milliseconds)ms" })
+        }
+        // Nobody knows the secret of a lost answer, so a second invitation does no harm.
+        let answer = try await client.send(request.repeatable()).json()
+        let authority = PEM.certificates(in: Array(answer[cell: "ca"].utf8)).first ?? []
+        let code = InvitationCode(
+            nodes: answer[all: "nodes"].compactMap(\.string).joined(separator: ","),
+            fingerprint: Digest.sha256(authority).bytes, secret: answer[cell: "secret"])
+        let end = answer["expires"]?.integer ?? 0
+        if format.json {
+            return output(
+                JSONWriter.line { json in
+                    json.member("invitation", code.text)
+                    json.member("expires", end)
+                })
+        }
+        note(
+            "run this on one new machine before \(TimeText.local(end)), with its own name for ADDRESS:"
+        )
+        output(
+            line: connection.dir == nil
+                ? "sudo aviary join \(code.text) --address ADDRESS"
+                : "aviary join \(code.text) --address ADDRESS --dir DIR")
+    }
+}

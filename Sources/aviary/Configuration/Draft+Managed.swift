@@ -1,0 +1,57 @@
+import Gateway
+import Zab
+
+extension ConfigurationKey {
+    /// Whether `cluster.managed` takes the place of a key.
+    static func isManaged(_ name: String) -> Bool {
+        (MembershipLines.families.map { $0 + "." } + [
+            "ssl.quorum.keyStore.", "ssl.quorum.trustStore.",
+        ]).contains(where: name.hasPrefix)
+            || [
+                "myid", "peerType", "reconfigEnabled", "dynamicConfigFile", "sslQuorum",
+                "portUnification", "quorum.insecure",
+                "http.insecure", "http.tls.certificate", "http.tls.key", "http.tls.password",
+                "http.tls.passwordPath",
+            ].contains(name)
+    }
+
+    /// Whether new and restored members get a setting from the ensemble. None of these names a file or
+    /// holds a secret.
+    static func isShared(_ name: String) -> Bool {
+        [
+            "cluster.id", "http.hosts", "http.cors.origins", "http.anonymous", "http.wait.max",
+            "http.session.max", "http.rate.max",
+            "backup.interval", "backup.keep", "history.retention.time", "history.retention.bytes",
+            "idempotency.retention",
+            "audit.writes", "tickTime", "initLimit", "syncLimit", "cluster.silenceLimit",
+            "minSessionTimeout", "maxSessionTimeout",
+            "jute.maxbuffer", "extendedTypesEnabled",
+        ].contains(name)
+    }
+}
+
+extension Draft {
+    /// Sets what `cluster.managed` implies.
+    mutating func applyManaged() {
+        for name in configuration.texts.keys.sorted() where ConfigurationKey.isManaged(name) {
+            problems.append(
+                error(
+                    name,
+                    "remove this setting: with cluster.managed, the node keeps its members and certificates itself"
+                ))
+        }
+        let files = MemberFiles(in: configuration.dataDirectory)
+        configuration.ensemble.allowsChanges = true
+        configuration.http.anonymous = configuration.http.anonymous ?? Role.none
+        configuration.http.certificate = files.certificate
+        configuration.quorumTLS.isOn = true
+        configuration.quorumTLS.keyStore.path = files.certificate
+        configuration.quorumTLS.trustStore.path = files.authority.path("ca.pem")
+        for name in [
+            "http.tls.certificate", "ssl.quorum.keyStore.location",
+            "ssl.quorum.trustStore.location",
+        ] {
+            origins[name] = origins["cluster.managed"]
+        }
+    }
+}

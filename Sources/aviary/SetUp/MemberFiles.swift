@@ -1,0 +1,83 @@
+import Jute
+import Storage
+import TLS
+import Zab
+
+/// The files in `dataDir` that make a managed node a member.
+///
+/// - Source: docs/internals/trust.md, "Members" and "Founding".
+struct MemberFiles: Sendable {
+    let directory: String
+    private var disk: PosixDisk { PosixDisk() }
+
+    init(in directory: String) { self.directory = directory }
+
+    /// The member's certificate and key.
+    var certificate: String { directory + "/member.pem" }
+    var authority: AuthorityFolder { AuthorityFolder(directory + "/ca") }
+
+    /// Why the node must not start, and what to do; nil if it has all that it needs.
+    func lack(logDirectory: String?) throws(StorageError) -> String? {
+        var missing: [String] = []
+        for path in [
+            directory + "/" + FileNames.members, certificate, authority.path("ca.pem"),
+            authority.path("ca.key"),
+        ]
+        where try !disk.exists(path) { missing.append(path) }
+        let folders = DataDirectory.Configuration(
+            dataDirectory: directory, logDirectory: logDirectory)
+        // With other voters, a node gets its data from them.
+        if missing.isEmpty, DataLocation(folders, on: disk).isEmpty,
+            try !Markers(folders, on: disk).initialize.exists(),
+            try Membership(ifValid: SavedMembers(in: directory, on: disk)?.committed)?.servers.count
+                == 1
+        {
+            missing.append(directory + "/" + FileNames.version)
+        }
+        return missing.first.map {
+            """
+            this node has lost its data (\($0) is missing), and will not begin a new ensemble. If a disk is not mounted, \
+            mount it and restart the node. To join again, run `aviary invite` on another member, and its line here with \
+            --replace and this member's number from `aviary members`. If the ensemble has no quorum left, use `aviary restore`
+            """
+        }
+    }
+
+    /// Signs a certificate for a year. `key` is a PEM file with the member's key; nil for a new key.
+    func sign(for hosts: [String], generation: Int, keyOf key: [UInt8]?) throws {
+        let pair = try CertificateAuthority(authority.pair()).issue(
+            PeerRules.memberName(generation: generation), for: .member(hosts: hosts), days: 365,
+            keyOf: key)
+        try write(pair.certificate + pair.key, to: certificate, in: directory)
+    }
+
+    /// Keeps an earlier CA with the other old files, because this may be its only copy.
+    func save(_ pair: CertificateAuthority.Pair, replacement: DataReplacement) throws {
+        if try disk.content(of: authority.path("ca.key")) != pair.key {
+            try replacement.setAside("ca")
+        }
+        try write(pair.key, to: authority.path("ca.key"), in: authority.directory)
+        try write(pair.certificate, to: authority.path("ca.pem"), in: authority.directory)
+    }
+
+    /// The last step of a set-up. The node can start afterwards.
+    func save(_ members: Membership, own: Server) throws {
+        try write(Array("\(own.id)\n".utf8), to: directory + "/" + FileNames.myID, in: directory)
+        try SavedMembers(committed: members.text, own: own.addresses).save(in: directory, on: disk)
+    }
+
+    /// The key with which this node uses an invitation. It is saved, so that the join can be repeated.
+    func key(for invitation: String) throws -> [UInt8] {
+        let path = "\(directory)/joins/\(invitation).pem"
+        if let saved = try disk.content(of: path) { return saved }
+        let pair = try CertificateAuthority.newKey()
+        try write(pair.certificate + pair.key, to: path, in: directory + "/joins")
+        return pair.certificate + pair.key
+    }
+
+    private func write(_ content: [UInt8], to path: String, in folder: String) throws {
+        try disk.makeDirectory(folder)
+        try disk.replaceContent(of: path, with: content)
+        try disk.syncDirectory(folder)
+    }
+}

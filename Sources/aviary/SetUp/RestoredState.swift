@@ -1,0 +1,107 @@
+import Commands
+import Gateway
+import Jute
+import Node
+import NodeCore
+import Replica
+import Storage
+import Zab
+import ZnodeTree
+
+/// The state that `aviary restore` would install, and what its operator must know.
+struct RestoredState {
+    let restoration: Restoration
+    private let origin: String
+    private let access: AccessList?
+    private let oldMembers: [Server]
+    private var warnings: [String] = []
+    private let isOwn: Bool
+
+    private var tree: DataTree { restoration.tree }
+
+    /// `path` is nil for the node's own data.
+    init(from path: String?, for present: PresentNode) throws {
+        let (disk, path) = (PosixDisk(), path ?? present.directory)
+        isOwn = path == present.directory
+        if isOwn, try present.data() == nil {
+            throw SetUpError(
+                "this node has no data; name a backup, such as \(present.home.backupFolder), or a folder in \(path)/set-aside"
+            )
+        }
+        let backup = try BackupFolder(path, on: disk).latestFile()
+        let time = try backup.map {
+            " of " + TimeText.local(try disk.modificationTime(of: $0).milliseconds)
+        }
+        origin = isOwn ? "this node's own data" : (backup ?? path) + (time ?? "")
+        let source = try DataSource(
+            backup ?? path, logDirectory: isOwn ? present.configuration.folders.logDirectory : nil,
+            on: disk)
+        restoration = try Restoration(to: nil, from: source)
+        access = AccessList(in: restoration.tree)
+        oldMembers = (present.servers + (Membership(in: restoration.tree)?.servers ?? [])).reduce(
+            into: []) { all, server in
+                if !all.contains(where: { $0.addresses == server.addresses }) { all.append(server) }
+            }
+        // Damaged data of this node are a usual reason for a restore.
+        if !isOwn, let own = try? present.data()?.readableTree(skippingDamage: true) {
+            compare(with: own)
+        }
+    }
+
+    private mutating func compare(with own: DataTree) {
+        guard let name = Lineage(in: tree)?.ensemble, let lineage = Lineage(in: own),
+            ([lineage.ensemble] + lineage.replaced).contains(name),
+            own.lastApplied > tree.lastApplied
+        else { return }
+        warnings.append(
+            "WARNING: this node's own data are newer (\(own.lastApplied)). Without a source, they are restored instead."
+        )
+        if ForgottenValues.version(in: own) > tree.lastApplied {
+            warnings.append(
+                "WARNING: `aviary forget` was used after this backup. Replace and forget those values again."
+            )
+        }
+    }
+
+    /// A member that still has its configuration keeps it.
+    func settings(for present: PresentNode) -> [String: String] {
+        present.configuration.ensemble.isManaged ? [:] : access?.settings ?? [:]
+    }
+
+    /// The access list without invitations and old members.
+    var newValues: [(ZnodePath, [UInt8])] {
+        guard var access else { return [] }
+        access.members = MemberRoll()
+        return [(SystemPath.access, access.data)]
+    }
+
+    func requireSilence() throws {
+        guard let running = oldMembers.first(where: { Ports.answers(at: $0.electionAddress) })
+        else { return }
+        throw SetUpError(
+            """
+            nothing was changed, because the old member \(running.id) answers at \(running.electionAddress). Stop it first. \
+            If it has a quorum, or was restored already, join it with `aviary invite` instead
+            """)
+    }
+
+    func preview(_ plan: NodePlan, keepsAuthority: Bool) -> [String] {
+        let names = access?.clients.names(at: Node.wallClock) ?? []
+        let others = oldMembers.filter { $0.addresses != plan.own.addresses }.map(\.addresses)
+        return [
+            "Source:    \(origin)",
+            "State:     \(tree.nodeCount) znodes, at the zxid \(restoration.zxid). Later writes are lost.",
+            "This node: the only member, at \(plan.configuration.memberURL), with TLS and tokens.",
+            "Others:    \(others.isEmpty ? "none" : others.joined(separator: ", ") + ". They can only come back with an invitation").",
+            "Sessions:  all end, with their locks and ephemerals. So do open invitations.",
+            "History:   " + (isOwn ? "is kept." : "begins anew."),
+            "CA:        "
+                + (keepsAuthority
+                    ? "stays the same." : "is new, so every client needs the new ca.pem."),
+            "Access:    "
+                + (names.isEmpty
+                    ? "no tokens."
+                    : "\(names.joined(separator: ", ")). Revoke again any of them that you revoked after this state."),
+        ] + restoration.doubts + warnings
+    }
+}

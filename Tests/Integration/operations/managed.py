@@ -1,0 +1,95 @@
+"""Nodes of `aviary init --dir`, and what the tests of the package need too."""
+
+import base64
+import hashlib
+import json
+import re
+
+from harness import aviary, tls
+from harness.access import bearer
+from harness.client import Client
+from harness.ports import free_port
+from harness.processes import Process
+from harness.waiting import eventually
+
+
+def succeeded(ended):
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    return ended.stdout.strip()
+
+
+def refused(ended):
+    assert ended.returncode > 0, ended.stdout + ended.stderr
+    return ended.stderr
+
+
+def code_in(text):
+    return re.search(r"avy(join|login)_\S+", text)[0]
+
+
+def forged(code, part):
+    """An invitation with a right checksum, and another `secret` or `fingerprint`."""
+    body = bytearray(base64.urlsafe_b64decode(code.removeprefix("avyjoin_") + "==")[:-3])
+    body[{"secret": -1, "fingerprint": -70}[part]] ^= 1
+    body += hashlib.sha256(body).digest()[:3]
+    return "avyjoin_" + base64.urlsafe_b64encode(body).decode().rstrip("=")
+
+
+def shorten_certificate(data, days):
+    """Signs a member's certificate again, so that it ends in `days`, or has ended."""
+    file = data / "member.pem"
+    authority = ("-CA", data / "ca/ca.pem", "-CAkey", data / "ca/ca.key")
+    own, copying = data / "request.pem", ("-copy_extensions", "copy")
+    tls.tool("openssl", "x509", "-x509toreq", *copying, "-in", file, "-key", file, "-out", own)
+    new = tls.tool(
+        "openssl", "x509", "-req", *copying, "-in", own, *authority, "-days", days, "-set_serial", 1
+    )
+    file.write_text(new + tls.tool("openssl", "pkey", "-in", file))
+
+
+class Node:
+    def __init__(self, folder):
+        self.folder, self.data, self.port = folder, folder / "data", free_port()
+        self.election = free_port()
+        self.place = ("--address", f"127.0.0.1:{free_port()}:{self.election}")
+        self.place += ("--http-port", str(self.port))
+        command = [aviary.binary(), "serve", "--config", folder / "aviary.cfg"]
+        self.process = Process(folder.name, command, f"{folder}.log", env=aviary.environment())
+
+    def attempt(self, *arguments):
+        return aviary.run(*map(str, arguments), "--dir", self.folder)
+
+    def run(self, *arguments):
+        return succeeded(self.attempt(*arguments))
+
+    def client(self, token=None):
+        token = token or (self.data / "admin-token").read_text().strip()
+        context = tls.client_context(self.folder / "ca.pem")
+        return Client(self.port, headers=bearer(token), tls=context)
+
+    def get(self, target, token=None):
+        with self.client(token) as client:
+            return client.get(target)
+
+    def start(self):
+        self.process.start()
+        eventually(lambda: self.get("/readyz").status == 200, "the node is ready")
+        return self
+
+    def invitation(self, *options):
+        return code_in(self.run("invite", *options))
+
+    def join(self, member, *options):
+        self.run("join", member.invitation(), *self.place, *options)
+        return self.start()
+
+    def wait_for_voters(self, *numbers):
+        def roles():
+            return [
+                (m["id"], m["role"]) for m in json.loads(self.run("members", "--json"))["members"]
+            ]
+
+        eventually(lambda: roles() == [(n, "participant") for n in numbers], f"voters {numbers}")
+
+    def wait_for_log(self, text):
+        eventually(lambda: text in self.process.output(), text)

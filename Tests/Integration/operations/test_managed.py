@@ -1,0 +1,207 @@
+"""`init`, `invite`, `join`, `login` and `restore`, with --dir."""
+
+import json
+import shutil
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from harness import aviary, tls
+from harness.client import Client
+from harness.waiting import eventually
+
+from .managed import Node, code_in, forged, refused, shorten_certificate, succeeded
+
+
+@pytest.fixture
+def nodes(tmp_path):
+    made = [Node(tmp_path / name) for name in "abcd"]
+    yield made
+    for node in made:
+        if node.process.alive:
+            node.process.kill()
+        if node.folder.with_suffix(".log").exists():
+            print(node.process.tail(15))
+
+
+@pytest.fixture
+def founded(nodes):
+    nodes[0].run("init", *nodes[0].place, "--name", "prod", "--aliases", "lb.example.org")
+    nodes[0].start().run("set", "/kept", "one")
+    return nodes
+
+
+@pytest.fixture
+def three(founded):
+    a, b, c, _ = founded
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda node: node.run("join", a.invitation(), *node.place), (b, c)))
+    b.start()
+    c.start().wait_for_voters(1, 2, 3)
+    return founded
+
+
+def number(node):
+    return int((node.data / "myid").read_text())
+
+
+def as_member(node, certificate):
+    context = tls.client_context(node.folder / "ca.pem", certificate, as_member=True)
+    return Client(node.port, tls=context)
+
+
+def is_shut_out(client):
+    try:
+        client.get("/v1/node")
+    except OSError:
+        return True
+    return False
+
+
+def test_init_keeps_the_data_of_a_single_node_and_join_refuses_them(nodes):
+    a, b, *_ = nodes
+    for node in (a, b):
+        node.folder.mkdir()
+        (node.folder / "aviary.cfg").write_text(
+            f"dataDir={node.data}\nhttp.port={node.port}\nhttp.anonymous=write\n"
+        )
+        node.process.start()
+        succeeded(
+            aviary.run("set", "/kept", "old", "-e", f"127.0.0.1:{node.port}", "--timeout=20s")
+        )
+    assert "stop it first" in refused(a.attempt("init", *a.place))
+    a.process.terminate()
+    a.run("init", *a.place)
+    assert a.start().run("get", "/kept") == "old" and "/kept" in a.run("history", "/kept")
+    with Client(a.port, tls=tls.client_context(a.folder / "ca.pem")) as stranger:
+        stranger.get("/v1/znodes/kept").expect(401)
+    assert "Nothing was changed" in a.run("init", *a.place)
+    assert "set up already" in refused(a.attempt("init", *b.place))
+    assert "do not belong" in refused(b.attempt("join", a.invitation(), *b.place))
+
+
+def test_invitations_and_a_login(founded, tmp_path):
+    a, b, c, _ = founded
+    code = a.invitation()
+    for bad, cause in (
+        (forged(code, "secret"), "does not know this invitation"),
+        (forged(code, "fingerprint"), "the invitation was not sent"),
+        (a.invitation("--expires", "1ms"), "has expired"),
+        (code[:-9], "incomplete"),
+    ):
+        assert cause in refused(b.attempt("join", bad, *b.place))
+    assert "in use" in refused(b.attempt("join", code, *b.place, "--http-port", a.port))
+    b.run("join", code, *b.place)
+    a.run("set", "/kept", "no quorum needs the new node yet")
+    assert "has been used" in refused(c.attempt("join", code, *c.place))
+    # As after an interruption before the last step.
+    (b.data / "aviary.members").unlink()
+    b.run("join", code, *b.place)
+    b.start().wait_for_voters(1, 2)
+    assert "already" in b.run("join", code, *b.place)
+    assert "lb.example.org" in tls.tool("openssl", "x509", "-text", "-in", b.data / "member.pem")
+    eventually(lambda: list(b.folder.glob("backups/*.sha256")), "the new member makes backups")
+
+    home = {"HOME": str(tmp_path), "XDG_CONFIG_HOME": ""}
+    login = code_in(a.run("access", "add", "alice", "owner:/app", "--login"))
+    assert "alice" in succeeded(aviary.run("login", login, env=home))
+    assert (tmp_path / ".config/aviary/contexts.json").stat().st_mode & 0o777 == 0o600
+    succeeded(aviary.run("set", "/app", "x", env=home))
+    b.run("access", "revoke", "alice")
+    assert aviary.run("get", "/app", "--context", "prod", env=home).returncode == 77
+
+
+def test_removed_members_and_balancers_are_no_members(three, tmp_path):
+    a, b, c, d = three
+    copy = shutil.copytree(a.data / "ca", tmp_path / "ca")
+    succeeded(aviary.run("certificates", copy, "--nodes", "lb.example.org"))
+    with as_member(a, copy / "lb.example.org.pem") as balancer:
+        assert is_shut_out(balancer)
+    with as_member(a, c.data / "member.pem") as connected:
+        connected.get("/v1/node").expect(200)
+        c.process.kill()
+        d.join(a, "--replace", number(c)).wait_for_voters(1, number(b), 4)
+        eventually(lambda: is_shut_out(connected), "the open connection ends")
+    c.process.start()
+    a.wait_for_log("belongs to a removed member")
+    assert c.get("/v1/znodes/kept").status == 503
+    a.run("members", "remove", 4)
+    d.wait_for_log("was removed from the ensemble")
+
+
+def test_an_emptied_disk_waits_and_joins_again(three):
+    a, b, *_ = three
+    a.process.kill()
+    shutil.rmtree(a.data)
+    a.process.start()
+    a.wait_for_log("will not begin a new ensemble")
+    for command in (("status",), ("init", *a.place)):
+        assert "aviary invite" in refused(a.attempt(*command))
+    assert a.process.alive
+    a.process.terminate()
+    assert "--replace 1" in refused(a.attempt("join", b.invitation(), *a.place))
+    assert a.join(b, "--replace", 1).run("get", "/kept") == "one"
+
+
+def test_certificates_are_renewed_with_their_key(founded):
+    a = founded[0]
+    file = a.data / "member.pem"
+    key = tls.tool("openssl", "x509", "-pubkey", "-noout", "-in", file)
+    shorten_certificate(a.data, 20)
+    eventually(lambda: tls.expiry_of(file) > time.time() + 300 * 86400, "it is renewed")
+    a.process.terminate()
+    shorten_certificate(a.data, -1)
+    assert a.start().run("get", "/kept") == "one"
+    assert tls.tool("openssl", "x509", "-pubkey", "-noout", "-in", file) == key
+
+
+def test_a_survivor_is_restored_with_its_history(three):
+    a, b, c, d = three
+    token, code = a.run("access", "add", "alice", "write"), a.invitation()
+    with a.client(token) as alice:
+        secret = alice.put("/v1/znodes/password", "secret").json["zxid"]
+        alice.delete("/v1/znodes/password").expect(204)
+        a.run("forget", "/password", "-y")
+        session = alice.post("/v1/sessions", {"timeout": "1h"}).json["token"]
+        before = alice.put("/v1/znodes/mine?mode=ephemeral", "x", Aviary_Session=session).json[
+            "zxid"
+        ]
+        assert "stop it first" in refused(a.attempt("restore", "-y"))
+        alice.put("/v1/znodes/kept", "two").expect(200)
+    a.process.kill()
+    assert "answers at" in refused(a.attempt("restore", "-y"))
+    b.process.kill()
+    c.process.kill()
+    assert "add --yes" in refused(a.attempt("restore"))
+    assert "alice" in a.run("restore", "-y")
+    a.start().wait_for_voters(1)
+    assert a.get("/v1/znodes/kept?raw", token).text == "two"
+    assert "alice" in a.run("history", "/kept")
+    assert a.get(f"/v1/znodes/kept?raw&at={before}").text == "one"
+    assert a.get(f"/v1/znodes/mine?raw&at={before}").text == "x"
+    a.get("/v1/znodes/mine").expect(404)
+    a.get(f"/v1/znodes/password?at={secret}").problem(410, "forgotten")
+    assert "does not know" in refused(d.attempt("join", code, *d.place))
+
+    for old in (b, c):
+        old.process.start()
+    for old in (b, c):
+        old.wait_for_log("a restored ensemble has replaced")
+        old.process.terminate()
+        old.join(a)
+    a.wait_for_voters(1, 2, 3)
+    assert c.get("/v1/znodes/kept?raw", token).text == "two"
+
+
+def test_a_backup_is_restored_at_a_new_address(founded, tmp_path):
+    a, b, _, d = founded
+    token = a.run("access", "add", "alice", "read")
+    a.run("snapshot", tmp_path / "backup")
+    a.process.kill()
+    key = (a.data / "ca/ca.key").read_bytes().splitlines()[2]
+    assert not any(secret in (tmp_path / "backup").read_bytes() for secret in (key, token.encode()))
+    assert "--new-ca" in refused(d.attempt("restore", tmp_path / "backup", *d.place, "-y"))
+    d.run("restore", tmp_path / "backup", *d.place, "--ca", a.data / "ca", "-y")
+    assert (d.folder / "ca.pem").read_text() == (a.folder / "ca.pem").read_text()
+    assert b.join(d.start()).get("/v1/znodes/kept?raw", token).text == "one"
+    assert json.loads(b.attempt("status", "--json").stdout)["id"] == "prod"
