@@ -1,135 +1,167 @@
-"""An operator's jobs with the Debian package, by the manual's own commands."""
+"""An operator's jobs with the Debian package, by the manual's own commands, beside a writer."""
 
-import contextlib
-import shutil
+import re
 import subprocess
+import sys
+from pathlib import Path
 
 import pytest
-from harness import aviary
-from harness.documents import blocks
-from harness.machine import SYSTEMD, booted
 from harness.waiting import eventually
 
-SUDO = 'sudo() { if [ "$1" = -u ]; then runuser -u "$2" -- "${@:3}"; else "$@"; fi; }'
-ADMIN = "--cacert tls/ca.pem --cert tls/admin.pem"
+from .machines import copy, run, steps, wait_for_status
+from .managed import code_in, forged, shorten_certificate
+
+INIT, INVITE, JOIN, LOGIN = steps("install", "Three machines")
+(REPLACE,) = steps("members", "With invitations")
+FROM_SURVIVOR, FROM_BACKUP = steps("backup", "After the loss of the ensemble")
+STOP = "systemctl stop aviary"
+EMPTY = f"{STOP}; find /var/lib/aviary -mindepth 1 -delete"
+NODES = ",".join(f"{name}.example.org" for name in ("a", "b", "c", "d", "renamed"))
+WRITER = f"-e {NODES} --cacert /tmp/writer.pem --token @/tmp/writer.token"
 
 
-def steps(page, heading):
-    return [block.text for block in blocks(f"docs/operations/{page}.md", heading)]
+def join(machine, name, member, replaced=None):
+    line = JOIN if replaced is None else REPLACE.replace("replace 2", f"replace {replaced}")
+    code = code_in(run(member, INVITE))
+    line = re.sub(r"\b[bd]\.example", f"{name}.example", line).replace("INVITATION", code)
+    assert "Joined" in run(machine, line)
+    return code
 
 
-def run(machine, script):
-    return machine.run(f"{SUDO}; cd /tmp\n{script}")
+class Writer:
+    """Writes numbered znodes, always with the same token and CA certificate."""
 
-
-def copy(folder, source, target):
-    shutil.copytree(
-        source.path(f"/tmp/{folder}"), target.path(f"/tmp/{folder}"), dirs_exist_ok=True
-    )
-
-
-def wait_for_status(machine, text):
-    eventually(lambda: text in run(machine, "sudo aviary status || true"), text, timeout=60)
-
-
-@pytest.fixture
-def machines(tmp_path):
-    """The machines a to d, each with a single node."""
-    packages = tmp_path / "packages"
-    subprocess.run(
-        [aviary.ROOT / "scripts/package", "--fast", aviary.binary(), packages], check=True
-    )
-    with contextlib.ExitStack() as stack:
-        switch = stack.enter_context(booted(tmp_path, packages))
-        switch.run("ip link add bridge up type bridge")
-        made = [stack.enter_context(booted(tmp_path, packages, SYSTEMD)) for _ in range(4)]
-        for number, machine in enumerate(made, 1):
-            machine.connect(switch, number)
-            eventually(lambda m=machine: m.run("systemctl is-active systemd-journald"), "it runs")
-            machine.run("""
-                printf '10.7.0.%s %s.example.org\\n' 1 a 2 b 3 c 4 d 1 aviary >>/etc/hosts
-                dpkg --install /shared/aviary_*.deb
-            """)
-            wait_for_status(machine, "Node 1 leads")
-        yield made
-        for machine in made:
-            print(machine.run("journalctl -q -u aviary -n 30"))
-
-
-def add(machine, letter, first):
-    making, joining, _ = (
-        text.replace("d.example", f"{letter}.example")
-        for text in steps("members", "On real machines")
-    )
-    run(first, making)
-    copy("tls", first, machine)
-    run(machine, joining)
-    wait_for_status(machine, "leads")
-
-
-@pytest.mark.long
-def test_growing_replacing_and_a_new_address(machines):
-    a, b, c, d = machines
-    run(a, "aviary set /kept value; aviary certificates other --nodes a.example.org; mv other tls")
-    run(a, steps("install", "Three machines")[1])
-    wait_for_status(a, "leads")
-    for machine, letter, number in ((b, "b", 2), (c, "c", 3)):
-        add(machine, letter, a)
-        run(a, f"aviary members promote {number} -e a.example.org {ADMIN}")
-    wait_for_status(b, "Node 1 would begin a new")
-    run(a, steps("members", "On real machines")[2])
-    wait_for_status(a, "1 node may fail")
-    assert "would begin a new" not in run(a, "aviary status || true")
-    run(c, "systemctl stop aviary")
-    add(d, "d", a)
-    run(a, f"aviary members replace 3 4 -e a.example.org {ADMIN}")
-    wait_for_status(d, "1 node may fail")
-    assert run(a, f"aviary get /kept -e d.example.org {ADMIN}") == "value"
-
-    run(b, "ip address del 10.7.0.2/24 dev eth0; ip address add 10.7.0.22/24 dev eth0")
-    for machine in machines:
-        machine.run(
-            "sed 's/10.7.0.2 /10.7.0.22 /' /etc/hosts >/tmp/hosts; cat /tmp/hosts >/etc/hosts"
+    def __init__(self, machine):
+        self.machine = machine
+        run(
+            machine,
+            "aviary access add writer write >writer.token; cp /etc/aviary/ca.pem writer.pem",
         )
-    wait_for_status(a, "Restart it if its IP address has changed")
-    run(b, "systemctl restart aviary")
-    wait_for_status(b, "1 node may fail")
+        machine.path("/tmp/writer").write_text(
+            f"for n in $(seq 99999); do aviary set /log/$n x {WRITER} && echo $n; sleep 0.1; done"
+            " >>/tmp/acknowledged"
+        )
+        run(machine, "touch acknowledged; systemd-run --unit writer bash /tmp/writer")
+
+    def acknowledged(self):
+        return set(self.machine.path("/tmp/acknowledged").read_text().split())
+
+    def stored(self):
+        return set(run(self.machine, f"aviary ls /log {WRITER}").split())
+
+    def check(self):
+        before = self.acknowledged()
+        eventually(lambda: self.acknowledged() > before, "the writer goes on")
+        assert self.acknowledged() <= self.stored()
 
 
-@pytest.mark.long
-def test_a_balancer_backups_and_a_restore(machines):
-    a, b, c, _ = machines
-    making, joining, _ = steps("install", "Three machines")
-    renewal, haproxy = steps("balancer", "HAProxy with TLS")
-    run(a, making + renewal)
-    for machine, letter in ((a, "a"), (b, "b"), (c, "c")):
-        if machine is not a:
-            copy("tls", a, machine)
-        run(machine, joining.replace("node=a.", f"node={letter}."))
-    wait_for_status(b, "No running member makes scheduled backups")
+def set_up(a, b, c, d):
+    run(a, "aviary set /kept value")
+    # As Debian's installer does.
+    run(b, "sed 's/10.7.0.2 /127.0.1.1 /' /etc/hosts >hosts; cat hosts >/etc/hosts")
+    run(a, INIT.strip() + " --backup-interval 10s")
+    writer = Writer(a)
+    join(b, "b", a)
+    used = join(c, "c", b)
+    wait_for_status(c, "1 node may fail")
+    fresh = code_in(run(a, INVITE))
+    for code, cause in (
+        (used, "has been used"),
+        (code_in(run(a, "aviary invite --expires 1ms")), "has expired"),
+        (forged(fresh, "secret"), "does not know"),
+        (forged(fresh, "fingerprint"), "was not sent"),
+    ):
+        assert cause in run(d, f"! aviary join {code} --address d.example.org 2>&1")
+    return writer
+
+
+def give_and_revoke_access(a, _, c, laptop):
+    adding, login = LOGIN.splitlines()
+    run(laptop, "HOME=/tmp " + login.replace("CODE", code_in(run(a, adding))))
+    assert run(laptop, "HOME=/tmp aviary get /kept") == "value"
+    assert '"path":"/billing"' in run(a, steps("security", "A private network")[0])
+    run(a, steps("security", "Tokens")[0])
+    run(c, STOP)
+    assert "member 3 has not confirmed" in run(a, "aviary access revoke billing 2>&1")
+    run(c, "systemctl start aviary")
+    late = "aviary set /billing x -e c.example.org --cacert writer.pem --token @billing.token"
+    assert run(a, f"{late} || echo $?") == "77"
+
+
+def balance(a, b, c, _):
+    naming, haproxy = steps("balancer", "HAProxy with TLS")
+    for machine in (a, b, c):
+        run(machine, naming)
+        wait_for_status(machine, "1 node may fail")
     a.path("/tmp/haproxy.cfg").write_text(haproxy)
     run(a, "systemd-run haproxy -n 100 -f /tmp/haproxy.cfg")
-    balanced = f"-e aviary.example.org:7180 {ADMIN}"
-    run(b, f"aviary set /kept value --timeout 30s {balanced}")
+    token = run(b, "aviary access add browser admin")
+    run(
+        b,
+        f"aviary get /kept -e aviary.example.org:7180 --cacert /etc/aviary/ca.pem --token {token}",
+    )
+    script = Path(__file__).with_name("sign_in.py")
+    command = ["nsenter", f"--net={b.path('').parent}/ns/net", sys.executable, script]
+    assert "browser" in subprocess.check_output(
+        [*command, "10.7.0.1", token], text=True, timeout=90
+    )
 
-    run(a, f"aviary get /kept -e a.example.org {ADMIN}")
-    run(a, "echo backup.directory=/var/backups/aviary >>/etc/aviary/aviary.cfg")
-    run(a, steps("install", "Other folders")[0])
-    wait_for_status(b, "The last backup is 0 min old")
-    run(b, f"aviary set /kept later {balanced}")
 
-    restoring, placing = steps("backup", "After the loss of the ensemble")
+def let_certificates_end(a, b, c, _):
     for machine in (a, b, c):
-        run(machine, "systemctl stop aviary")
-    run(a, restoring)
-    for machine in (b, c):
-        copy("restored", a, machine)
-    without_owner, _, rest = placing.partition("sudo chown")
-    run(a, without_owner)
-    assert "chown" in run(a, "cd /etc/aviary; ! aviary config check aviary.cfg 2>&1")
-    run(a, "chown" + rest)
-    for machine in (b, c):
-        run(machine, placing)
-    wait_for_status(c, "1 node may fail")
-    assert run(b, f"aviary get /kept {balanced}") == "value"
-    assert run(b, "grep -rl kept /var/lib/aviary/aviary-history.replaced-*")
+        run(machine, STOP)
+        shorten_certificate(machine.path("/var/lib/aviary"), -1)
+    for machine in (a, b, c):
+        run(machine, "systemctl start aviary")
+    wait_for_status(a, "1 node may fail")
+
+
+def change_machines(a, b, c, d):
+    run(b, STOP)
+    join(d, "d", a, replaced=2)
+    assert "http.hosts=aviary.example.org" in run(d, "cat /etc/aviary/aviary.cfg")
+    run(a, f"{EMPTY}; systemctl start aviary")
+    assert "will not begin a new ensemble" in run(a, "! aviary status 2>&1")
+    join(a, "a", d, replaced=1)
+    join(c, "renamed", a, replaced=3)
+    run(d, "ip address del 10.7.0.4/24 dev eth0; ip address add 10.7.0.44/24 dev eth0")
+    for machine in (a, b, c, d):
+        run(machine, "sed 's/10.7.0.4 /10.7.0.44 /' /etc/hosts >hosts; cat hosts >/etc/hosts")
+    run(d, "systemctl restart aviary")
+    wait_for_status(d, "1 node may fail")
+
+
+def lose_two(a, b, c, d):
+    run(a, STOP)
+    assert "answers at" in run(a, f"! {FROM_SURVIVOR.strip()} -y 2>&1")
+    run(a, "systemctl start aviary; aviary members lead 1")
+    for machine in (c, d):
+        run(machine, EMPTY)
+    assert "writer" in run(a, f"{STOP}; {FROM_SURVIVOR.strip()} -y")
+    join(b, "b", a)
+    join(c, "c", a)
+    assert "writer" in run(a, "aviary history /log/1")
+
+
+@pytest.mark.long
+def test_the_jobs_of_a_first_year(machines):
+    a, b, c, d = machines
+    writer = set_up(*machines)
+    for job in (give_and_revoke_access, balance, let_certificates_end, change_machines):
+        job(*machines)
+        writer.check()
+    backed_up = writer.acknowledged()
+    lose_two(*machines)
+    writer.check()
+
+    eventually(lambda: run(a, "ls /var/backups/aviary/{ensemble-*,*.sha256}"), "a new backup")
+    run(a, "cp -r /var/backups/aviary backups; cp -r /var/lib/aviary/ca ca")
+    for machine in (a, b, c):
+        run(machine, EMPTY)
+    for folder in ("backups", "ca"):
+        copy(folder, a, d)
+    run(d, FROM_BACKUP.strip() + " -y")
+    join(a, "a", d)
+    join(b, "b", d)
+    wait_for_status(b, "1 node may fail")
+    assert backed_up <= writer.stored() and run(d, "HOME=/tmp aviary get /kept") == "value"

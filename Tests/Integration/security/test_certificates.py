@@ -176,7 +176,7 @@ def test_a_local_ensemble_without_certificates_names_the_command_that_makes_them
 
 
 def test_the_generated_configurations_start_an_ensemble(tmp_path):
-    """Each node has only the four files of docs/operations/install.md, "Three machines"."""
+    """Each node has only the four files of docs/operations/by-hand.md, "Three machines"."""
     # The configurations have fixed ports, so each run takes its own addresses on loopback.
     chance = random.SystemRandom()
     network = f"127.{chance.randrange(1, 255)}.{chance.randrange(256)}"

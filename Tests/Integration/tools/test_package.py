@@ -194,7 +194,7 @@ def test_the_hardening_leaves_the_node_what_it_needs(machine):
     curl = "cd /etc/aviary/tls; curl -fsS --cacert ca.pem --cert admin.pem"
     node = "https://a.example.org:7181"
     eventually(lambda: machine.run(f"{curl} -X PUT -d x {node}/v1/znodes/a"), "a write succeeds")
-    eventually(lambda: os.listdir(machine.path("/var/backups/aviary")), "there is a backup")
+    eventually(lambda: os.listdir(machine.path("/srv/aviary-backups")), "there is a backup")
     # The node knows this address only from the list of the machine's addresses.
     machine.run(f"{curl} -H 'Host: 10.7.0.2' {node}/v1/whoami")
 
@@ -212,7 +212,7 @@ def test_the_hardening_leaves_the_node_what_it_needs(machine):
 
 def test_three_installed_nodes_become_an_ensemble(packages, tmp_path):
     """The commands of the page, on three machines whose nodes have already run alone."""
-    making, joining, asking = blocks(PAGE, "Three machines", "sh")
+    making, joining, asking = blocks("docs/operations/by-hand.md", "Three machines", "sh")
     subprocess.run(
         ["bash", "-ec", f'aviary() {{ "{aviary.binary()}" "$@"; }}\n{making.text}'],
         cwd=tmp_path,
