@@ -1915,7 +1915,7 @@ paths:
       description: |
         Takes over the lines of `http.tokens`, which have no effect afterwards. This cannot be undone, and
         ZooKeeper and Aviary before 0.4 can no longer be members. A later call takes over new lines.
-        The answer is 409 `needs-upgrade` if a member is too old, and `tokens-differ` if the files differ.
+        The answer is 409 `needs-upgrade` if a member is too old or down, and `tokens-differ` if the files differ.
       security: [{}, {admin: []}]
       parameters:
         - name: dryRun
@@ -1937,6 +1937,10 @@ paths:
                     description: The names that were taken over.
                     type: array
                     items: {type: string}
+                  unconfirmed:
+                    description: The members that have not confirmed it within three seconds.
+                    type: array
+                    items: {type: integer}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}

@@ -27,7 +27,7 @@ struct CommandWording: Wording {
             let start =
                 hasService
                 ? "try `sudo aviary status` and `systemctl status aviary`."
-                : "start some with `aviary local`."
+                : "start some with `aviary local` or `aviary serve`."
             return "Name the right nodes with --endpoints or AVIARY_ENDPOINTS, or " + start
         }
         if request.target == "/v1/cluster" { return "The logs of the nodes may say why." }

@@ -181,7 +181,17 @@ struct AccessCommand: AsyncParsableCommand {
                 let done = try await change.carryOut(
                     .init(isDryRun: dryRun, isAgreed: yes, asJSON: format.json), client)?.json()
             else { return }
-            format.json ? output(json: done) : output(line: "Access is replicated.")
+            format.json
+                ? output(json: done)
+                : output(
+                    line:
+                        "Access is replicated. Delete those lines on every node, because a node with an empty disk would believe them."
+                )
+            for id in done[all: "unconfirmed"].compactMap(\.integer) {
+                note(
+                    "warning: member \(id) has not confirmed the change, and believes its file until it has a leader"
+                )
+            }
         }
     }
 }

@@ -50,8 +50,9 @@ struct ClientAccess: Sendable {
                 "This request has no body. POST adds a token, and ?dryRun=true previews.")
         }
         let (isDryRun, file) = (try call.query.flag("dryRun"), file)
-        try requireAgreement(on: file)
         return .task { () throws(Problem) in
+            try await requireAllMembers(call)
+            try requireAgreement(on: file)
             let (names, zxid) = try await editor.change(call, mayCreate: true, isDryRun: isDryRun) {
                 list, _ throws(Problem) in
                 try list.clients.takeOver(file, now: Node.wallClock)
@@ -60,18 +61,38 @@ struct ClientAccess: Sendable {
                 auditor.audit(
                     change: "access at \(zxid): took over \(names.joined(separator: ", "))")
             }
-            return call.json(zxid: zxid) { $0.member("names", names) }
+            let unconfirmed = isDryRun ? [] : await members.unconfirmed(zxid, call)
+            return call.json(zxid: zxid) { json in
+                json.member("names", names)
+                json.member("unconfirmed", unconfirmed)
+            }
+        }
+    }
+
+    /// A member that misses the takeover would believe its file until it has a leader again.
+    private func requireAllMembers(_ call: Call) async throws(Problem) {
+        try await site.node.linearized(call)
+        try site.node.served.view().requireUpgraded(site.node.status.otherMembers)
+        let absent = await members.unconfirmed(.zero, call)
+        guard absent.isEmpty else {
+            throw Problem(
+                .needsUpgrade,
+                "All members must be running, and these do not answer: \(Set(absent).listed). Start or remove them first."
+            )
         }
     }
 
     /// An outdated file would give a revoked token to all members.
     private func requireAgreement(on file: Principals) throws(Problem) {
-        guard file.mistakes.isEmpty, !site.options.setUp().faults.contains(.tokensUnreadable) else {
+        guard file.mistakes.isEmpty, !site.setUp.faults.contains(.tokensUnreadable) else {
             throw Problem(
                 .tokensDiffer,
                 "This node's http.tokens is wrong or cannot be read. Run `aviary config check`.")
         }
-        let harmless: [String?] = [nil, file.digest]
+        // Once access is replicated, new lines need to be only on the node that takes them over.
+        let harmless: [String?] = [
+            nil, site.setUp.tokensDigest, site.access.table.list.map { _ in Principals().digest },
+        ]
         let others = members.datedReports.filter {
             !harmless.contains($0.value.report.setUp?.tokensDigest)
         }

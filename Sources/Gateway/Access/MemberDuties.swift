@@ -82,6 +82,14 @@ final class MemberDuties: Sendable {
             }
             list.members.addFounder(site.node.id, key: management.key)
             list.settings = management.settings
+            // New members have no tokens file.
+            do {
+                _ = try list.clients.takeOver(site.authenticator.file, now: Node.wallClock)
+            } catch {
+                logger.warning(
+                    "http.tokens works only on this node, until `aviary access enable`: \(error.detail)"
+                )
+            }
         }
         return try list.write(over: tree).write
     }

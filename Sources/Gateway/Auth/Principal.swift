@@ -152,6 +152,12 @@ package struct Principals: Equatable, Sendable {
 
     package subscript(proof: Principal.Proof) -> Principal? { byProof[proof] }
 
+    func filter(_ isKept: (Principal.Proof) -> Bool) -> Principals {
+        var kept = self
+        kept.byProof = byProof.filter { isKept($0.key) }
+        return kept
+    }
+
     var all: [Principal] {
         byProof.values.sorted { ($0.name, $0.proof.text) < ($1.name, $1.proof.text) }
     }
@@ -200,7 +206,9 @@ package struct Principals: Equatable, Sendable {
         guard parts.count == 2, let role = Role(anyCase: String(decoding: parts[0], as: UTF8.self))
         else {
             throw Mistake(
-                description: "a further subtree needs its role in front, as in read:/config")
+                description:
+                    "a further subtree needs its role in front, as in read:/config; the roles are read, write and owner"
+            )
         }
         guard role != .none else {
             throw Mistake(description: "a subtree cannot take rights away; use an ACL")

@@ -91,7 +91,7 @@ extension Cluster {
                     json.member("oldest", node.history.floor)
                 }
                 json.member("ensemble", node.served.lineage?.name)
-                var setUp = call.site.options.setUp()
+                var setUp = call.site.setUp
                 // Only administrators and members get the digests. A client that knows all values
                 // except a secret one could use a digest to find the secret value.
                 if call.credentials.role == .admin || call.credentials.isMember {

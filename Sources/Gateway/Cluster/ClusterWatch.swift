@@ -10,6 +10,7 @@ import ZnodeTree
 /// This node's view of all members.
 final class ClusterWatch: Sendable {
     private let node: any NodeInterface
+    private let site: Site
     private let options: GatewayOptions
     private let members: Members
     private let gate: OriginCheck
@@ -25,7 +26,7 @@ final class ClusterWatch: Sendable {
     static let clusterWaits = "cluster"
 
     init(_ site: Site, _ members: Members, _ gate: OriginCheck, _ metrics: RequestMetrics) {
-        (node, options) = (site.node, site.options)
+        (self.site, node, options) = (site, site.node, site.options)
         (self.members, self.gate, self.metrics) = (members, gate, metrics)
         meter = ProcessMeter(site, members)
     }
@@ -96,7 +97,7 @@ final class ClusterWatch: Sendable {
                 member.disk = disk
                 member.traffic = metrics.traffic
                 member.process = meter.usage
-                member.setUp = options.setUp()
+                member.setUp = site.setUp
                 member.isUp = true
             } else {
                 if let dated = reports[id] {

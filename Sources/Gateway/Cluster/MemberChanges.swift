@@ -101,7 +101,10 @@ struct MemberChanges: Sendable {
             return self.administer(.changeMembers(to: new, expected: old.version), call) { zxid in
                 // After this read, a quorum knows of the commit, so a removed member can be
                 // stopped. The change is applied even if the read fails.
-                node.linearizing(timeout: call.timeLeft) { _ throws(Problem) in
+                // A managed node that has removed itself is shut out, and must not wait for long.
+                let isShutOut = call.site.options.management != nil && new[node.id] == nil
+                return node.linearizing(timeout: isShutOut ? .milliseconds(500) : call.timeLeft) {
+                    _ throws(Problem) in
                     var committed = new
                     committed.version = zxid
                     let answer = self.answer(committed, call, status: status, zxid: zxid)

@@ -29,7 +29,9 @@ extension Members {
         while true {
             let reports = datedReports
             let open = call.site.node.status.otherMembers.filter { id in
-                reports[id].map { !$0.report.isSynchronized || $0.report.zxid < zxid } ?? true
+                reports[id].map {
+                    !$0.isReachable || !$0.report.isSynchronized || $0.report.zxid < zxid
+                } ?? true
             }
             if open.isEmpty || .now > deadline { return open }
             do { try await Task.sleep(for: .milliseconds(50)) } catch { return open }

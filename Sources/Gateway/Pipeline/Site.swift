@@ -35,6 +35,15 @@ final class Site: Sendable {
     /// By how much a transaction may exceed the default limit with the present members.
     var agreedExtraBytes: Int { options.extraBytes == 0 ? 0 : node.status.extraBytes }
 
+    /// This member's report. Lines of `http.tokens` that were taken over have no effect, so they may differ.
+    var setUp: MemberSetUp {
+        var (setUp, table) = (options.setUp(), access.table)
+        if table.list != nil {
+            setUp.tokensDigest = authenticator.file.filter { table.verdicts[$0] == nil }.digest
+        }
+        return setUp
+    }
+
     /// Sends the queued answers.
     func flush() { server.withLock { $0.server }?.flush() }
 

@@ -178,6 +178,9 @@ package struct DatedReport {
     package var receivedAt: ContinuousClock.Instant
     package var isFresh: Bool
 
+    /// Whether the last poll has succeeded.
+    package var isReachable: Bool { poll.isReachable }
+
     /// The least time by which the member's clock is ahead of this node's clock; negative if the
     /// member's clock is behind. The exact difference is unknown, because the member read its clock
     /// at some moment between request and answer.

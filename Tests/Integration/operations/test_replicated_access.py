@@ -35,7 +35,13 @@ def test_a_revocation_reaches_a_node_that_was_down(ensemble):
     assert "http.tokens" in refused(access(one, "revoke", "old"))
     assert "access enable" in refused(access(one, "add", "new", "read"))
     three.stop()
+    eventually(
+        lambda: "do not answer: 3" in access(one, "enable", "--dry-run").stderr, "it is down"
+    )
+    three.start().wait_ready()
     assert "can no longer be members" in succeeded(access(one, "enable", "-y"))
+    succeeded(access(three, "add", "later", "read"))
+    three.stop()
     new = succeeded(access(one, "add", "new", "write"))
     assert ask(two, new).status == ask(two, token_of("old")).status == 200
     assert "member 3 has not confirmed" in access(one, "revoke", "old").stderr
@@ -47,12 +53,25 @@ def test_a_revocation_reaches_a_node_that_was_down(ensemble):
     three.start()
     eventually(lambda: ask(three, new).status == 503, "an unknown token must wait")
     ask(three, admin_token(three), "/v1/node").expect(200)
+    ask(three, token_of("old"), "/v1/whoami").expect(503)
+    two.start().wait_ready()
+    three.wait_ready()
+    ask(three, token_of("old")).expect(401)
+
+
+def test_a_waiting_write_does_not_outlast_its_token(ensemble, tmp_path):
+    one, two, three = ensemble
+    one.stop()
+    two.stop()
+    eventually(lambda: not three.ready(), "there is no leader")
     with ThreadPoolExecutor() as pool:
         write = pool.submit(ask, three, token_of("old"), "/v1/znodes/late", "PUT")
         eventually(lambda: three.metric("aviary_writes_parked") == 1, "the write waits")
+        write_tokens(tmp_path / "tokens")
+        eventually(lambda: ask(three, token_of("old")).status == 401, "the token is revoked")
         two.start()
         assert write.result().status == 401
-    ask(three, new, "/v1/znodes/late?consistency=linearizable").expect(404)
+    three.http.get("/v1/znodes/late?consistency=linearizable").expect(404)
 
 
 def test_tokens_end_and_their_hashes_stay_hidden(ensemble):
