@@ -37,7 +37,12 @@ struct AuthorityFolder {
             throw TLSError(
                 "\(directory) needs both ca.pem and ca.key: name the folder where you keep them")
         }
-        return .init(certificate: SavedText.utf8(of: certificate), key: SavedText.utf8(of: key))
+        let clean: [[UInt8]] = [certificate, key].map {
+            Array(SavedText.lines(of: $0).joined(separator: [0x0A])) + [0x0A]
+        }
+        let pair = CertificateAuthority.Pair(certificate: clean[0], key: clean[1])
+        do { _ = try CertificateAuthority(pair) } catch { throw TLSError("\(directory): \(error)") }
+        return pair
     }
 
     func certificates(of authority: CertificateAuthority) throws -> [String: CertificatePlan

@@ -44,11 +44,13 @@ extension Draft {
         configuration.ensemble.allowsChanges = true
         configuration.http.anonymous = configuration.http.anonymous ?? Role.none
         configuration.http.certificate = files.certificate
+        configuration.http.clientAuthorities =
+            configuration.http.clientAuthorities ?? files.authority.path("ca.pem")
         configuration.quorumTLS.isOn = true
         configuration.quorumTLS.keyStore.path = files.certificate
         configuration.quorumTLS.trustStore.path = files.authority.path("ca.pem")
         for name in [
-            "http.tls.certificate", "ssl.quorum.keyStore.location",
+            "http.tls.certificate", "http.tls.clientCA", "ssl.quorum.keyStore.location",
             "ssl.quorum.trustStore.location",
         ] {
             origins[name] = origins["cluster.managed"]

@@ -29,7 +29,7 @@ struct InvitedJoin {
             Certificate.init(pem:))
         if present.isComplete, used?.key == Certificate(pem: key)?.key, let own = present.own {
             say(
-                "This node has used the invitation already, as member \(own.id) at \(own.addresses)."
+                "This node has used the invitation already, as member \(own.id) at \(own.addresses). The options of that first join stay in force."
             )
             return try await start(present.configuration, as: own.id, willVote: false)
         }

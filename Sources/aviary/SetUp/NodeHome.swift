@@ -36,11 +36,16 @@ struct NodeHome {
     let folder: String
     let isService: Bool
 
-    /// For the service, this changes the working directory, because its relative paths start there.
+    /// Changes the working directory, because the relative paths of the configuration start there.
     init(dir: String?) throws {
         if dir == "" { throw SetUpError("--dir must not be empty") }
         (folder, isService) = (dir.map(absolutePath) ?? InstalledService.folder, dir == nil)
-        guard isService else { return }
+        guard isService else {
+            if chdir(folder) != 0, errno != ENOENT {
+                throw SetUpError("\(folder): \(String(cString: strerror(errno)))")
+            }
+            return
+        }
         guard access(file, F_OK) == 0, getpwnam("aviary") != nil, chdir(folder) == 0 else {
             throw SetUpError(
                 "the Debian package is not installed; name a folder for this node with --dir")
@@ -132,7 +137,9 @@ struct NodeHome {
     {
         guard hasSystemd else {
             let user = isService ? "sudo -u aviary env -C \(folder) " : ""
-            say("Start the node with:\n  \(user)aviary serve --config \(Self.quoted(file))")
+            say(
+                "Start the node, or restart it if it is waiting:\n  \(user)aviary serve --config \(Self.quoted(file))"
+            )
             return nil
         }
         guard Systemd.control("enable", "--quiet", "--now", "aviary") else {

@@ -38,6 +38,7 @@ struct PresentNode {
         var draft = Draft()
         draft.read(PropertiesFile(lines: lines), named: home.file)
         try draft.read(arguments: stated.map { "\(ConfigurationKey.flag(of: $0))=\($1)" })
+        if let problem = draft.problems.first { throw problem }
         // A configuration without this key has its data in the default folder.
         let isNew =
             draft.origins["dataDir"] == nil && access(draft.configuration.dataDirectory, F_OK) != 0
@@ -89,6 +90,12 @@ struct NodePlan {
         (home, self.own) = (present.home, own)
         if let obstacle = Ports.obstacle(toResolving: own.host) { throw SetUpError(obstacle) }
         var values = shared.filter { ConfigurationKey.isShared($0.key) }
+        for (name, path) in present.configuration.texts
+        where !home.isService && Draft.key(name)?.isPath == true
+            && !ConfigurationKey.isManaged(name) && !"/~".contains(path.first ?? "/")
+        {
+            values[name] = absolutePath(path)
+        }
         values["cluster.managed"] = "true"
         values["dataDir"] = present.directory
         if present.configuration.backup.directory == nil {
@@ -154,6 +161,9 @@ struct NodePlan {
                 try file.append(content)
                 try file.finish()
             }
+        }
+        if configuration.clients.isServed {
+            warn("this node keeps its port for ZooKeeper's clients, which need no token")
         }
         if !edit.dropped.isEmpty {
             say(

@@ -45,6 +45,10 @@ struct RestoreCommand: AsyncParsableCommand {
     var dir: String?
     @Option(help: .init("The HTTP port (default: the configured one, or 7181).", valueName: "port"))
     var httpPort: String?
+    @Option(help: .init("Listen for HTTP here, such as 0.0.0.0 behind NAT.", valueName: "address"))
+    var httpAddress: String?
+    @Flag(help: "Listen for other members on all addresses of this machine.")
+    var quorumListenOnAllIps: Bool = false
     @Flag(help: "Only show what would happen.") var dryRun: Bool = false
     @Flag(
         name: .shortAndLong,
@@ -62,7 +66,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 source.map(absolutePath), try ca.map { try AuthorityFolder($0).pair() }
             )
             let present = try PresentNode(
-                dir: dir, flags: httpPort.map { ["--http-port=" + $0] } ?? [])
+                dir: dir, flags: settings)
             // On a new machine, the package has started a single node. That one can be stopped later.
             if try present.home.isRunning(in: present.directory),
                 path == nil || !present.servers.isEmpty
@@ -79,7 +83,9 @@ struct RestoreCommand: AsyncParsableCommand {
                 present, own: own, among: members, shared: state.settings(for: present))
             let authority = try given ?? ownAuthority(present)
             _ = try authority.map(CertificateAuthority.init)
-            say(state.preview(plan, keepsAuthority: authority != nil).joined(separator: "\n"))
+            say(
+                state.preview(plan, authority: try describe(authority, present)).joined(
+                    separator: "\n"))
             try state.requireSilence()
             if dryRun { return }
             try confirm()
@@ -105,6 +111,14 @@ struct RestoreCommand: AsyncParsableCommand {
         }
     }
 
+    private var settings: [String] {
+        [
+            httpPort.map { "--http-port=" + $0 }, httpAddress.map { "--http-address=" + $0 },
+            quorumListenOnAllIps ? "--quorum-listen-on-all-ips" : nil,
+        ]
+        .compactMap(\.self)
+    }
+
     private func server(_ present: PresentNode) throws -> Server {
         if let address { return Server(id: present.own?.id ?? 1, at: address) }
         guard let own = present.own else {
@@ -122,6 +136,20 @@ struct RestoreCommand: AsyncParsableCommand {
             )
         }
         return try present.files.authority.pair()
+    }
+
+    private func describe(_ authority: CertificateAuthority.Pair?, _ present: PresentNode) throws
+        -> String
+    {
+        let known = try PosixDisk().content(of: present.home.publicCertificate).flatMap(
+            Certificate.init(pem:))
+        if let ca, known == nil {
+            return "the one in \(ca). Clients work as before only if it is the old ensemble's."
+        }
+        guard let authority, ca == nil || Certificate(pem: authority.certificate) == known else {
+            return "is another one than before, so every client needs the new ca.pem."
+        }
+        return "stays the same."
     }
 
     private func confirm() throws {

@@ -32,9 +32,15 @@ struct RestoredState {
         let time = try backup.map {
             " of " + TimeText.local(try disk.modificationTime(of: $0).milliseconds)
         }
-        origin = isOwn ? "this node's own data" : (backup ?? path) + (time ?? "")
+        origin = isOwn ? "this node's own data, in \(path)" : (backup ?? path) + (time ?? "")
+        // The logs of the node's own data, also of those that were set aside.
+        let logs =
+            isOwn || path.hasPrefix(present.directory + "/set-aside/")
+            ? present.configuration.folders.logDirectory.map {
+                $0 + path.dropFirst(present.directory.count)
+            } : nil
         let source = try DataSource(
-            backup ?? path, logDirectory: isOwn ? present.configuration.folders.logDirectory : nil,
+            backup ?? path, logDirectory: logs,
             on: disk)
         restoration = try Restoration(to: nil, from: source)
         access = AccessList(in: restoration.tree)
@@ -54,7 +60,9 @@ struct RestoredState {
             own.lastApplied > tree.lastApplied
         else { return }
         warnings.append(
-            "WARNING: this node's own data are newer (\(own.lastApplied)). Without a source, they are restored instead."
+            name != lineage.ensemble
+                ? "WARNING: this node was restored before. The writes since that restore are lost."
+                : "WARNING: this node's own data are newer (\(own.lastApplied)). Without a source, they are restored instead."
         )
         if ForgottenValues.version(in: own) > tree.lastApplied {
             warnings.append(
@@ -85,7 +93,7 @@ struct RestoredState {
             """)
     }
 
-    func preview(_ plan: NodePlan, keepsAuthority: Bool) -> [String] {
+    func preview(_ plan: NodePlan, authority: String) -> [String] {
         let names = access?.clients.names(at: Node.wallClock) ?? []
         let others = oldMembers.filter { $0.addresses != plan.own.addresses }.map(\.addresses)
         return [
@@ -96,8 +104,7 @@ struct RestoredState {
             "Sessions:  all end, with their locks and ephemerals. So do open invitations.",
             "History:   " + (isOwn ? "is kept." : "begins anew."),
             "CA:        "
-                + (keepsAuthority
-                    ? "stays the same." : "is new, so every client needs the new ca.pem."),
+                + authority,
             "Access:    "
                 + (names.isEmpty
                     ? "no tokens."

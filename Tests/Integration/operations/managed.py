@@ -54,7 +54,9 @@ class Node:
         self.place = ("--address", f"127.0.0.1:{free_port()}:{self.election}")
         self.place += ("--http-port", str(self.port))
         command = [aviary.binary(), "serve", "--config", folder / "aviary.cfg"]
-        self.process = Process(folder.name, command, f"{folder}.log", env=aviary.environment())
+        self.process = Process(
+            folder.name, command, f"{folder}.log", env=aviary.environment(), cwd=folder
+        )
 
     def attempt(self, *arguments):
         return aviary.run(*map(str, arguments), "--dir", self.folder)

@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import aviary, tls
+from harness.access import token_of, write_tokens
 from harness.client import Client
 from harness.waiting import eventually
 
@@ -63,7 +64,7 @@ def test_init_keeps_the_data_of_a_single_node_and_join_refuses_them(nodes):
     for node in (a, b):
         node.folder.mkdir()
         (node.folder / "aviary.cfg").write_text(
-            f"dataDir={node.data}\nhttp.port={node.port}\nhttp.anonymous=write\n"
+            f"dataDir=data\nhttp.port={node.port}\nhttp.anonymous=write\n"
         )
         node.process.start()
         succeeded(
@@ -125,7 +126,8 @@ def test_removed_members_and_balancers_are_no_members(three, tmp_path):
     c.process.start()
     a.wait_for_log("belongs to a removed member")
     assert c.get("/v1/znodes/kept").status == 503
-    a.run("members", "remove", 4)
+    d.run("members", "lead", 4)
+    d.run("members", "remove", 4)
     d.wait_for_log("was removed from the ensemble")
 
 
@@ -205,3 +207,23 @@ def test_a_backup_is_restored_at_a_new_address(founded, tmp_path):
     assert (d.folder / "ca.pem").read_text() == (a.folder / "ca.pem").read_text()
     assert b.join(d.start()).get("/v1/znodes/kept?raw", token).text == "one"
     assert json.loads(b.attempt("status", "--json").stdout)["id"] == "prod"
+
+
+def test_a_tokens_file_and_a_separate_log(nodes, tmp_path):
+    a, b, *_ = nodes
+    write_tokens(tmp_path / "tokens", old="read")
+    a.run(
+        "init", *a.place, "--http-tokens", tmp_path / "tokens", "--data-log-dir", tmp_path / "log"
+    )
+    a.start().run("set", "/kept", "one")
+    a.process.terminate()
+    a.run("restore", "-y")
+    a.start().run("set", "/kept", "two")
+    a.process.terminate()
+    (earlier,) = a.data.glob("set-aside/*")
+    assert "was restored before" in a.run("restore", earlier, "-y")
+    assert b.join(a.start()).get("/v1/znodes/kept?raw", token_of("old")).text == "one"
+    assert (
+        a.get("/v1/node").json["setUp"]["tokensDigest"]
+        == b.get("/v1/node").json["setUp"]["tokensDigest"]
+    )
