@@ -75,6 +75,9 @@ static const unsigned char search_js[] = {
 static const unsigned char transfer_js[] = {
 #embed "files/transfer.js"
 };
+static const unsigned char invisible_js[] = {
+#embed "files/invisible.js"
+};
 static const unsigned char recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
@@ -151,6 +154,7 @@ static const struct {
     {"reference.js", reference_js, sizeof reference_js},
     {"search.js", search_js, sizeof search_js},
     {"transfer.js", transfer_js, sizeof transfer_js},
+    {"invisible.js", invisible_js, sizeof invisible_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

@@ -2,6 +2,7 @@
 
 import { empty, h } from './dom.js'
 import { bytesOf, hex, indentJSON, plural } from './format.js'
+import { revealLine } from './invisible.js'
 
 /** Above this number of pairs of lines, the changed part is shown as replaced as a whole. */
 const mostPairs = 4_000_000
@@ -37,16 +38,16 @@ function compare(old, now) {
 /** `old` and `now` are znodes, or null for a znode that does not exist. */
 export function difference(old, now, mostShownLines = 2000) {
   const isBinary = old?.base64 || now?.base64
-  // JSON is compared in one layout, unless one side is no JSON.
-  const isJSON = [old, now].every(value => !value || indentJSON(value.text))
+  // JSON is compared in one layout, unless one side is no JSON, or only the layout differs.
+  const isJSON = [old, now].every(value => !value || indentJSON(value.text)) && indentJSON(old?.text) !== indentJSON(now?.text)
   const linesOf = value =>
     value ? (isBinary ? hex(bytesOf(value)) : isJSON ? indentJSON(value.text) : value.text ?? '').split('\n') : []
   const lines = compare(linesOf(old), linesOf(now))
   const isNearChange = lines.map((_, n) => lines.slice(Math.max(0, n - 3), n + 4).some(([sign]) => sign !== ' '))
   const shown = lines.flatMap((line, n) => isNearChange[n] ? [line] : isNearChange[n - 1] ? [[' ', '…']] : [])
-  if (!shown.length) return empty(old?.text === now?.text ? 'The values are the same.' : 'Only the white space differs.')
+  if (!shown.length) return empty('The values are the same.')
   return h('pre.value.diff', { tabindex: 0 },
-    shown.slice(0, mostShownLines).map(([sign, line]) => h({ '+': 'ins', '-': 'del', ' ': 'span' }[sign], `${sign} ${line}`)),
+    shown.slice(0, mostShownLines).map(([sign, line]) => h({ '+': 'ins', '-': 'del', ' ': 'span' }[sign], `${sign} `, revealLine(line))),
     shown.length > mostShownLines && h('span', `… and ${shown.length - mostShownLines} more lines`))
 }
 
@@ -64,7 +65,7 @@ export function editList({ results, kept = [] }) {
   return h('div.edits',
     protectionWarning(results),
     results.toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
-      h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', edit.path)),
+      h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', revealLine(edit.path))),
       Boolean(edit.old || edit.new) && difference(valueOf(edit.old), valueOf(edit.new), 200),
     ]),
     results.length > mostShownEdits && h('p.muted', `and ${plural(results.length - mostShownEdits, 'other znode')}`),

@@ -1,6 +1,8 @@
 // Makes elements. Data only ever become text nodes and attribute values, never HTML.
+// Invisible characters in a string are shown as escapes. A `Text` node stays as it is.
 
 import { treeLink } from './format.js'
+import { revealLine, revealText } from './invisible.js'
 
 const svgTags = new Set(['svg', 'path', 'line'])
 
@@ -25,6 +27,7 @@ export function h(selector, ...content) {
 }
 
 const present = content => content.flat(Infinity).filter(each => each != null && each !== false)
+  .flatMap(each => typeof each === 'string' ? revealText(each) : each)
 
 /**
  * Changes the content of an element to `content`. Nodes that exist already are kept and updated, so
@@ -67,7 +70,7 @@ export function button(label, action, attributes = {}) {
   return h('button', { type: 'button', 'data-key': label, onclick, ...attributes }, label)
 }
 
-export const pathLink = (path, text = path) => h('a.path', { href: treeLink(path) }, text)
+export const pathLink = (path, text = path) => h('a.path', { href: treeLink(path) }, revealLine(text))
 
 export const field = (label, input, hint) =>
   h('label.field', h('span', label), input, hint && h('small', hint))

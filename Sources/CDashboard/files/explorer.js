@@ -4,6 +4,7 @@ import { follow, hasRole, sleep, subtrees } from './api.js'
 import { failure, h, render } from './dom.js'
 import { Folders } from './folders.js'
 import { count, parentPath, size, treeLink } from './format.js'
+import { revealLine } from './invisible.js'
 
 /** @param {AbortSignal} signal */
 export function explorer(signal) {
@@ -47,7 +48,7 @@ export function explorer(signal) {
       id, role: 'treeitem', 'data-key': path, title: name, onclick, 'aria-label': name, 'aria-level': level,
       'aria-selected': `${path === selected}`, 'aria-expanded': children > 0 && `${folders.open.has(path)}`,
     },
-    h('span.indent', ' '.repeat(2 * Math.min(level - 1, 8))), h('span.twist'), h('span.name', name),
+    h('span.indent', ' '.repeat(2 * Math.min(level - 1, 8))), h('span.twist'), h('span.name', revealLine(name)),
     h('span.preview', preview || (bytes ? size(bytes) : '')),
     mode !== 'persistent' && h('span.tag', mode.replace('persistent-with-', '')), children > 0 && h('span.tag', count(children)))
   }

@@ -4,6 +4,7 @@ import { follow, hasRole, subtrees } from './api.js'
 import { failure, h, render } from './dom.js'
 import { explorer } from './explorer.js'
 import { treeLink } from './format.js'
+import { revealLine } from './invisible.js'
 import { searchBox } from './search.js'
 import { znodePanel } from './znode.js'
 
@@ -39,6 +40,6 @@ function pathOf(address) {
 
 function crumbs(path) {
   const names = path.split('/').filter(Boolean)
-  const link = (to, text) => h('a', { href: hasRole('read', to) && treeLink(to) }, text)
+  const link = (to, text) => h('a', { href: hasRole('read', to) && treeLink(to) }, revealLine(text))
   return [link('/', names.length ? '/' : '/ (root)'), names.map((name, n) => [n > 0 && '/', link('/' + names.slice(0, n + 1).join('/'), name)])]
 }

@@ -80,7 +80,7 @@ export function znodePanel(path, signal) {
     const isCut = chosen === 'Hex' ? value.stat.dataLength > mostShownBytes : text.length === 2 * mostShownBytes
     return [
       // The key changes with each write, so the new value is highlighted.
-      h(`pre.value.${chosen.toLowerCase()}`, { tabindex: 0 }, h('span.fresh', { 'data-key': value.stat.mzxid }, text || h('i', 'empty'))),
+      h(`pre.value.${chosen.toLowerCase()}`, { tabindex: 0 }, h('span.fresh', { 'data-key': value.stat.mzxid }, text ? new Text(text) : h('i', 'empty'))),
       h('div.pager', h('span', size(value.stat.dataLength), isCut && '; only the beginning is shown'),
         choice('Format', formats, chosen, wanted => { format = wanted; draw() })),
       statFacts(value.stat),
