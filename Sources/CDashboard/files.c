@@ -78,6 +78,9 @@ static const unsigned char transfer_js[] = {
 static const unsigned char invisible_js[] = {
 #embed "files/invisible.js"
 };
+static const unsigned char documents_js[] = {
+#embed "files/documents.js"
+};
 static const unsigned char recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
@@ -155,6 +158,7 @@ static const struct {
     {"search.js", search_js, sizeof search_js},
     {"transfer.js", transfer_js, sizeof transfer_js},
     {"invisible.js", invisible_js, sizeof invisible_js},
+    {"documents.js", documents_js, sizeof documents_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

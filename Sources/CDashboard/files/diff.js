@@ -1,5 +1,6 @@
 // The difference between two values, line by line.
 
+import { valueOfLeaf } from './documents.js'
 import { empty, h } from './dom.js'
 import { bytesOf, hex, indentJSON, plural } from './format.js'
 import { revealLine } from './invisible.js'
@@ -60,7 +61,7 @@ export function protectionWarning(deletions) {
 /** The answer to a dry run of a document or an undo. Deletions come first, so that none is overlooked. */
 export function editList({ results, kept = [] }) {
   if (!results.length) return empty('Nothing differs.')
-  const valueOf = value => !value ? null : typeof value === 'string' ? { text: value } : { base64: value['/base64'] }
+  const valueOf = value => value ? valueOfLeaf(value) : null
   const tones = { create: 'created', set: 'changed', delete: 'deleted', acl: 'acl' }
   return h('div.edits',
     protectionWarning(results),

@@ -6,6 +6,7 @@ import './codemirror-json.js'
 import './codemirror-yaml.js'
 import { follow, request } from './api.js'
 import { difference, editList } from './diff.js'
+import { readDocument, writeDocument } from './documents.js'
 import { ask, button, h, render } from './dom.js'
 import { bytesOf, escapePath, hex, indentJSON, parseHex } from './format.js'
 
@@ -44,10 +45,9 @@ export async function editValue(path) {
 
 /** @param {string} path */
 export async function editDocument(path) {
-  const target = 'documents' + escapePath(path)
-  const read = () => request(target).then(({ text, tag }) => ({ text, tag }), orMissing)
+  const read = () => readDocument(path).then(({ text, tag }) => ({ text, tag }), orMissing)
   const put = (/** @type {string} */ body, /** @type {Version} */ present, dryRun = false) =>
-    request(target, { method: 'PUT', body, query: { dryRun }, onlyReads: dryRun, headers: condition(present) })
+    writeDocument('PUT', path, body, { dryRun, headers: condition(present) })
   const seen = await read()
   return edit(path, {
     seen, read, save: put, text: indentJSON(seen.text) ?? '{}',

@@ -3,6 +3,7 @@
 import { aclFields } from './acl.js'
 import { request } from './api.js'
 import { difference, editList } from './diff.js'
+import { readDocument, writeDocument } from './documents.js'
 import { ask, field, h } from './dom.js'
 import { bytesOf, childPath, escapePath, nameOf, parentPath, size, treeLink } from './format.js'
 
@@ -96,7 +97,7 @@ export function askToDownload(path, znode) {
     content: kinds('What', { document: 'The folder, as a JSON document', value: 'Only its own value' }),
     action: 'Download',
     submit: async (/** @type {any} */ { kind }) =>
-      kind.value === 'value' ? download(name, bytesOf(znode)) : download(name + '.json', (await request('documents' + escapePath(path))).text),
+      kind.value === 'value' ? download(name, bytesOf(znode)) : download(name + '.json', (await readDocument(path)).text),
   })
 }
 
@@ -113,14 +114,15 @@ export const askToUpload = path => ask({
     const bytes = new Uint8Array(await file.arrayBuffer())
     if (kind.value === 'child') return create(childPath(path, file.name), bytes)
     const [text, isValue] = [textOf(bytes), kind.value === 'value']
-    const target = (isValue ? 'znodes' : 'documents') + escapePath(path)
-    const write = isValue ? { method: 'PUT', body: bytes } : { method: 'PATCH', body: text ?? bytes }
-    const { json, tag } = await request(target, isValue ? {} : { ...write, query: { dryRun: true }, onlyReads: true })
+    const target = 'znodes' + escapePath(path)
+    const write = (/** @type {object} */ options) =>
+      isValue ? request(target, { method: 'PUT', body: bytes, ...options }) : writeDocument('PATCH', path, text ?? bytes, options)
+    const { json, tag } = await (isValue ? request(target) : write({ dryRun: true }))
     ask({
       title: `Upload ${file.name} to ${path}?`,
       content: !isValue ? editList(json) : text == null ? h('p', `${size(file.size)} replace the present ${size(json.stat.dataLength)}.`) : difference(json, { text }),
       action: 'Upload',
-      submit: () => request(target, { ...write, headers: { 'If-Match': tag } }),
+      submit: () => write({ headers: { 'If-Match': tag } }),
     })
   },
 })
