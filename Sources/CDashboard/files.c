@@ -81,6 +81,12 @@ static const unsigned char invisible_js[] = {
 static const unsigned char documents_js[] = {
 #embed "files/documents.js"
 };
+static const unsigned char contents_js[] = {
+#embed "files/contents.js"
+};
+static const unsigned char inline_editor_js[] = {
+#embed "files/inline-editor.js"
+};
 static const unsigned char recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
@@ -159,6 +165,8 @@ static const struct {
     {"transfer.js", transfer_js, sizeof transfer_js},
     {"invisible.js", invisible_js, sizeof invisible_js},
     {"documents.js", documents_js, sizeof documents_js},
+    {"contents.js", contents_js, sizeof contents_js},
+    {"inline-editor.js", inline_editor_js, sizeof inline_editor_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

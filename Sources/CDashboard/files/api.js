@@ -70,6 +70,18 @@ export function request(target, { node, bearer = sender.token, onlyReads, ...opt
   return via.send('/v1/' + target, { ...manner, ...options }).catch(error => { throw Object.assign(error, { isWrite }) })
 }
 
+/**
+ * Reads several znodes. Each result has its `path` and its own `status`.
+ * @param {string[]} paths
+ * @param {object} options
+ * @returns {Promise<any[]>}
+ */
+export async function readZnodes(paths, options) {
+  if (!paths.length) return []
+  const operations = paths.map(path => ({ op: 'get', path }))
+  return (await request('reads', { method: 'POST', onlyReads: true, body: { operations }, ...options })).json.results
+}
+
 /** Runs `work` again and again, with a pause, until the signal is aborted. */
 export async function repeat(signal, pause, work, onError) {
   while (!signal.aborted) {

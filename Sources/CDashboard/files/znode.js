@@ -2,6 +2,7 @@
 
 import { aclFields } from './acl.js'
 import { hasRole, may, request, state } from './api.js'
+import { contentsView } from './contents.js'
 import { curlButton } from './curl.js'
 import { ask, button, empty, facts, failure, field, h, render, row, table } from './dom.js'
 import { editDocument, editValue } from './editor.js'
@@ -16,6 +17,7 @@ const mostShownBytes = 64 << 10
 export function znodePanel(path, signal) {
   const [header, tools, content] = [h('header'), h('div.tools'), h('div')]
   const history = historyView(path, signal)
+  const contents = contentsView(path, signal)
   let [tab, format] = ['Value', null]
   /** The last answers. Each is null, or has `json` and `tag`, or is an error. */
   let [znode, acl, sizes] = [null, null, null]
@@ -29,12 +31,16 @@ export function znodePanel(path, signal) {
   /** Behind a balancer, the node that answers may not have the change at `zxid` yet. */
   async function load(zxid) {
     const number = ++newestLoad
+    const headers = { 'Aviary-Min-Zxid': zxid || null }
     const answers = await Promise.all([
-      read('znodes', { headers: { 'Aviary-Min-Zxid': zxid || null } }), tab === 'ACL' ? read('acl') : acl,
+      read('znodes', { headers }), tab === 'ACL' ? read('acl') : acl,
       // The node visits each znode for this, so it is not repeated after each change.
       tab === 'Size' ? sizes ?? read('sizes', { patience: 60_000 }) : null, tab === 'History' && history.load(),
     ])
+    const children = answers[0].json?.stat.numChildren
+    const loaded = tab === 'Value' && await contents.read(children, headers)
     if (number !== newestLoad) return
+    if (loaded) contents.show(loaded)
     ;[znode, acl, sizes] = answers
     draw()
   }
@@ -47,17 +53,19 @@ export function znodePanel(path, signal) {
 
   const target = () => tab === 'History'
     ? `/v1/history?scope=subtree&path=${escapePath(path)}`
+    : tab === 'Value' && znode?.json?.stat.numChildren ? contents.url()
     : `/v1/${{ ACL: 'acl', Size: 'sizes' }[tab] ?? 'znodes'}${escapePath(path)}`
 
   function draw() {
     const [exists, mayWrite] = [Boolean(znode?.json), may('write', path)]
     const canChange = mayWrite && exists
+    contents.element.hidden = tab !== 'Value'
     render(header, choice('View', ['Value', 'ACL', 'History', 'Size'], tab, choose), curlButton(target))
     render(tools,
       !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
       canChange && tab === 'ACL' && acl?.json && button('Edit ACL', () => askToEditACL(path, acl)),
       tab === 'Value' && [
-        canChange && button('Edit', () => editValue(path)),
+        canChange && button(znode.json.stat.numChildren ? 'Edit own value' : 'Edit', () => editValue(path)),
         canChange && znode.json.stat.numChildren > 0 && button('Edit as document', () => editDocument(path)),
         mayWrite && button('New znode', () => askToCreate(path)),
         exists && may('owner', path) && path !== '/' && ['Copy', 'Move'].map(action => button(action, () => askToCopy(path, action))),
@@ -73,12 +81,14 @@ export function znodePanel(path, signal) {
   }
 
   function valueView(value) {
+    if (value.stat.numChildren && !value.stat.dataLength) return [h('div.pager'), statFacts(value.stat)]
     const indented = value.text && indentJSON(value.text)
     const formats = [!value.base64 && 'Text', indented && 'JSON', 'Hex'].filter(Boolean)
     const chosen = formats.includes(format) ? format : indented ? 'JSON' : formats[0]
     const text = chosen === 'Hex' ? hexDump(bytesOf(value).subarray(0, mostShownBytes)) : (chosen === 'JSON' ? indented : value.text ?? '').slice(0, 2 * mostShownBytes)
     const isCut = chosen === 'Hex' ? value.stat.dataLength > mostShownBytes : text.length === 2 * mostShownBytes
     return [
+      value.stat.numChildren > 0 && h('p.muted', 'The folder’s own value'),
       // The key changes with each write, so the new value is highlighted.
       h(`pre.value.${chosen.toLowerCase()}`, { tabindex: 0 }, h('span.fresh', { 'data-key': value.stat.mzxid }, text ? new Text(text) : h('i', 'empty'))),
       h('div.pager', h('span', size(value.stat.dataLength), isCut && '; only the beginning is shown'),
@@ -87,7 +97,7 @@ export function znodePanel(path, signal) {
     ]
   }
 
-  return { element: h('section.card', { 'aria-label': 'Znode' }, header, tools, content), load }
+  return { element: h('section.card', { 'aria-label': 'Znode' }, header, tools, contents.element, content), load }
 }
 
 const choice = (label, names, chosen, choose) => h('div.choice', { role: 'group', 'aria-label': label },

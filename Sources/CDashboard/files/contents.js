@@ -1,0 +1,118 @@
+// The contents of a folder: its document, or else its children.
+
+import { may, readZnodes, request } from './api.js'
+import { documentURL, membersOf, readDocument } from './documents.js'
+import { button, h, pathLink, render } from './dom.js'
+import { childPath, count, escapePath, nameOf, plural, preview, size } from './format.js'
+import { inlineEditor } from './inline-editor.js'
+import { revealLine } from './invisible.js'
+
+/** @typedef {import('./documents.js').Member} Member */
+/** @typedef {{ members: Member[], tag?: string, note?: string }} Contents Only a document has a tag. */
+/** @typedef {{ signal: AbortSignal, headers: object }} Options */
+
+/** A larger document takes too long to load and draw after each change. */
+const [mostMembers, mostCharacters] = [1000, 1 << 20]
+const [mostChildren, mostChildBytes] = [100, 4096]
+
+/** @param {string} path */
+const isOfSystem = path => /^\/(aviary|zookeeper)(\/|$)/.test(path)
+
+/** @param {string} path @param {string} reason @param {Options} options @returns {Promise<Contents>} */
+async function listChildren(path, reason, options) {
+  const { json } = await request('children' + escapePath(path), { ...options, query: { include: 'stat', limit: mostChildren } })
+  /** @type {{ name: string, stat?: { dataLength: number, numChildren: number } }[]} */
+  const children = json.children
+  const small = children.filter(({ stat }) => stat && stat.dataLength <= mostChildBytes).map(({ name }) => childPath(path, name))
+  const znodes = new Map((await readZnodes(small, options)).map(znode => [znode.path, znode]))
+  const members = children.map(({ name, stat }) => {
+    const member = { path: childPath(path, name), level: 0, isFolder: Boolean(stat?.numChildren), value: null }
+    const znode = znodes.get(member.path)
+    if (!stat || [401, 403].includes(znode?.status)) return { ...member, note: 'hidden' }
+    if (stat.numChildren) return { ...member, note: plural(stat.numChildren, 'child', 'children') }
+    return znode?.stat ? { ...member, value: znode } : { ...member, note: size(stat.dataLength) }
+  })
+  return { members, note: `${reason} These are its ${json.next ? `first ${count(members.length)} ` : ''}children.` }
+}
+
+/** @param {string} path @param {AbortSignal} signal */
+export function contentsView(path, signal) {
+  const [note, list] = [h('p.muted'), h('div.document', { role: 'group', 'aria-label': 'Contents' })]
+  /** @type {Contents} */
+  let contents = { members: [] }
+  /** Stays true, so that a large document is loaded only once. */
+  let isLarge = false
+  /** @type {Map<string, HTMLElement>} The rows that are being edited. A change must not replace them. */
+  const editors = new Map()
+
+  /** @param {number} children @param {object} headers @returns {Promise<Contents>} */
+  async function read(children, headers) {
+    const listing = (/** @type {string} */ reason) => listChildren(path, reason, { signal, headers })
+    if (!children) return { members: [] }
+    if (isOfSystem(path)) return listing('This folder belongs to the system.')
+    if (!isLarge && children <= mostMembers) {
+      const known = contents
+      const answer = await readDocument(path, { signal, headers: { ...headers, 'If-None-Match': known.tag } })
+        .catch(error => [403, 413].includes(error.status) ? error : Promise.reject(error))
+      if (answer.status === 304) return known
+      if (answer.status === 403) return listing('An ACL hides a part of this folder.')
+      const members = answer.status === 200 && answer.text.length <= mostCharacters && membersOf(answer.json, path)
+      if (members && members.length <= mostMembers) return { members, tag: answer.tag, note: members.length ? '' : 'There are no znodes of clients here.' }
+      isLarge = true
+    }
+    return listing('This folder is too large to show as a document.')
+  }
+
+  /** @param {Member} member */
+  async function edit(member) {
+    const form = await inlineEditor(member.path, () => {
+      editors.delete(member.path)
+      draw()
+      Array.from(list.children).find(each => each.dataset.key === member.path)?.querySelector('button')?.focus()
+    })
+    if (!form) return
+    editors.set(member.path, h('div.editing', { 'data-key': 'editing ' + member.path }, nameCell(member), form))
+    draw()
+    form.querySelector('input')?.select()
+  }
+
+  /** @param {Member} member */
+  const row = member => editors.get(member.path) ?? h('div', { 'data-key': member.path }, nameCell(member), valueCell(member, () => edit(member)))
+
+  function draw() {
+    const ofDeleted = [...editors].filter(([edited]) => !contents.members.some(member => member.path === edited))
+    render(note, contents.note || null)
+    render(list, contents.members.map(row), ofDeleted.map(([, editor]) => editor))
+  }
+
+  return {
+    element: h('div.contents', note, list),
+    /**
+     * A folder that has just been deleted or hidden has no contents.
+     * @param {number} children
+     * @param {object} headers
+     */
+    read: (children, headers) => read(children, headers).catch(error => [403, 404].includes(error.status) ? { members: [] } : Promise.reject(error)),
+    /** @param {Contents} loaded */
+    show(loaded) {
+      contents = loaded
+      draw()
+    },
+    url: () => contents.tag ? documentURL(path) : '/v1/children' + escapePath(path),
+  }
+}
+
+/** @param {Member} member */
+const nameCell = ({ path, level, isFolder }) =>
+  h('div.key', h('span.indent', '  '.repeat(Math.min(level, 8))), pathLink(path, nameOf(path) + (isFolder ? '/' : '')))
+
+/** @param {Member} member @param {() => Promise<void>} edit */
+function valueCell({ path, value, note }, edit) {
+  if (!value) return h('i.leaf', note)
+  const start = preview(value)
+  const text = h('span', start ? revealLine(start) : h('i', 'empty'), start.length < (value.text?.length ?? 0) && '…')
+  if (!may('write', path) || isOfSystem(path)) return h('span.leaf', text)
+  const cell = button(`Edit ${path}`, edit, { class: 'leaf', title: `Edit ${path}` })
+  cell.replaceChildren(text)
+  return cell
+}
