@@ -87,6 +87,9 @@ static const unsigned char contents_js[] = {
 static const unsigned char inline_editor_js[] = {
 #embed "files/inline-editor.js"
 };
+static const unsigned char quota_js[] = {
+#embed "files/quota.js"
+};
 static const unsigned char recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
@@ -167,6 +170,7 @@ static const struct {
     {"documents.js", documents_js, sizeof documents_js},
     {"contents.js", contents_js, sizeof contents_js},
     {"inline-editor.js", inline_editor_js, sizeof inline_editor_js},
+    {"quota.js", quota_js, sizeof quota_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

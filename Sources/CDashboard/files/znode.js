@@ -8,6 +8,7 @@ import { ask, button, empty, facts, failure, field, h, render, row, table } from
 import { editDocument, editValue } from './editor.js'
 import { bytesOf, count, duration, escapePath, hexDump, indentJSON, parentPath, plural, size, time, treeLink } from './format.js'
 import { historyView } from './history.js'
+import { quotaReader, quotaView } from './quota.js'
 import { sizesView } from './search.js'
 import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.js'
 
@@ -18,6 +19,7 @@ export function znodePanel(path, signal) {
   const [header, tools, content] = [h('header'), h('div.tools'), h('div')]
   const history = historyView(path, signal)
   const contents = contentsView(path, signal)
+  const [limits, readQuota] = [h('div'), quotaReader(path, signal)]
   let [tab, format] = ['Value', null]
   /** The last answers. Each is null, or has `json` and `tag`, or is an error. */
   let [znode, acl, sizes] = [null, null, null]
@@ -39,7 +41,9 @@ export function znodePanel(path, signal) {
     ])
     const children = answers[0].json?.stat.numChildren
     const loaded = tab === 'Value' && await contents.read(children, headers)
+    const quota = ['Value', 'Size'].includes(tab) && await readQuota(headers)
     if (number !== newestLoad) return
+    render(limits, quota && (children > 0 || quota.path === path) && quotaView(quota, path))
     if (loaded) contents.show(loaded)
     ;[znode, acl, sizes] = answers
     draw()
@@ -97,7 +101,7 @@ export function znodePanel(path, signal) {
     ]
   }
 
-  return { element: h('section.card', { 'aria-label': 'Znode' }, header, tools, contents.element, content), load }
+  return { element: h('section.card', { 'aria-label': 'Znode' }, header, tools, limits, contents.element, content), load }
 }
 
 const choice = (label, names, chosen, choose) => h('div.choice', { role: 'group', 'aria-label': label },
