@@ -90,6 +90,9 @@ static const unsigned char inline_editor_js[] = {
 static const unsigned char quota_js[] = {
 #embed "files/quota.js"
 };
+static const unsigned char services_js[] = {
+#embed "files/services.js"
+};
 static const unsigned char recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
@@ -171,6 +174,7 @@ static const struct {
     {"contents.js", contents_js, sizeof contents_js},
     {"inline-editor.js", inline_editor_js, sizeof inline_editor_js},
     {"quota.js", quota_js, sizeof quota_js},
+    {"services.js", services_js, sizeof services_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

@@ -23,6 +23,7 @@ export const escapePath = path => path.split('/').map(encodeURIComponent).join('
 export const childPath = (parent, name) => (parent === '/' ? '' : parent) + '/' + name
 export const parentPath = path => path.slice(0, path.lastIndexOf('/')) || '/'
 export const nameOf = path => path.slice(path.lastIndexOf('/') + 1)
+export const isLockEntry = path => /(__r?lock__|\/_c_[^/]*-(lock-|latch-|__READ__|__WRIT__))-?\d{10}$/.test(path)
 export const treeLink = path => '#/tree' + escapePath(path)
 
 /** The beginning of the value of a znode or an event. */

@@ -3,7 +3,7 @@
 import { follow as followChanges, hasRole, may, repeat, request, subtrees } from './api.js'
 import { curlButton } from './curl.js'
 import { ask, button, empty, failure, field, h, pathLink, render, row, table } from './dom.js'
-import { count, duration, escapePath, parentPath, plural, preview, time } from './format.js'
+import { count, duration, escapePath, isLockEntry, parentPath, plural, preview, time } from './format.js'
 
 const types = ['created', 'changed', 'deleted', 'acl']
 const [mostEvents, mostSessions, mostLocks] = [100, 50, 20]
@@ -134,7 +134,7 @@ const askToRelease = (path, token, name) => ask({
 
 /** Shows the locks that have an entry among these znodes. */
 async function lockList(znodes, signal) {
-  const entries = znodes.filter(path => /(__r?lock__|\/_c_[^/]*-(lock-|latch-|__READ__|__WRIT__))-?\d{10}$/.test(path))
+  const entries = znodes.filter(isLockEntry)
   const paths = [...new Set(entries.map(parentPath))].sort()
   if (!paths.length) return empty('No lock is held.')
   const locks = []

@@ -7,10 +7,11 @@ import { showHelp } from './help.js'
 import { showLive } from './live.js'
 import { showRecovery } from './recovery.js'
 import { showReference } from './reference.js'
+import { showServices } from './services.js'
 import { showTree } from './tree.js'
 
 /** Each page gets its element, a signal that ends it, and the rest of the address. */
-const pages = { ensemble: showEnsemble, tree: showTree, live: showLive, recovery: showRecovery, api: showReference, help: showHelp }
+const pages = { ensemble: showEnsemble, tree: showTree, services: showServices, live: showLive, recovery: showRecovery, api: showReference, help: showHelp }
 
 const main = document.querySelector('main')
 const account = document.getElementById('account')
