@@ -28,8 +28,15 @@ export const urls = new Map()
 /** Sends `change` after `state` has changed, and `refused` if the page needs another token. */
 export const news = new EventTarget()
 
-/** The token is only in this client, so it is gone when the page is closed. */
+/** The token is only in this client, unless the user asks to keep it for the tab. */
 const { sender, bell } = new Aviary({ nodes: home, timeout: 5000, credentials: 'same-origin' })
+/** The user's `user:password` for ACLs, or null. */
+let password = null
+// The shared stream needs the password too, or it would leave out the changes of protected znodes.
+const sendPlain = sender.send.bind(sender)
+sender.send = (target, options) => sendPlain(target, withPassword(options, password))
+/** The key in `sessionStorage`. A proxy can serve several ensembles at one origin. */
+const keptSignIn = 'sign-in ' + home
 /** When each node has refused the token. Asking it again and again would count as guessing. */
 const refusals = new Map()
 /** Is aborted when the token changes. */
@@ -53,6 +60,14 @@ export function hasRole(role, path = '') {
 }
 export const may = (role, path = '') => state.isSignedIn && hasRole(role, path)
 export const hasToken = () => Boolean(sender.token)
+/** @returns {string | null} */
+export const ownPassword = () => password
+
+function withPassword(options, pair) {
+  // A browser sends each character of a header as one byte.
+  const value = pair && 'digest ' + String.fromCharCode(...new TextEncoder().encode(pair))
+  return { ...options, headers: { 'Aviary-Auth': value, ...options?.headers } }
+}
 
 /**
  * Sends a request to the page's node, or to `node`. `onlyReads` marks a request that changes nothing.
@@ -60,14 +75,14 @@ export const hasToken = () => Boolean(sender.token)
  * @param {any} options
  * @returns {Promise<any>}
  */
-export function request(target, { node, bearer = sender.token, onlyReads, ...options } = {}) {
+export function request(target, { node, bearer = sender.token, pair = password, onlyReads, ...options } = {}) {
   const isWrite = (options.method ?? 'GET') !== 'GET' && !onlyReads
   const once = isWrite && /^(znodes|documents|transactions)/.test(target)
   // A slow link gets ten seconds more than the node, so that the node's own verdict arrives.
   if (once) options.headers = { 'Request-Timeout': '5s', ...options.headers }
   const manner = isWrite ? { once, patience: 15_000 } : { repeatable: true, timeout: 0, patience: 5000 }
   const via = node ? new Aviary({ nodes: node, token: bearer, credentials: sender.credentials }).sender : sender
-  return via.send('/v1/' + target, { ...manner, ...options }).catch(error => { throw Object.assign(error, { isWrite }) })
+  return via.send('/v1/' + target, { ...manner, ...withPassword(options, pair) }).catch(error => { throw Object.assign(error, { isWrite }) })
 }
 
 /**
@@ -105,18 +120,26 @@ export const follow = (path, signal, work, onError) => repeat(signal, 1000, asyn
   }
 }, onError)
 
-/** Uses a token from now on, or none. Throws if the node refuses it. */
-export async function signIn(token) {
+/** Uses a token and a `user:password` from now on; each may be null. Throws if the node refuses them. */
+export async function signIn(token, pair, isKept) {
   const node = !state.isConnected && [...refusals.keys()].at(-1) || state.node
-  const { json: user } = await request('whoami', { node, bearer: token })
+  const { json: user } = await request('whoami', { node, bearer: token, pair })
   if (user.role === 'none') throw new Error('This node needs a token.')
-  reconnect(token, { user, node, isSignedIn: true })
+  reconnect(token, pair, { user, node, isSignedIn: true })
+  if (isKept) sessionStorage.setItem(keptSignIn, JSON.stringify({ token, pair }))
 }
 
-export const signOut = () => reconnect(null, { user: { role: 'none' }, node: state.node, isSignedIn: false, cluster: null })
+function resumeSignIn() {
+  const kept = JSON.parse(sessionStorage.getItem(keptSignIn))
+  if (kept) [sender.token, password, state.isSignedIn] = [kept.token, kept.pair, true]
+}
 
-function reconnect(token, changes) {
+export const signOut = () => reconnect(null, null, { user: { role: 'none' }, node: state.node, isSignedIn: false, cluster: null })
+
+function reconnect(token, pair, changes) {
   sender.token = token
+  password = pair
+  sessionStorage.removeItem(keptSignIn)
   refusals.clear()
   connection.abort()
   connection = new AbortController()
@@ -134,6 +157,7 @@ function change(changes) {
 
 /** Keeps `state` up to date. It holds no connection, because all tabs share a few. */
 export async function connect() {
+  resumeSignIn()
   for (let includedAt = Date.now(); ;) {
     const { signal } = connection
     const isIncluded = view => view?.cluster.recovery.state === 'healthy'
@@ -167,6 +191,7 @@ async function look(node, signal, mayAsk) {
   } catch (error) {
     if (error.status !== 401 && error.status !== 403) return null
     refusals.set(node, Date.now())
+    if (node === home) sessionStorage.removeItem(keptSignIn)
     if (mayAsk) news.dispatchEvent(new CustomEvent('refused', { detail: sender.token && `The node at ${node} does not accept your token. ${error.message}` }))
     return null
   }

@@ -35,14 +35,14 @@ function route() {
   main.className = name
   main.replaceChildren()
   if (state.cluster) pages[name](main, page.signal, rest)
-  else main.append(h('h1.hidden', 'Aviary'), empty(hasRole('read') ? 'Connecting…' : 'Sign in to see this ensemble.'))
+  else main.append(h('h1.hidden', 'Aviary'), empty(hasRole('read') || state.isSignedIn ? 'Connecting…' : 'Sign in to see this ensemble.'))
   if (hadFocus) main.focus({ preventScroll: true })
 }
 
 function showBar() {
   const { cluster, isConnected, nodeID, user, isSignedIn } = state
   const [level, text] =
-    !isConnected && !cluster && !hasRole('read') ? ['warning', 'Not signed in']
+    !isConnected && !cluster && !isSignedIn && !hasRole('read') ? ['warning', 'Not signed in']
     : !isConnected ? ['critical', 'Not connected']
     : !cluster?.healthy ? ['critical', `No leader · via node ${nodeID}`]
     : cluster.advice.length || cluster.notices?.length ? ['warning', `Needs attention · via node ${nodeID}`]
@@ -67,11 +67,19 @@ function askForToken(refusal) {
   const dialog = ask({
     title: 'Sign in',
     content: [
-      h('p', refusal ?? 'The page forgets the token when you close or reload it.'),
+      refusal && h('p', refusal),
       field('Token', h('input', { name: 'token', type: 'password', autocomplete: 'off', required: !isOpen }), hint),
+      h('details', h('summary', 'Add a password for protected znodes'), h('div.filters',
+        field('User', h('input', { name: 'user', autocomplete: 'off' })),
+        field('Password', h('input', { name: 'password', type: 'password', autocomplete: 'off' })))),
+      h('div', h('label', h('input', { name: 'keep', type: 'checkbox' }), ' Keep me signed in for this tab'),
+        h('p', h('small', 'Otherwise, reloading the page signs you out.'))),
     ],
     action: 'Sign in',
-    submit: form => signIn(form.token.value.trim() || null),
+    submit({ token, user, password, keep }) {
+      if (!user.value !== !password.value) throw new Error('Enter both the user and the password, or neither.')
+      return signIn(token.value.trim() || null, user.value ? `${user.value}:${password.value}` : null, keep.checked)
+    },
   })
   if (refusal) refusalDialog = dialog
 }
