@@ -93,6 +93,15 @@ static const unsigned char quota_js[] = {
 static const unsigned char services_js[] = {
 #embed "files/services.js"
 };
+static const unsigned char digest_js[] = {
+#embed "files/digest.js"
+};
+static const unsigned char permissions_js[] = {
+#embed "files/permissions.js"
+};
+static const unsigned char acl_editor_js[] = {
+#embed "files/acl-editor.js"
+};
 static const unsigned char recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
@@ -175,6 +184,9 @@ static const struct {
     {"inline-editor.js", inline_editor_js, sizeof inline_editor_js},
     {"quota.js", quota_js, sizeof quota_js},
     {"services.js", services_js, sizeof services_js},
+    {"digest.js", digest_js, sizeof digest_js},
+    {"permissions.js", permissions_js, sizeof permissions_js},
+    {"acl-editor.js", acl_editor_js, sizeof acl_editor_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

@@ -25,7 +25,7 @@ export const state = {
 /** The last known URL of each member, by id. */
 export const urls = new Map()
 
-/** Sends `change` after `state` has changed, and `refused` if the page needs another token. */
+/** Sends `change` after `state` has changed, `refused` if the page needs another token, and `acl` after it has saved an ACL. */
 export const news = new EventTarget()
 
 /** The token is only in this client, unless the user asks to keep it for the tab. */

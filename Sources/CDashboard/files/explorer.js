@@ -1,6 +1,6 @@
 // The tree of znodes. Only the rows that can be seen are elements.
 
-import { follow, hasRole, sleep, subtrees } from './api.js'
+import { follow, hasRole, news, sleep, subtrees } from './api.js'
 import { failure, h, render } from './dom.js'
 import { Folders } from './folders.js'
 import { count, parentPath, size, treeLink } from './format.js'
@@ -15,7 +15,7 @@ export function explorer(signal) {
   tree.style.setProperty('--row', `${rowHeight}px`)
   /** The znode that the page shows, and the row on which the keys act. */
   let [selected, active] = ['', '']
-  let [mustScroll, isLoading, isStale] = [false, false, false]
+  let [mustScroll, isLoading, isStale, mustForget] = [false, false, false, false]
 
   /** The rows that can be seen, with a margin, and the number of the first one. */
   function viewport() {
@@ -96,6 +96,8 @@ export function explorer(signal) {
     if (isLoading) return
     for (isLoading = true; isStale && !signal.aborted; await sleep(50)) {
       isStale = false
+      if (mustForget) folders.forget()
+      mustForget = false
       try {
         if (await folders.applyEvents()) isStale = true
         if (await folders.loadPages()) isStale = true
@@ -112,6 +114,7 @@ export function explorer(signal) {
   }
 
   for (const top of folders.tops) follow(top, signal, async () => void load(), () => {})
+  news.addEventListener('acl', () => { mustForget = true; load() }, { signal })
   addEventListener('resize', update, { signal })
   return {
     element: h('div', errors, tree),

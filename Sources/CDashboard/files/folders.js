@@ -69,14 +69,19 @@ export class Folders {
     this.flat = null
   }
 
+  /** Drops what was loaded. The folders stay open. */
+  forget() {
+    for (const path of this.open.keys()) this.open.set(path, { paths: [], cursor: '' })
+    this.details.clear()
+  }
+
   /** @returns {Promise<boolean>} Whether there are more events. */
   async applyEvents() {
     const query = { path: this.tops, scope: 'subtree', limit: 10_000, since: this.since }
     const { json } = await request('events', { query, signal: this.signal }).catch(error => error.status === 410 ? {} : Promise.reject(error))
     this.since = json?.next ?? ''
     if (!json) {
-      for (const path of this.open.keys()) this.open.set(path, { paths: [], cursor: '' })
-      this.details.clear()
+      this.forget()
       return this.applyEvents()
     }
     for (const event of json.events) this.apply(event)

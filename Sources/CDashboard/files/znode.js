@@ -1,7 +1,7 @@
 // The panel of one znode: its value, its ACL, its history and its size.
 
-import { aclFields } from './acl.js'
-import { hasRole, may, request, state } from './api.js'
+import { editACL } from './acl-editor.js'
+import { hasRole, may, news, request, state } from './api.js'
 import { contentsView } from './contents.js'
 import { curlButton } from './curl.js'
 import { ask, button, empty, facts, failure, field, h, render, row, table } from './dom.js'
@@ -35,7 +35,7 @@ export function znodePanel(path, signal) {
     const number = ++newestLoad
     const headers = { 'Aviary-Min-Zxid': zxid || null }
     const answers = await Promise.all([
-      read('znodes', { headers }), tab === 'ACL' ? read('acl') : acl,
+      read('znodes', { headers }), tab === 'ACL' ? read('acl', { headers }) : acl,
       // The node visits each znode for this, so it is not repeated after each change.
       tab === 'Size' ? sizes ?? read('sizes', { patience: 60_000 }) : null, tab === 'History' && history.load(),
     ])
@@ -55,6 +55,8 @@ export function znodePanel(path, signal) {
     load().catch(error => content.replaceChildren(failure(error)))
   }
 
+  news.addEventListener('acl', event => load(event.detail).catch(error => content.replaceChildren(failure(error))), { signal })
+
   const target = () => tab === 'History'
     ? `/v1/history?scope=subtree&path=${escapePath(path)}`
     : tab === 'Value' && znode?.json?.stat.numChildren ? contents.url()
@@ -67,7 +69,7 @@ export function znodePanel(path, signal) {
     render(header, choice('View', ['Value', 'ACL', 'History', 'Size'], tab, choose), curlButton(target))
     render(tools,
       !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
-      canChange && tab === 'ACL' && acl?.json && button('Edit ACL', () => askToEditACL(path, acl)),
+      mayWrite && tab === 'ACL' && acl?.json && button('Edit ACL', () => editACL(path, acl)),
       tab === 'Value' && [
         canChange && button(znode.json.stat.numChildren ? 'Edit own value' : 'Edit', () => editValue(path)),
         canChange && znode.json.stat.numChildren > 0 && button('Edit as document', () => editDocument(path)),
@@ -133,15 +135,5 @@ function askToDelete(path, { stat }) {
       await request('znodes' + escapePath(path), { method: 'DELETE', query: { recursive }, headers: { 'If-Match': `"${stat.mzxid}"` } })
       if (hasRole('read', parentPath(path))) location.hash = treeLink(parentPath(path))
     },
-  })
-}
-
-function askToEditACL(path, { json: acl, tag }) {
-  const { content, read } = aclFields(acl)
-  ask({
-    title: `ACL of ${path}`,
-    content,
-    action: 'Save',
-    submit: () => request('acl' + escapePath(path), { method: 'PUT', headers: { 'If-Match': tag }, body: read() }),
   })
 }

@@ -259,7 +259,7 @@ def test_the_acl(shared, visit):
     press(page, "Edit ACL")
     page.get_by_label("write").uncheck()
     examine(page, "acl")
-    finish(page, "Save")
+    finish(page, "Review", "Save")
     expect(page.locator("main table")).to_contain_text("read, create, delete, admin")
     assert "write" not in shared[1].http.get(acl("/guarded")).json[0]["perms"]
 
