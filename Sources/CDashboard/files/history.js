@@ -2,17 +2,19 @@
 
 import { hasRole, may, request } from './api.js'
 import { difference, editList, protectionWarning } from './diff.js'
-import { ask, button, empty, h, pathLink, render, row, table } from './dom.js'
+import { ask, button, empty, h, pathLink, render } from './dom.js'
 import { count, escapePath, parentPath, plural, time } from './format.js'
 
 /** Of one transaction. */
 const mostShownChanges = 5
+/** Of each kind of change in a rollback. Each value takes a request. */
+const mostShownValues = 10
 
 const before = zxid => (BigInt('0x' + zxid) - 1n).toString(16).padStart(16, '0')
 
 export function historyView(path, signal) {
   const element = h('div.history')
-  /** The element of each transaction, by its zxid. */
+  /** The element of each transaction, by its key. */
   let known = new Map()
   let limit = 20
 
@@ -20,7 +22,10 @@ export function historyView(path, signal) {
     if (!hasRole('owner', path)) return render(element, empty('Sign in as an owner or an administrator to see the history.'))
     const { json } = await request('history', { signal, patience: 60_000, query: { path, scope: 'subtree', limit } })
     const groups = [...Map.groupBy(json.transactions, change => change.zxid)]
-    known = new Map(await Promise.all(groups.map(async ([zxid, changes]) => [zxid, known.get(zxid) ?? await transaction(changes)])))
+    known = new Map(await Promise.all(groups.map(async ([zxid, changes], n) => {
+      const key = n ? zxid : 'newest ' + zxid
+      return [key, known.get(key) ?? await transaction(changes, key, n === 0)]
+    })))
     const older = () => {
       limit = Math.min(10_000, 2 * Math.max(limit, json.transactions.length))
       return load()
@@ -29,19 +34,19 @@ export function historyView(path, signal) {
       json.next != null && limit < 10_000 && button('Older changes', older, { 'data-key': json.next }))
   }
 
-  async function transaction(changes) {
+  async function transaction(changes, key, isNewest) {
     const [{ zxid, author, time: moment }] = changes
     const deleted = new Set(changes.filter(change => change.type === 'deleted').map(change => change.path))
     const shown = changes.toSorted((a, b) => a.path < b.path ? -1 : 1).slice(0, mostShownChanges)
     const query = { path: shown.map(change => change.path), since: before(zxid), include: 'value,previous', limit: 1 }
     const events = await request('events', { signal, query }).then(answer => answer.json.events, error => error.status < 500 ? [] : Promise.reject(error))
     const mayChange = may('owner', path)
-    return h('article', { 'data-key': zxid },
+    return h('article', { 'data-key': key },
       h('header',
         h('p', h('strong', author ?? 'no name'), ' ', h('span.muted', time(moment), ' ', h('code', zxid))),
         mayChange && h('div.actions',
           button('Undo', () => askToUndo(zxid), { 'aria-label': `Undo ${zxid}` }),
-          !deleted.has(path) && button('Roll back…', () => askToRollBack('Roll back', path, zxid, `its state after the change at ${time(moment)}`), { 'aria-label': `Roll back to ${zxid}` }))),
+          !isNewest && !deleted.has(path) && button('Back to this state', () => askToRollBack('Roll back', path, zxid, `its state after the change at ${time(moment)}`), { 'aria-label': `Back to this state, ${zxid}` }))),
       shown.map(change => {
         const event = events.find(each => each.zxid === zxid && each.path === change.path && each.type === change.type)
         const [old, now] = [event?.previous, event].map(value => value?.text || value?.base64 ? value : null)
@@ -80,23 +85,39 @@ async function askToRestore(deletion) {
   return askToRollBack('Restore', deletion.path, before(first.zxid), `its state before the deletion at ${time(first.time)}`)
 }
 
+async function rollbackEdits(plan, to) {
+  const kinds = [['delete', 'delete', 'deleted'], ['change', 'change', 'changed'], ['create', 'create', 'created'], ['kept', 'cannot restore', 'warning']]
+  const read = (path, at) => request('znodes' + escapePath(path), { query: { at }, patience: 60_000 })
+    .then(({ json }) => json.stat.dataLength ? json : null, error => error.code === 'no-node' ? null : Promise.reject(error))
+  const values = async (kind, path) => {
+    const [old, now] = [kind === 'create' ? null : await read(path), kind === 'delete' ? null : await read(path, to)]
+    return (old || now) && difference(old, now, 200)
+  }
+  const edits = []
+  for (const [kind, verb, tone] of kinds) {
+    for (const [n, { path }] of plan[kind].entries()) {
+      edits.push(h('div.change', h(`span.tag.${tone}`, verb), h('span.path', path)),
+        kind !== 'kept' && n < mostShownValues && await values(kind, path).catch(error => h('p.muted', error.message)))
+    }
+  }
+  return h('div.edits.scroll', { tabindex: 0 }, edits)
+}
+
 /** Shows the dry run. The rollback is applied only if it still makes exactly these changes. */
 async function askToRollBack(action, path, to, moment) {
   const title = `${action} ${path}`
   const dryRun = await request('rollbacks', { method: 'POST', onlyReads: true, patience: 60_000, body: { path, to, dryRun: true, limit: 100 } })
-  const { counts, fits, change } = dryRun.json
+  const { counts, fits } = dryRun.json
   if (!counts.create && !counts.change && !counts.delete) {
     return ask({ title, content: empty(counts.kept ? 'Only ephemerals differ, and they belong to their sessions.' : 'The subtree already has this state.') })
   }
-  const kinds = { create: 'create', change: 'change', delete: 'delete', kept: 'cannot restore' }
-  const values = change.length === 1 && await Promise.all([null, to].map(at => request('znodes' + escapePath(change[0].path), { query: { at } })))
+  const edits = await rollbackEdits(dryRun.json, to)
   ask({
     title,
     content: [
       h('p', `This brings the znode and everything below it back to ${moment}. It creates ${count(counts.create)}, changes ${count(counts.change)} and deletes ${count(counts.delete)} znodes. Existing ACLs stay as they are.`),
       protectionWarning(dryRun.json.delete),
-      table(['Will', 'Znode'], Object.entries(kinds).flatMap(([kind, verb]) => dryRun.json[kind].map(znode => row(kind + znode.path, verb, h('code', znode.path))))),
-      values && difference(values[0].json, values[1].json),
+      edits,
       !fits && h('p.notice.warning', 'This needs several transactions, so clients can see the states in between.'),
     ],
     action,

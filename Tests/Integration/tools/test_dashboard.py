@@ -275,7 +275,7 @@ def test_history_difference_and_rollback(shared, visit):
     expect(page.locator("del")).to_contain_text(['"timeout": 10', '"timeout": 5'])
     expect(page.locator("ins").first).to_contain_text('"timeout": 0')
     examine(page, "history")
-    press(page, f"Roll back to {zxids[1]}")
+    press(page, f"Back to this state, {zxids[1]}")
     expect(page.get_by_role("dialog")).to_contain_text("creates 0, changes 1 and deletes 0")
     assert value_of(shared[1], "/app/config").json["timeout"] == 0
     finish(page, "Roll back")
