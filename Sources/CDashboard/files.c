@@ -102,6 +102,9 @@ static const unsigned char permissions_js[] = {
 static const unsigned char acl_editor_js[] = {
 #embed "files/acl-editor.js"
 };
+static const unsigned char versions_js[] = {
+#embed "files/versions.js"
+};
 static const unsigned char recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
@@ -187,6 +190,7 @@ static const struct {
     {"digest.js", digest_js, sizeof digest_js},
     {"permissions.js", permissions_js, sizeof permissions_js},
     {"acl-editor.js", acl_editor_js, sizeof acl_editor_js},
+    {"versions.js", versions_js, sizeof versions_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

@@ -11,6 +11,7 @@ import { historyView } from './history.js'
 import { quotaReader, quotaView } from './quota.js'
 import { sizesView } from './search.js'
 import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.js'
+import { compareVersions } from './versions.js'
 
 /** A longer value is cut, because a browser takes long to show it. */
 const mostShownBytes = 64 << 10
@@ -70,6 +71,7 @@ export function znodePanel(path, signal) {
     render(tools,
       !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
       mayWrite && tab === 'ACL' && acl?.json && button('Edit ACL', () => editACL(path, acl)),
+      tab === 'History' && hasRole('owner', path) && button('Compare versions', () => compareVersions(path)),
       tab === 'Value' && [
         canChange && button(znode.json.stat.numChildren ? 'Edit own value' : 'Edit', () => editValue(path)),
         canChange && znode.json.stat.numChildren > 0 && button('Edit as document', () => editDocument(path)),
