@@ -1,10 +1,14 @@
-// Finds znodes by name, and shows the sizes of subtrees.
+// Finds znodes by path or value, and shows the sizes of subtrees.
 
-import { request, sleep, subtrees } from './api.js'
+import { readZnodes, request, sleep, subtrees } from './api.js'
 import { empty, failure, h, pathLink, render, row, table } from './dom.js'
 import { childPath, count, escapePath, plural, size } from './format.js'
 
+/** @typedef {{ matches: unknown[], note?: string }} Found */
+
 const mostMatches = 200
+/** To search values, the page must load them. */
+const [mostReadZnodes, mostReadBytes] = [50_000, 16 << 20]
 
 /**
  * The matches replace `tree` while there is a text.
@@ -13,7 +17,8 @@ const mostMatches = 200
  */
 export function searchBox(tree, pageSignal) {
   const results = h('div.matches')
-  const input = h('input', { type: 'search', placeholder: 'Search names…', 'aria-label': 'Search names', maxlength: 256, oninput })
+  const input = h('input', { type: 'search', placeholder: 'Search…', 'aria-label': 'Search', maxlength: 256, oninput })
+  const place = h('select', { 'aria-label': 'Search in', oninput }, h('option', { value: 'path' }, 'in paths'), h('option', { value: 'value' }, 'in values'))
   let running = new AbortController()
   pageSignal.addEventListener('abort', () => running.abort())
 
@@ -23,29 +28,98 @@ export function searchBox(tree, pageSignal) {
     tree.hidden = Boolean(input.value)
     render(results, input.value ? empty('Searching…') : null)
     if (!input.value) return dispatchEvent(new Event('resize'))
-    search(input.value, signal).then(view => render(results, view), error => signal.aborted || render(results, failure(error)))
+    search(input.value, place.value, signal).then(view => render(results, view), error => signal.aborted || render(results, failure(error)))
   }
 
-  return [input, results]
+  return [h('div.search', input, place), results]
 }
 
-/** @param {string} name @param {AbortSignal} signal */
-async function search(name, signal) {
-  await sleep(200, signal)
-  /** @type {string[]} */
-  const paths = []
+/**
+ * Yields pages of the paths whose last name matches.
+ * @param {string} name
+ * @param {AbortSignal} signal
+ * @returns {AsyncGenerator<string[]>}
+ */
+async function * pathsNamed(name, signal) {
   for (const top of subtrees()) {
-    for (let cursor = ''; cursor != null && paths.length <= mostMatches;) {
-      const answer = await request('search' + escapePath(top), { signal, query: { name, cursor, limit: mostMatches + 1 } })
+    for (let cursor = ''; cursor != null;) {
+      const answer = await request('search' + escapePath(top), { signal, query: { name, cursor } })
         .catch(error => error.code === 'no-node' ? null : Promise.reject(error))
-      paths.push(...answer?.json.paths ?? [])
+      yield answer?.json.paths ?? []
       cursor = answer?.json.next
     }
   }
+}
+
+/**
+ * Whether a whole name fits a pattern in which `*` stands for anything.
+ * @param {string} name
+ * @param {string} pattern
+ */
+function fits(name, pattern) {
+  const [first, ...parts] = pattern.split('*')
+  const last = parts.pop()
+  if (last === undefined) return name === first
+  let end = first.length
+  for (const part of parts) {
+    const start = name.indexOf(part, end)
+    if (start < 0) return false
+    end = start + part.length
+  }
+  return name.startsWith(first) && name.slice(end).endsWith(last)
+}
+
+/**
+ * The node finds the last name of a text such as `db/host`. The folders before it are compared here.
+ * @param {string} text
+ * @param {AbortSignal} signal
+ * @returns {Promise<Found>}
+ */
+async function searchPaths(text, signal) {
+  const patterns = (text.includes('*') || !text.includes('/') ? text : `*${text}*`).replace(/^\//, '*/').replace(/\/$/, '/*').split('/')
+  const lastFirst = patterns.map(pattern => pattern.toLowerCase()).reverse()
+  const isMatch = (/** @type {string} */ path) => {
+    const names = path.toLowerCase().split('/').reverse()
+    return patterns.length === 1 || lastFirst.every((pattern, n) => n < names.length && fits(names[n], pattern))
+  }
+  /** @type {string[]} */
+  const paths = []
+  for await (const page of pathsNamed(patterns[patterns.length - 1], signal)) {
+    if (paths.push(...page.filter(isMatch)) > mostMatches) break
+  }
   // A deleted znode can be reached only by its path.
-  if (/^\/[^/]/.test(name)) paths.push(name)
-  if (!paths.length) return empty('No name contains this.')
-  return [paths.slice(0, mostMatches).map(path => pathLink(path)), paths.length > mostMatches && h('p.muted', 'There are more. Type more of the name.')]
+  if (/^(\/[^/*]+)+$/.test(text) && !paths.includes(text)) paths.push(text)
+  return { matches: paths.map(path => pathLink(path)) }
+}
+
+/** @param {string} text @param {AbortSignal} signal @returns {Promise<Found>} */
+async function searchValues(text, signal) {
+  const matches = []
+  let [znodes, bytes] = [0, 0]
+  for await (const page of pathsNamed('*', signal)) {
+    for (const znode of await readZnodes(page, { signal })) {
+      if (znode.code === 'too-large' || znodes >= mostReadZnodes || bytes >= mostReadBytes) {
+        return { matches, note: `The search has stopped at ${znode.path}, after ${plural(znodes, 'znode')} with ${size(bytes)}.` }
+      }
+      znodes++
+      bytes += znode.stat?.dataLength ?? 0
+      const start = znode.text?.toLowerCase().indexOf(text.toLowerCase()) ?? -1
+      if (start >= 0) matches.push([pathLink(znode.path), h('div.preview', start > 20 && '…', znode.text.slice(Math.max(0, start - 20), start + 200))])
+    }
+    if (matches.length > mostMatches) break
+  }
+  return { matches }
+}
+
+/** @param {string} text @param {string} place @param {AbortSignal} signal */
+async function search(text, place, signal) {
+  await sleep(200, signal)
+  const { matches, note } = await (place === 'value' ? searchValues : searchPaths)(text, signal)
+  return [
+    note && h('p.notice.warning', note),
+    matches.length || note ? matches.slice(0, mostMatches) : empty(`No ${place} contains this.`),
+    matches.length > mostMatches && h('p.muted', `There are more. Type more of the ${place}.`),
+  ]
 }
 
 /** @param {{ path: string, znodes: number, bytes: number, hidden: number, children: any[] }} sizes */
