@@ -22,6 +22,13 @@ async function clientOf(session, path, signal) {
   return clients.get(session) ?? 'no name'
 }
 
+/** The author of each transaction after the cursor `since`, by zxid. Only the history has authors. */
+async function authorsSince(since, path, signal) {
+  // The events are worth showing without their authors.
+  const answer = await request('history', { signal, query: { path, scope: 'subtree', since, limit: 10_000 } }).catch(() => signal.throwIfAborted())
+  return new Map(answer?.json.transactions.map(change => [change.zxid, change.author ?? 'no name']))
+}
+
 export function showLive(main, signal) {
   const [locks, sessions] = [h('div'), h('div')]
   main.append(h('h1.hidden', 'Live'), h('div.columns.wide',
@@ -69,21 +76,23 @@ function eventsPanel(signal) {
     const [path, text] = [elements.path.value || '/', elements.text.value]
     const wanted = types.filter(name => elements[name].checked)
     const matches = event => wanted.includes(event.type) && (event.path.includes(text) || event.text?.includes(text))
+    const hasAuthors = hasRole('owner', path)
     let [since, seen, rows] = [null, 0, []]
     draw = () => {
       render(status, plural(seen, 'event'))
       if (isPaused) return
       render(list, rows.length
-        ? table(['Time', 'Change', 'Znode', 'Value'], rows.map(cells => eventRow(...cells)))
+        ? table(['Time', 'Change', 'Znode', 'Value', ...hasAuthors ? ['Author'] : []], rows.map(cells => eventRow(...cells)))
         : empty('Waiting for changes. Try ', h('code', 'aviary set /greeting hello')))
     }
     followChanges(path, ended, async function read() {
       const query = { path, scope: 'subtree', include: 'value', limit: 5000, since }
       const { json } = await request('events', { signal: ended, query })
       const events = json.events.filter(matches)
+      const authors = hasAuthors && events.length > 0 && await authorsSince(since, path, ended)
       seen += events.length
       const newest = events.slice(-mostEvents).reverse().map(
-        (event, n) => [seen - n, timeOf(event), event.type, event.path, preview(event)])
+        (event, n) => [seen - n, timeOf(event), event.type, event.path, preview(event), authors ? authors.get(event.zxid) ?? '–' : null])
       rows = newest.concat(rows).slice(0, mostEvents)
       since = json.next
       render(errors)
@@ -104,8 +113,8 @@ function eventsPanel(signal) {
 /** Only an event with a new value has its own time. */
 const timeOf = event => time(['created', 'changed'].includes(event.type) ? event.stat.mtime : Date.now()).slice(11)
 
-const eventRow = (number, moment, type, path, value) =>
-  row(`${number}`, moment, h(`span.tag.${type}`, type), link(path), h('span.preview', value))
+const eventRow = (number, moment, type, path, value, author) =>
+  row(`${number}`, moment, h(`span.tag.${type}`, type), link(path), h('span.preview', value), ...author ? [h('div', author)] : [])
 
 async function sessionTable(sessions, signal) {
   const isOfNode = ({ ephemerals }) => ephemerals.some(path => path.startsWith('/aviary/nodes/'))
