@@ -138,7 +138,8 @@ const askToRelease = (path, token, name) => ask({
   content: h('p', `The holder (${name}) may still be working. Its writes with a fence fail from now on, and the next client gets the lock.`),
   action: 'Release',
   isDangerous: true,
-  submit: () => request('locks' + escapePath(`${path}/${token}`), { method: 'DELETE' }),
+  // Only an administrator passes the lock's ACL. An owner needs the permission to delete the entry.
+  submit: () => request((hasRole('admin') ? 'locks' : 'znodes') + escapePath(`${path}/${token}`), { method: 'DELETE' }),
 })
 
 /** Shows the locks that have an entry among these znodes. */
@@ -155,7 +156,7 @@ async function lockList(znodes, signal) {
     for (const entry of contenders.slice(0, 8)) {
       const [holds, name] = [lock.holders.includes(entry), await clientOf(entry.session, `${path}/${entry.token}`, signal)]
       rows.push(row(entry.token, holds ? h('span.tag.created', 'holds') : h('span.tag', 'waits'), [h('div', preview(entry)), h('small', name)],
-        [time(entry.since).slice(11), ' ', holds && may('admin') && button('Release', () => askToRelease(path, entry.token, name))]))
+        [time(entry.since).slice(11), ' ', holds && may('owner', path) && button('Release', () => askToRelease(path, entry.token, name))]))
     }
     locks.push(h('div', { 'data-key': path }, h('h3', link(path)), table(['State', 'Client', 'Since'], rows), more(contenders.length - 8)))
   }
