@@ -105,6 +105,12 @@ static const unsigned char acl_editor_js[] = {
 static const unsigned char versions_js[] = {
 #embed "files/versions.js"
 };
+static const unsigned char access_js[] = {
+#embed "files/access.js"
+};
+static const unsigned char access_dialogs_js[] = {
+#embed "files/access-dialogs.js"
+};
 static const unsigned char recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
@@ -191,6 +197,8 @@ static const struct {
     {"permissions.js", permissions_js, sizeof permissions_js},
     {"acl-editor.js", acl_editor_js, sizeof acl_editor_js},
     {"versions.js", versions_js, sizeof versions_js},
+    {"access.js", access_js, sizeof access_js},
+    {"access-dialogs.js", access_dialogs_js, sizeof access_dialogs_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

@@ -125,9 +125,11 @@ export async function signIn(token, pair, isKept) {
   const node = !state.isConnected && [...refusals.keys()].at(-1) || state.node
   const { json: user } = await request('whoami', { node, bearer: token, pair })
   if (user.role === 'none') throw new Error('This node needs a token.')
-  reconnect(token, pair, { user, node, isSignedIn: true })
-  if (isKept) sessionStorage.setItem(keptSignIn, JSON.stringify({ token, pair }))
+  reconnect(token, pair, { user, node, isSignedIn: true }, isKept)
 }
+
+/** Continues the sign-in with the token that has replaced the user's. */
+export const switchToken = token => reconnect(token, password, {}, Boolean(sessionStorage.getItem(keptSignIn)))
 
 function resumeSignIn() {
   const kept = JSON.parse(sessionStorage.getItem(keptSignIn))
@@ -136,10 +138,11 @@ function resumeSignIn() {
 
 export const signOut = () => reconnect(null, null, { user: { role: 'none' }, node: state.node, isSignedIn: false, cluster: null })
 
-function reconnect(token, pair, changes) {
+function reconnect(token, pair, changes, isKept = false) {
   sender.token = token
   password = pair
-  sessionStorage.removeItem(keptSignIn)
+  if (isKept) sessionStorage.setItem(keptSignIn, JSON.stringify({ token, pair }))
+  else sessionStorage.removeItem(keptSignIn)
   refusals.clear()
   connection.abort()
   connection = new AbortController()

@@ -1,5 +1,6 @@
 // The bar at the top, signing in, and the choice of the page.
 
+import { showAccess } from './access.js'
 import { connect, hasRole, news, signIn, signOut, state } from './api.js'
 import { ask, empty, field, h } from './dom.js'
 import { showEnsemble } from './ensemble.js'
@@ -11,7 +12,9 @@ import { showServices } from './services.js'
 import { showTree } from './tree.js'
 
 /** Each page gets its element, a signal that ends it, and the rest of the address. */
-const pages = { ensemble: showEnsemble, tree: showTree, services: showServices, live: showLive, recovery: showRecovery, api: showReference, help: showHelp }
+const pages = { ensemble: showEnsemble, tree: showTree, services: showServices, live: showLive, access: showAccess, recovery: showRecovery, api: showReference, help: showHelp }
+
+const waitingForNode = 'Connecting… A node that has had no leader since its start cannot check the ensemble’s tokens. Its admin-token always works.'
 
 const main = document.querySelector('main')
 const account = document.getElementById('account')
@@ -35,7 +38,7 @@ function route() {
   main.className = name
   main.replaceChildren()
   if (state.cluster) pages[name](main, page.signal, rest)
-  else main.append(h('h1.hidden', 'Aviary'), empty(hasRole('read') || state.isSignedIn ? 'Connecting…' : 'Sign in to see this ensemble.'))
+  else main.append(h('h1.hidden', 'Aviary'), empty(state.isSignedIn ? waitingForNode : hasRole('read') ? 'Connecting…' : 'Sign in to see this ensemble.'))
   if (hadFocus) main.focus({ preventScroll: true })
 }
 
@@ -52,6 +55,7 @@ function showBar() {
   if (pill.textContent !== text) pill.textContent = text
   document.title = level === 'good' ? 'Aviary' : `Aviary: ${text}`
   document.body.classList.toggle('stale', !isConnected && !!cluster)
+  document.getElementById('access').hidden = !hasRole('admin')
   account.textContent = isSignedIn ? `Sign out ${user.name ?? ''}` : 'Sign in'
 }
 
@@ -63,7 +67,8 @@ function askForToken(refusal) {
   const isOpen = !refusal && !state.isSignedIn && hasRole('write')
   const hint = isOpen
     ? 'This node lets you make changes without a token, so you can leave this empty.'
-    : 'An administrator’s token is in the file admin-token, in the node’s data directory.'
+    : ['Ask an administrator for a token. An administrator makes one with ', h('code', 'aviary access add NAME admin'), ', or with a right such as ', h('code', 'owner:/app'),
+      '. It works at every node and behind a balancer. The file admin-token in a node’s data directory works only at that node, but also without a leader.']
   const dialog = ask({
     title: 'Sign in',
     content: [

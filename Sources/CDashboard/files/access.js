@@ -1,0 +1,71 @@
+// The page of the tokens and certificates that have access.
+
+import { askToAdd, askToReplace, askToRevoke, askToTakeOver } from './access-dialogs.js'
+import { hasRole, may, repeat, request, state } from './api.js'
+import { curlButton } from './curl.js'
+import { button, empty, failure, h, render, row, table } from './dom.js'
+import { time } from './format.js'
+
+/**
+ * @typedef {object} Credential
+ * @property {string} name
+ * @property {string[]} rights
+ * @property {'token' | 'certificate'} kind
+ * @property {'ensemble' | 'file'} source
+ * @property {number | null} created
+ * @property {number | null} expires
+ * @property {boolean} expired
+ */
+
+/** @param {Credential} entry @param {unknown} actions */
+const credentialRow = (entry, actions) => row(JSON.stringify(entry),
+  h('div', h('strong', entry.name), entry.kind === 'certificate' && [' ', h('span.tag', entry.kind)]),
+  entry.rights.map(right => h('div', h('code', right))),
+  entry.created ? time(entry.created) : '–',
+  [entry.expires ? time(entry.expires) : 'never', entry.expired && [' ', h('span.tag.critical', 'expired')]],
+  entry.source === 'file' ? h('span.muted', 'in the tokens file') : actions)
+
+/** @param {{ replicated: boolean, entries: Credential[] }} list @param {() => void} reload */
+function accessView({ replicated, entries }, reload) {
+  // The actions concern all credentials of a name, so only its last row has them.
+  const lastOfName = new Map(entries.map(entry => [entry.name, entry]))
+  const actions = (/** @type {Credential} */ entry) => may('admin') && lastOfName.get(entry.name) === entry && h('div.actions',
+    button('Replace', () => askToReplace(entry, reload), { 'aria-label': `Replace ${entry.name}` }),
+    button('Revoke', () => askToRevoke(entry.name, reload), { 'aria-label': `Revoke ${entry.name}`, class: 'risky' }))
+  return [
+    h('header', h('h2', 'Tokens and certificates'), h('div.actions',
+      !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account')?.click()),
+      may('admin') && [
+        (!replicated || entries.some(entry => entry.source === 'file'))
+          && button(replicated ? 'Take over the tokens file' : 'Turn on replicated access', () => askToTakeOver(replicated, reload)),
+        replicated && button('New token', () => askToAdd(reload), { class: 'primary' }),
+      ],
+      curlButton(() => '/v1/access'))),
+    h('p.muted', replicated
+      ? 'The ensemble keeps its tokens, so they work at every node.'
+      : 'Each node reads its own tokens file. With replicated access, the ensemble keeps the tokens, and you can add and revoke them here.',
+    ' Each node also accepts its own admin-token.'),
+    entries.length ? table(['Name', 'Rights', 'Created', 'Expires', h('span.hidden', 'Actions')], entries.map(entry => credentialRow(entry, actions(entry)))) : empty('There are no tokens yet.'),
+  ]
+}
+
+/** @param {HTMLElement} main @param {AbortSignal} signal */
+export function showAccess(main, signal) {
+  main.append(h('h1.hidden', 'Access'))
+  if (!hasRole('admin')) return main.append(empty('Sign in as an administrator to see who has access.'))
+  const [errors, card] = [h('div'), h('section.card', empty('Loading…'))]
+  main.append(errors, card)
+  const onError = (/** @type {Error} */ error) => render(errors, failure(error))
+  let shown = ''
+
+  async function load() {
+    // Each request with a revoked token would count as a guess.
+    if (!state.isConnected) return
+    const { json, text } = await request('access', { signal })
+    render(errors)
+    if (text !== shown) render(card, accessView(json, () => load().catch(onError)))
+    shown = text
+  }
+
+  repeat(signal, 3000, load, onError)
+}
