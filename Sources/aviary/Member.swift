@@ -6,7 +6,9 @@ import Jute
 import Logging
 import Node
 import NodeCore
+import Replica
 import Storage
+import ZnodeTree
 
 /// A running node with its HTTP port.
 struct Member {
@@ -102,7 +104,13 @@ struct Member {
         logger.info(
             "serving \(name) on \(configuration.http.address.host):\(server.port)")
         let backups = schedule.map { schedule in
-            Task { await schedule.run { try await node.takeSnapshot() } }
+            Task {
+                // A restore from the founder's first backup needs the settings in the access list.
+                while managed != nil, !node.served.read({ $0.hasAccessList }) {
+                    do { try await Task.sleep(for: .milliseconds(200)) } catch { return }
+                }
+                await schedule.run { try await node.takeSnapshot() }
+            }
         }
         return Member(
             node: node, gateway: gateway, server: server, backups: backups, reload: reload,

@@ -24,7 +24,9 @@ struct AccessEditor: Sendable {
         _ edit: @escaping @Sendable (inout AccessList, DataTree) throws(Problem) -> Value
     ) async throws(Problem) -> (value: Value, zxid: Zxid) {
         let planner: ChangeRunner.Planner<Plan<Value>> = { basis throws(Problem) in
-            var list = AccessList(in: basis.tree) ?? AccessList()
+            var list =
+                AccessList(in: basis.tree)
+                ?? AccessList(settings: basis.options.management?.settings ?? [:])
             let value = try edit(&list, basis.tree)
             if !basis.tree.hasAccessList {
                 guard mayCreate || basis.options.management != nil else {
