@@ -92,7 +92,8 @@ package final class Authenticator: Sendable {
                 credentials.principal = named
             }
         }
-        let owner = strongToken(in: head.headers)
+        var owner = strongToken(in: head.headers)
+        if owner == nil { owner = try passwordToken(in: head.headers, &credentials) }
         if let owner { credentials.principal = owner }
         if head.headers.contains("Aviary-Auth")
             || (owner == nil && head.headers.contains("Authorization"))
@@ -126,6 +127,36 @@ package final class Authenticator: Sendable {
         guard values.count == 1, isSame(values[0].prefix(7), as: "bearer ") else { return nil }
         let token = trimmed(values[0].dropFirst(7))
         return token.count >= 32 ? find(Principal.Proof(token: token)) : nil
+    }
+
+    /// The owner of a long token that is the password of Basic. The pair stays a `digest` identity too.
+    private func passwordToken(in headers: HTTPHeaders, _ credentials: inout Credentials)
+        throws(Problem) -> Principal?
+    {
+        let values = headers.values("Authorization")
+        guard values.count == 1, isSame(values[0].prefix(6), as: "basic "),
+            let pair = Base64.decode(trimmed(values[0].dropFirst(6))),
+            case let token = pair.drop(while: { $0 != UInt8(ascii: ":") }).dropFirst(),
+            token.count >= 32
+        else { return nil }
+        guard let principal = find(Principal.Proof(token: token)) else {
+            if token.count == 68, token.starts(with: ClientRoll.tokenPrefix.utf8) {
+                throw refusal(of: token)
+            }
+            return nil
+        }
+        // A browser remembers such a login, and adds it to the requests of foreign pages.
+        guard !headers.contains("Origin"), !headers.contains("Sec-Fetch-Site"),
+            headers["User-Agent"]?.starts(with: "Mozilla/".utf8) != true
+        else {
+            throw Problem(
+                .forbidden,
+                "A browser must send a token with Authorization: Bearer, and not as a password.")
+        }
+        if pair.count > token.count + 1, !headers.contains("Aviary-Auth") {
+            credentials.identities.append(try Authenticator.digestIdentity(pair))
+        }
+        return principal
     }
 
     /// Reads credentials within the limit for guesses.

@@ -15,7 +15,7 @@ package enum Representation: Equatable, Sendable {
     /// Chooses the form from `?raw`, `?encoding` and `Accept`.
     package init(headers: HTTPHeaders, query: Query) throws(Problem) {
         let encoding = try query.choice("encoding", Encoding.self)
-        let isRaw = try query.flag("raw")
+        let isRaw = try query.isRaw()
         guard encoding == nil || !isRaw else {
             throw Problem(.badParameter, "raw and encoding cannot be combined.")
         }

@@ -52,7 +52,7 @@ package struct Query: Sendable {
     ///   - lists: The parameters that may occur several times.
     /// - Throws: `bad-parameter`.
     package func check(known: [String], lists: [String] = []) throws(Problem) {
-        for (index, parameter) in parameters.enumerated() {
+        for (index, parameter) in parameters.enumerated() where parameter.name != Self.cacheBuster {
             let name = parameter.name
             guard known.contains(name) else {
                 let list = known.isEmpty ? "none" : known.joined(separator: ", ")
@@ -65,6 +65,9 @@ package struct Query: Sendable {
             }
         }
     }
+
+    /// jQuery and other tools add this parameter to get past caches. It is ignored.
+    private static let cacheBuster: String = "_"
 
     /// Advice about parameters that people know from other services.
     private static func hint(_ name: String) -> String {
@@ -79,8 +82,10 @@ package struct Query: Sendable {
 
     /// The parameters as `name=value`, in an order that does not depend on the client.
     func canonical(without ignored: String) -> [[UInt8]] {
-        parameters.filter { $0.name != ignored }.map { Array("\($0.name)=\($0.value ?? "")".utf8) }
-            .sorted { $0.precede($1) }
+        parameters.filter { $0.name != ignored && $0.name != Self.cacheBuster }.map {
+            Array("\($0.name)=\($0.value ?? "")".utf8)
+        }
+        .sorted { $0.precede($1) }
     }
 
     @inline(__always) package func contains(_ name: String) -> Bool { index(of: name) != nil }
@@ -130,6 +135,22 @@ package struct Query: Sendable {
             throw Problem(.badParameter, "The parameter \(name) must be true or false.")
         }
         return flag
+    }
+
+    /// The media type that `?raw=json` or `?raw=text` asks for. A browser runs neither.
+    var rawType: StaticString? {
+        switch index(of: "raw").flatMap({ parameters[$0].value }) {
+        case "json": "application/json"
+        case "text": "text/plain; charset=utf-8"
+        default: nil
+        }
+    }
+
+    func isRaw() throws(Problem) -> Bool {
+        if rawType != nil { return true }
+        do { return try flag("raw") } catch {
+            throw Problem(.badParameter, "The parameter raw must be true, false, json or text.")
+        }
     }
 
     package func integer(

@@ -121,7 +121,7 @@ struct ZnodeReads: Sendable {
         headers.add(tag)
         if form == .raw || call.method == .head { state.write(to: &headers) }
         if form == .raw {
-            headers.add("Content-Type", "application/octet-stream")
+            headers.add("Content-Type", call.query.rawType ?? "application/octet-stream")
             headers.add("X-Content-Type-Options", "nosniff")
             headers.add("Content-Security-Policy", "sandbox; default-src 'none'")
             return HTTPResponse(status: 200, headers: headers, body: Array(data))

@@ -18,6 +18,8 @@ struct ZnodeWrites: Sendable {
         let path = call.path
         try SystemPath.checkWritable(path, by: call)
         let condition = try Condition(headers: call.headers, query: call.query)
+        // It has no effect, so that one URL can read and write.
+        _ = try call.query.isRaw()
         let body = try ZnodeBody(call.request)
         let creation = try call.creation(body)
         try ZnodeBody.checkSize(path, body.data, body.acl, extra: call.site.options.extraBytes)
