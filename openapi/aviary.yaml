@@ -186,6 +186,7 @@ paths:
         contains an ACL. A request with `If-Match` or `version` never replaces another session's
         znode: if the condition is true, the answer is 409 `owned`.
       parameters:
+        - $ref: '#/components/parameters/raw'
         - $ref: '#/components/parameters/parents'
         - $ref: '#/components/parameters/mode'
         - $ref: '#/components/parameters/ttl'
@@ -389,7 +390,8 @@ paths:
           in: query
           description: >-
             With `json`, a value that is exactly a JSON number, boolean or array appears as such.
-          schema: {enum: [text, json], default: text}
+            `exact` also brings back the strings, nulls and empty objects of an exact write.
+          schema: {enum: [text, json, exact], default: text}
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/maxStale'
         - $ref: '#/components/parameters/minZxid'
@@ -429,7 +431,7 @@ paths:
       summary: Replace a subtree, in one transaction.
       description: |
         Only what differs is written. Missing parents are created, and new znodes get their parent's
-        ACL. A member that is `null` counts as absent. If a znode would be deleted, the request
+        ACL. A member that is `null` counts as absent, unless `values=exact`. If a znode would be deleted, the request
         needs `If-Match`, or gets 428.
 
         Ephemerals and their ancestors stay, and changing an ephemeral is 409. The client must be
@@ -451,8 +453,9 @@ paths:
         - name: values
           in: query
           description: >-
-            Has no effect, so that one URL can read and write.
-          schema: {enum: [text, json]}
+            With `exact`, an exact read gives back every value with its JSON type, also `null`.
+            The other two have no effect, so that one URL can read and write.
+          schema: {enum: [text, json, exact]}
         - name: If-Match
           in: header
           description: >-
@@ -519,8 +522,15 @@ paths:
         - name: values
           in: query
           description: >-
-            Has no effect, so that one URL can read and write.
-          schema: {enum: [text, json]}
+            With `exact`, an exact read gives back every value with its JSON type.
+            The other two have no effect, so that one URL can read and write.
+          schema: {enum: [text, json, exact]}
+        - name: prune
+          in: query
+          description: >-
+            With `false`, an exact patch deletes nothing: `null` is stored, and a plain value in the place
+            of a folder gets 409 `not-empty`.
+          schema: {$ref: '#/components/schemas/Flag'}
         - name: If-Match
           in: header
           description: >-
@@ -3458,8 +3468,11 @@ components:
     raw:
       name: raw
       in: query
-      description: Returns only the value, as bytes.
-      schema: {$ref: '#/components/schemas/Flag'}
+      description: >-
+        A read returns only the value, as bytes. With `json` or `text`, it has the media type
+        `application/json` or `text/plain`. A write ignores it, so that one URL can read and write.
+      schema:
+        anyOf: [{$ref: '#/components/schemas/Flag'}, {enum: [json, text]}]
     encoding:
       name: encoding
       in: query
@@ -3713,6 +3726,18 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         old: {$ref: '#/components/schemas/DocumentValue'}
         new: {$ref: '#/components/schemas/DocumentValue'}
+        notes:
+          description: >-
+            In a dry run, the children whose entry in this folder's note changes. An entry has the words
+            `escaped`, and `string`, `null` or `object`. `old` and `new` above leave the note out.
+          type: array
+          items:
+            type: object
+            required: [path, old, new]
+            properties:
+              path: {$ref: '#/components/schemas/Path'}
+              old: {type: string}
+              new: {type: string}
         protected:
           description: In a dry run, true for a znode that not everyone may read.
           type: boolean
@@ -4881,3 +4906,4 @@ components:
         - tokens-differ
         - not-managed
         - bad-invitation
+        - has-own-value

@@ -309,6 +309,12 @@ package final class ProblemCode: Equatable, Sendable {
     package static let needsUpgrade = ProblemCode(
         "needs-upgrade", 409, "A member is too old",
         "A member runs ZooKeeper or an older Aviary, or has not been seen yet.")
+    package static let hasOwnValue = ProblemCode(
+        "has-own-value", 409, "Folder has a value",
+        """
+        A folder cannot have both a value of its own and a note about exact values or escaped names. Move the \
+        folder's value into a child, or do without those values and names.
+        """)
     package static let accessNotReplicated = ProblemCode(
         "access-not-replicated", 409, "Access is not replicated",
         "Each node of this ensemble has its own tokens file. `aviary access enable` lets the ensemble keep the tokens."
@@ -350,7 +356,7 @@ extension ProblemCode: CaseIterable {
         needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
         httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, needsUpgrade,
         accessNotReplicated, nameExists, noName, nameInFile, tokensDiffer, notManaged,
-        badInvitation,
+        badInvitation, hasOwnValue,
     ]
 
     package static func named(_ name: String) -> ProblemCode? {

@@ -16,7 +16,8 @@ extension Resource {
                 { $0.znodeReads.readZnode },
                 ["raw", "encoding", "consistency", "maxStale", "wait", "until", "at"], .waits
             ),
-            .put({ $0.znodeWrites.putZnode }, ["parents", "mode", "ttl", "version"], .fenced),
+            .put(
+                { $0.znodeWrites.putZnode }, ["parents", "mode", "ttl", "version", "raw"], .fenced),
             .post(
                 { $0.znodeWrites.createChild }, ["name", "sequential", "parents", "mode", "ttl"],
                 [.fenced, .unconditional]),
@@ -36,7 +37,7 @@ extension Resource {
                 { $0.documentWrites.writeDocument }, ["dryRun", "values", "acl"],
                 [.json, .fenced, .planned, .document]),
             .patch(
-                { $0.documentWrites.writeDocument }, ["dryRun", "values", "acl"],
+                { $0.documentWrites.writeDocument }, ["dryRun", "values", "acl", "prune"],
                 [.json, .fenced, .planned, .document])),
         Resource(
             "/v1/acl/{path}", metric: "acl",

@@ -14,6 +14,26 @@ package struct Document: Equatable, Sendable {
         }
     }
 
+    /// How the values of znodes and those of JSON stand for each other: the parameter `values`.
+    package enum Values: String, CaseIterable, Sendable {
+        /// Every value is a string.
+        case text
+        /// The text of a number, a boolean or an array is no string.
+        case json
+        /// Like `json`, and notes keep what the text cannot say.
+        case exact
+    }
+
+    /// What `value` is in JSON.
+    package enum Kind: Sendable {
+        case string
+        /// A number, a boolean or an array, as its text.
+        case literal
+        /// The value is empty. In JSON, only the member `.` has this kind; see `Child.content`.
+        case null
+    }
+
+    package var kind: Kind = .string
     /// Nil for an object without the member `.`.
     package var value: [UInt8]?
     /// Sorted by name.
@@ -27,54 +47,89 @@ package struct Document: Equatable, Sendable {
     /// The size of all names and values.
     package static let mostBytes: Int = 16 << 20
 
-    package init(_ value: [UInt8]) { self.value = value }
+    package init(_ value: [UInt8], kind: Kind = .string) { (self.value, self.kind) = (value, kind) }
 
-    package init(value: [UInt8]? = nil, children: [Child]) {
-        (self.value, isObject) = (value, true)
+    package init(value: [UInt8]? = nil, kind: Kind = .string, children: [Child]) {
+        (self.value, self.kind, isObject) = (value, kind, true)
         self.children = children.sorted { $0.name.precede($1.name) }
     }
 
-    package init(json text: [UInt8]) throws(JSONError) {
-        try self.init(JSONParser.document(text, mostMembers: 3 * Self.mostZnodes), level: 0)
+    /// With `isExact`, `/base64` is an ordinary name, unless it stands for bytes that are not UTF-8.
+    package init(json text: [UInt8], isExact: Bool = false) throws(JSONError) {
+        try self.init(
+            JSONParser.document(text, mostMembers: 3 * Self.mostZnodes), isExact, level: 0)
         guard isObject else {
             throw JSONError(
                 description: #"it must be an object, with its own value in the member ".""#)
         }
     }
 
-    private init(_ json: JSONValue, level: Int) throws(JSONError) {
-        guard level <= Self.mostLevels else {
-            throw JSONError(
-                description: "it has more than \(Self.mostLevels) levels", isLimit: true)
+    private init(_ json: JSONValue, _ isExact: Bool, level: Int) throws(JSONError) {
+        switch json {
+        case .string(let text): self.init(text)
+        case .number(let text): self.init(Array(text.utf8), kind: .literal)
+        case .object(let object):
+            if let bytes = try Self.bytes(in: object, isExact), level > 0 || !isExact {
+                self.init(bytes)
+                return
+            }
+            self.init(
+                members: try object.members.map { member throws(JSONError) in
+                    Child(
+                        member.key,
+                        member.value == .null
+                            ? nil : try Document(member.value, isExact, level: level + 1))
+                })
+            guard level < Self.mostLevels || children.allSatisfy({ $0.content == nil && !isExact })
+            else {
+                throw JSONError(
+                    description: "it has more than \(Self.mostLevels) levels", isLimit: true)
+            }
+        default: self.init([], kind: .null)
         }
-        guard case .object(let object) = json, object["/base64"] == nil else {
-            self.init(try Self.bytes(of: json))
-            return
-        }
-        var children: [Child] = []
-        for member in object.members where member.key != [UInt8(ascii: ".")] {
-            let content = member.value == .null ? nil : try Document(member.value, level: level + 1)
-            children.append(Child(member.key, content))
-        }
-        self.init(value: try object["."].map(Self.bytes), children: children)
     }
 
-    private static func bytes(of json: JSONValue) throws(JSONError) -> [UInt8] {
-        if case .string(let text) = json { return text }
-        if json == .null { return [] }
-        guard case .object(let object) = json, object.members.count == 1,
-            case .string(let digits)? = object["/base64"], let bytes = Base64.decode(digits)
-        else {
+    /// An object. Its member `.` is its own value, unless that member is an object too.
+    package init(members: [Child]) {
+        var children = members
+        let own = children.firstIndex { $0.name == Self.ownName && $0.content?.isObject != true }
+            .map { children.remove(at: $0).content ?? Document([], kind: .null) }
+        self.init(value: own?.value, kind: own?.kind ?? .string, children: children)
+    }
+
+    package static let ownName: [UInt8] = [UInt8(ascii: ".")]
+
+    /// The members of an object: its own value as `.`, and its children.
+    package var members: [Child] {
+        guard isObject, let value else { return children }
+        return [Child(Self.ownName, kind == .null ? nil : Document(value, kind: kind))] + children
+    }
+
+    /// Nil for an ordinary object.
+    private static func bytes(in object: JSONObject, _ isExact: Bool) throws(JSONError) -> [UInt8]?
+    {
+        var bytes: [UInt8]?
+        switch object["/base64"] {
+        case nil: return nil
+        case .string(let digits) where object.members.count == 1: bytes = Base64.decode(digits)
+        default: break
+        }
+        if isExact { return bytes?.withUnsafeBufferPointer(isValidUTF8) == false ? bytes : nil }
+        guard let bytes else {
             throw JSONError(
                 description: #"a value must be text, or {"/base64":"…"} with padded Base64"#)
         }
         return bytes
     }
 
-    package subscript(name: [UInt8]) -> Document? {
+    package subscript(name: [UInt8]) -> Document? { child(name)?.content }
+
+    /// Also true for a child that is `null`.
+    package func has(_ name: [UInt8]) -> Bool { child(name) != nil }
+
+    private func child(_ name: [UInt8]) -> Child? {
         let place = children.partitionIndex { !$0.name.precede(name) }
-        return place < children.count && children[place].name == name
-            ? children[place].content : nil
+        return place < children.count && children[place].name == name ? children[place] : nil
     }
 }
 

@@ -31,7 +31,7 @@ package struct JSONParser {
         try whole(JSONParser(bytes: bytes))
     }
 
-    /// Like `parse`, but each number, boolean and array becomes a string with its exact text.
+    /// Like `parse`, but each number, boolean and array becomes a `.number` with its exact text.
     @export(interface)
     package static func document(_ bytes: [UInt8], mostMembers: Int) throws(JSONError) -> JSONValue
     {
@@ -102,7 +102,7 @@ package struct JSONParser {
                 isSkipping = false
                 // An array is read with the blanks behind it.
                 let last = bytes[start..<index].lastIndex { $0 > 0x20 } ?? start
-                return .string(Array(bytes[start...last]))
+                return .number(String(decoding: bytes[start...last], as: UTF8.self))
             }
         }
         switch next {

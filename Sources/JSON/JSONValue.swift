@@ -72,3 +72,32 @@ package struct JSONObject: Equatable, Sendable {
         }
     }
 }
+
+extension JSONValue {
+    /// Whether two texts are arrays with the same content, whatever their blanks, escapes and the order of
+    /// their objects' members.
+    @export(interface)
+    package static func areEqualArrays(_ one: [UInt8], _ other: [UInt8]) -> Bool {
+        guard
+            [one, other].allSatisfy({
+                $0.first == UInt8(ascii: "[") && $0.last == UInt8(ascii: "]")
+            }),
+            let first = try? JSONParser.parse(one), let second = try? JSONParser.parse(other)
+        else { return false }
+        return first.sorted == second.sorted
+    }
+
+    /// The same value, with the members of each object in the order of their names.
+    package var sorted: JSONValue {
+        switch self {
+        case .array(let items): .array(items.map(\.sorted))
+        case .object(let object):
+            .object(
+                JSONObject(
+                    object.members.map { .init(key: $0.key, value: $0.value.sorted) }.sorted {
+                        $0.key.precede($1.key)
+                    }))
+        default: self
+        }
+    }
+}

@@ -1,7 +1,7 @@
 import ArgumentParser
 import AviaryKit
 import Foundation
-import JSON
+package import JSON
 import Text
 
 /// The kinds of text that a document can be read from, and printed as.
@@ -29,6 +29,8 @@ enum DocumentFormat: String, CaseIterable, ExpressibleByArgument {
     }
 }
 
+extension Document.Values: ExpressibleByArgument {}
+
 struct DocumentOptions: ParsableArguments {
     @Flag(name: .shortAndLong, help: "Print the whole subtree as one document.") var recursive:
         Bool = false
@@ -40,7 +42,7 @@ struct DocumentOptions: ParsableArguments {
 extension Document {
     init(_ answer: Answer) throws(AviaryError) {
         do {
-            try self.init(json: answer.body)
+            try self.init(json: answer.body, isExact: true)
         } catch {
             throw AviaryError(.other, "the answer is no document: \(error)")
         }
@@ -53,14 +55,19 @@ extension Document {
         }
     }
 
-    /// As a merge patch, this form deletes nothing: it has no plain values, which replace children.
+    /// As a merge patch, this form deletes nothing: it has no `null`, and no plain values, which replace children.
     var additive: Document {
-        Document(value: value, children: children.map { Child($0.name, $0.content?.additive) })
+        Document(
+            value: value, kind: kind,
+            children: children.compactMap { child in
+                child.content.map { Child(child.name, $0.additive) }
+            })
     }
 
-    /// Without `indent`, on one line. `null` is left out.
+    /// Without `indent`, on one line.
     func json(indent: Int? = nil) -> [UInt8] {
         guard isObject else {
+            if kind != .string { return kind == .null ? Array("null".utf8) : value ?? [] }
             var json = JSONWriter(reserving: 0)
             (value ?? []).withUnsafeBufferPointer { json.documentValue($0) }
             return json.bytes
@@ -68,11 +75,11 @@ extension Document {
         func newline(_ level: Int) -> [UInt8] {
             indent.map { [0x0A] + Array(repeating: 0x20, count: 2 * ($0 + level)) } ?? []
         }
-        let members = (value.map { [(name: ".", content: Document($0))] } ?? []) + entries
+        let members = members.map { ($0.name, $0.content ?? Document([], kind: .null)) }
         var text = Array("{".utf8)
         for (name, content) in members {
             if text.count > 1 { text += ",".utf8 }
-            text += newline(1) + JSONValue.text(name).encoded
+            text += newline(1) + JSONValue.string(name).encoded
             text += (indent == nil ? ":" : ": ").utf8
             text += content.json(indent: indent.map { $0 + 1 })
         }

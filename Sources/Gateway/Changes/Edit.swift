@@ -19,8 +19,8 @@ struct Edit: PlannedChange {
 
     init(_ basis: PlanBasis) { self.basis = basis }
 
-    mutating func add(_ operation: Operation) throws(Problem) {
-        operations.append(operation)
+    mutating func add(_ operation: Operation, before place: Int? = nil) throws(Problem) {
+        operations.insert(operation, at: place ?? operations.count)
         size.add(operation)
         guard size.fits(extraBytes: basis.extraBytes) else { throw tooLarge }
     }
@@ -69,6 +69,14 @@ struct Edit: PlannedChange {
 
     var deletions: [ZnodePath] { operations.filter { $0.code == .delete }.compactMap(\.path) }
 
+    var writesNote: Bool {
+        operations.contains { $0.newValue.flatMap(DocumentNote.init)?.isEmpty == false }
+    }
+
+    private func presentValue(_ path: ZnodePath?) -> [UInt8] {
+        path.flatMap { tree.data(of: $0) ?? nil } ?? []
+    }
+
     var write: Write {
         if case .setACL(let path, let acl, let version)? = operations.first {
             var condition = Condition.version(version)
@@ -81,11 +89,20 @@ struct Edit: PlannedChange {
     func write(at step: Int) -> PlannedWrite? { step == 0 ? PlannedWrite(write: write) : nil }
 
     /// A hash of the changes, and of the versions that they replace. Empty new znodes are left out,
-    /// because writers of different keys create the same folders.
+    /// because writers of different keys create the same folders. For the same reason, a note counts key by key.
     var planTag: EntityTag {
         var hash = SHA256()
         for operation in operations {
-            if case .create(let create) = operation, create.data == [] { continue }
+            if let new = operation.newValue.flatMap(DocumentNote.init),
+                let old = DocumentNote(presentValue(operation.path))
+            {
+                for name in new.differences(from: old) {
+                    hash.update(
+                        (operation.path ?? .root).appending(name).bytes
+                            + "\0\(old[name].text),\(new[name].text)\0".utf8)
+                }
+                continue
+            }
             let (path, data): (ZnodePath?, [UInt8]?) = (operation.path, operation.newValue)
             let replaced = path.flatMap(tree.stat)?.mzxid ?? .zero
             hash.update(Array("\(replaced) \(data?.count ?? -1) ".utf8) + (path?.bytes ?? []) + [0])
@@ -104,7 +121,7 @@ struct Edit: PlannedChange {
 
     private func describe(_ operation: Operation, to json: inout JSONWriter) {
         let path = operation.path ?? .root
-        var present: [UInt8] { (tree.data(of: path) ?? nil) ?? [] }
+        let present = presentValue(path)
         let (name, old): (String, [UInt8]?) =
             switch operation {
             case .create: ("create", nil)
@@ -114,8 +131,17 @@ struct Edit: PlannedChange {
             }
         json.member("op", name)
         json.member("path", path)
-        json.member("old", documentValue: old)
-        json.member("new", documentValue: operation.newValue)
+        let notes = [old, operation.newValue].map { $0.flatMap(DocumentNote.init) }
+        json.member("old", documentValue: notes[0] == nil ? old : [])
+        json.member("new", documentValue: notes[1] == nil ? operation.newValue : [])
+        let (before, after) = (notes[0] ?? DocumentNote(), notes[1] ?? DocumentNote())
+        if before != after {
+            json.objects("notes", after.differences(from: before)) { json, name in
+                json.member("path", path.appending(name))
+                json.member("old", before[name].text)
+                json.member("new", after[name].text)
+            }
+        }
         let acl =
             if case .create(let create) = operation { create.acl } else {
                 tree.acl(of: path) ?? ACL.open

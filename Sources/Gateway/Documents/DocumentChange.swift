@@ -15,6 +15,14 @@ struct DocumentChange: Sendable {
     var ifMatch: EntityTagCondition?
     var mustBeMissing: Bool = false
     var isDryRun: Bool = false
+    var values: Document.Values = .text
+    /// False for an exact patch with `prune=false`.
+    var mayDelete: Bool = true
+    /// They must all understand a note before one is written.
+    var otherMembers: [PeerID] = []
+
+    /// Whether `null` is a value, and not the absence of one.
+    var storesNull: Bool { values == .exact && !(merges && mayDelete) }
 
     /// The tags in `If-Match`, if they approve plans and not states of the document.
     private var approvedPlans: [EntityTag]? {
@@ -26,6 +34,7 @@ struct DocumentChange: Sendable {
         try checkCondition(basis, comparesState: comparesState)
         let planner = try DocumentPlanner(self, basis)
         var edit = planner.edit
+        if edit.writesNote { try basis.tree.requireUpgraded(otherMembers) }
         if basis.tree.hasQuotas { edit.shrinkFirst() }
         if approvedPlans?.contains(edit.planTag) == false {
             throw Problem(

@@ -27,55 +27,97 @@ struct DocumentPlanner {
         (edit, access) = (Edit(basis), ReadAccess(basis.credentials))
         var part: Document? = change.document
         // A patch reads nothing of the folders that only lead to its members.
-        while change.merges, let only = part?.children.first, part?.children.count == 1,
-            part?.value == nil, case let below = try path(of: only, in: top),
-            tree.find(below) != nil
-        {
-            (top, part) = (below, only.content)
+        while let only = part.flatMap({ passage(through: $0) }) {
+            (top, part) = (try path(of: only.name, in: top), only.content)
         }
-        if let znode = tree.find(top) {
-            try bring(znode, at: top, to: part)
-        } else {
+        guard let znode = tree.find(top) else {
             try createTop()
+            return
         }
+        _ = try bring(znode, at: top, to: part)
+    }
+
+    /// The only member of the patch at `top`, if its znode exists and no note can be concerned.
+    private mutating func passage(through part: Document) -> Document.Child? {
+        guard change.merges, part.value == nil, part.children.count == 1,
+            let only = part.children.first,
+            ZnodePath.isValidName(only.name), tree.find(top.appending(only.name)) != nil,
+            let folder = tree.find(top), tree.note(of: folder)?[only.name] ?? .init() == .init()
+        else { return nil }
+        let staysFolder = only.content?.children.contains { $0.content != nil } == true
+        return change.values != .exact || staysFolder ? only : nil
     }
 
     // MARK: Existing znodes
 
     private mutating func bring(_ znode: ZnodeID, at path: ZnodePath, to wanted: Document?)
-        throws(Problem)
+        throws(Problem) -> Shape
     {
         guard let wanted else { return try remove(znode) }
-        let stat = try read(znode)
+        let (stat, old, place) = (try read(znode), tree.note(of: znode), edit.operations.count)
         let keepsRest = change.merges && wanted.isObject
+        let hasValue =
+            old == nil && stat.dataLength > 0 && (stat.numChildren > 0 || path == change.path)
+        var plan = try NotePlan(wanted, at: path, old: old, hasValue: hasValue, change, tree)
         var condition = Condition.mzxid([stat.mzxid])
-        if !keepsRest || wanted.value != nil {
-            try set(znode, at: path, to: wanted.value ?? [])
-        } else if path == change.path {
-            condition = .sameZnode(as: stat)
-        } else if stat.dataLength > 0 {
-            // A folder keeps its value. A leaf is no object, so a merge replaces its value.
-            if stat.numChildren == 0 { try set(znode, at: path, to: []) }
-            if !requireSomeChild(of: znode) { condition.pzxid = stat.pzxid }
-        }
+        var childCount = Int(stat.numChildren)
         if !keepsRest {
             condition.pzxid = stat.pzxid
-            for child in try children(of: znode) where wanted[tree.name(of: child)] == nil {
-                try remove(child)
+            childCount -= try removeOthers(of: znode, &plan)
+        } else if plan.value == nil, path == change.path {
+            if change.values != .exact, old == nil, !plan.children.contains(where: \.isEscaped) {
+                condition = .sameZnode(as: stat)
             }
+        } else if plan.value == nil, old == nil, stat.dataLength > 0, !requireSomeChild(of: znode) {
+            condition.pzxid = stat.pzxid
         }
-        for child in wanted.children where keepsRest || child.content != nil {
-            let below = try self.path(of: child, in: path)
+        for (name, isEscaped, content) in plan.children where keepsRest || content != nil {
+            let (below, before) = (try self.path(of: name, in: path), edit.operations.count)
+            var shape = Shape.missing
             if let existing = tree.find(below) {
-                try bring(existing, at: below, to: child.content)
-            } else if let content = child.content {
-                try create(content, at: below, inheritance(of: znode, for: below))
+                shape = try bring(existing, at: below, to: content)
+                if shape == .missing { childCount -= 1 }
+            } else if let content {
+                plan.forget(name)
+                shape = try create(content, at: below, inheritance(of: znode, for: below))
+                childCount += 1
             } else {
                 // A leader has no check that one name is missing.
                 condition.pzxid = stat.pzxid
             }
+            // Whether this leaves an empty object depends on the other children.
+            if shape == .missing, change.values == .exact { condition.pzxid = stat.pzxid }
+            plan.record(
+                name, isEscaped: isEscaped, content, as: shape,
+                isTouched: edit.operations.count > before)
         }
+        // A folder keeps its value. A leaf is no object, so a merge replaces its value.
+        let present = tree.data(of: znode) ?? []
+        var own = plan.value ?? (keepsRest && hasValue ? present : [])
+        if plan.value?.isEmpty == false { try requireACL(of: znode, at: path) }
+        if wanted.kind == .literal, own != present, JSONValue.areEqualArrays(own, present) {
+            own = present
+        }
+        let data = try plan.data(own: own, hasChildren: childCount > 0, isObject: wanted.isObject)
+        if data != present { try set(znode, at: path, to: data, before: place) }
         if change.merges { edit.require(condition, of: path) }
+        return childCount > 0 || data != own ? .folder : .leaf(own)
+    }
+
+    /// Deletes the children that the document lacks.
+    ///
+    /// - Returns: How many are gone.
+    private mutating func removeOthers(of znode: ZnodeID, _ plan: inout NotePlan) throws(Problem)
+        -> Int
+    {
+        let wanted = Set(plan.children.filter { $0.content != nil }.map(\.znode))
+        var count = 0
+        for child in try children(of: znode) where !wanted.contains(tree.name(of: child)) {
+            guard try remove(child) == .missing else { continue }
+            plan.forget(tree.name(of: child))
+            count += 1
+        }
+        return count
     }
 
     private mutating func read(_ znode: ZnodeID) throws(Problem) -> Stat {
@@ -83,10 +125,8 @@ struct DocumentPlanner {
         return tree.stat(of: znode)
     }
 
-    private mutating func set(_ znode: ZnodeID, at path: ZnodePath, to value: [UInt8])
-        throws(Problem)
-    {
-        if !value.isEmpty, let acl = change.acl, Set(acl) != Set(tree.acl(of: znode)) {
+    private func requireACL(of znode: ZnodeID, at path: ZnodePath) throws(Problem) {
+        if let acl = change.acl, Set(acl) != Set(tree.acl(of: znode)) {
             throw Problem(
                 .badRequest,
                 """
@@ -94,14 +134,16 @@ struct DocumentPlanner {
                 leave this key out.
                 """, path: path)
         }
-        if tree.stat(of: znode).dataLength == value.count, value == tree.data(of: znode) ?? [] {
-            return
-        }
+    }
+
+    private mutating func set(
+        _ znode: ZnodeID, at path: ZnodePath, to value: [UInt8], before place: Int? = nil
+    ) throws(Problem) {
         if case .ephemeral = tree.mode(of: znode) {
             throw Problem(.owned, "A document cannot change an ephemeral znode.", path: path)
         }
         try ZnodeBody.checkSize(path, value, nil, extra: edit.basis.options.extraBytes)
-        try edit.add(.setData(path: path, data: value, version: -1))
+        try edit.add(.setData(path: path, data: value, version: -1), before: place)
     }
 
     /// Guards that a znode stays a folder, while other clients may add children.
@@ -119,8 +161,14 @@ struct DocumentPlanner {
     }
 
     /// Deletes a subtree. Ephemerals stay, and their ancestors only lose their values.
-    private mutating func remove(_ top: ZnodeID) throws(Problem) {
+    private mutating func remove(_ top: ZnodeID) throws(Problem) -> Shape {
         let tree = tree
+        guard change.mayDelete else {
+            throw Problem(
+                .notEmpty,
+                "A plain value would replace this folder, and delete its children. That needs pruning.",
+                path: tree.path(of: top).parent)
+        }
         var holding: Set<ZnodeID?> = []
         try tree.forEachFromLeaves(to: top) { znode throws(Problem) in
             let (stat, path) = (try read(znode), tree.path(of: znode))
@@ -131,7 +179,9 @@ struct DocumentPlanner {
                 condition = .sameZnode(as: stat)
                 holding.insert(tree.parent(of: znode))
             } else if holding.contains(znode) {
-                try set(znode, at: path, to: [])
+                if stat.dataLength > 0, tree.note(of: znode) == nil {
+                    try set(znode, at: path, to: [])
+                }
                 condition.pzxid = stat.pzxid
                 holding.insert(tree.parent(of: znode))
             } else {
@@ -141,6 +191,7 @@ struct DocumentPlanner {
             if change.merges { edit.require(condition, of: path) }
             return true
         }
+        return holding.isEmpty ? .missing : .folder
     }
 
     private mutating func children(of znode: ZnodeID) throws(Problem) -> [ZnodeID] {
@@ -167,21 +218,24 @@ struct DocumentPlanner {
         for ancestor in missing {
             try edit.add(.create(CreateOperation(path: ancestor, data: [], acl: acl)))
         }
-        try create(change.document, at: top, acl)
+        _ = try create(change.document, at: top, acl)
     }
 
     private mutating func create(_ document: Document, at path: ZnodePath, _ inherited: [ACL])
-        throws(Problem)
+        throws(Problem) -> Shape
     {
-        let acl = change.acl ?? inherited
-        try ZnodeBody.checkSize(
-            path, document.value ?? [], acl, extra: edit.basis.options.extraBytes)
-        try edit.add(.create(CreateOperation(path: path, data: document.value ?? [], acl: acl)))
-        for child in document.children {
-            if let content = child.content {
-                try create(content, at: self.path(of: child, in: path), acl)
-            }
+        let (acl, place) = (change.acl ?? inherited, edit.operations.count)
+        var plan = try NotePlan(document, at: path, old: nil, hasValue: false, change, tree)
+        for case (let name, let isEscaped, let content?) in plan.children {
+            let shape = try create(content, at: self.path(of: name, in: path), acl)
+            plan.record(name, isEscaped: isEscaped, content, as: shape, isTouched: true)
         }
+        let hasChildren = edit.operations.count > place
+        let data = try plan.data(
+            own: plan.value ?? [], hasChildren: hasChildren, isObject: document.isObject)
+        try ZnodeBody.checkSize(path, data, acl, extra: edit.basis.options.extraBytes)
+        try edit.add(.create(CreateOperation(path: path, data: data, acl: acl)), before: place)
+        return hasChildren ? .folder : .leaf(data)
     }
 
     /// The ACL of a new child.
@@ -190,16 +244,10 @@ struct DocumentPlanner {
         return tree.acl(of: parent).isEmpty ? ACL.open : tree.acl(of: parent)
     }
 
-    private mutating func path(of child: Document.Child, in parent: ZnodePath) throws(Problem)
-        -> ZnodePath
+    private mutating func path(of name: [UInt8], in parent: ZnodePath) throws(Problem) -> ZnodePath
     {
-        let path = parent.appending(child.name)
+        let path = parent.appending(name)
         try count(path.bytes.count)
-        do {
-            try ZnodePath.checkName(child.name)
-        } catch {
-            throw Problem(.badPath, "Each member becomes a znode. " + error.detail, path: path)
-        }
         try SystemPath.requireOrdinary(path)
         return path
     }

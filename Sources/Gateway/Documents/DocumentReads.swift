@@ -17,7 +17,7 @@ struct DocumentReads: Sendable {
         let path = call.path
         try SystemPath.requireOrdinary(path)
         let key = RenderingCache.Key(
-            path: path, values: try call.query.choice("values", Rendering.Values.self) ?? .text)
+            path: path, values: try call.query.choice("values", Document.Values.self) ?? .text)
         let condition = try ReadCondition(headers: call.headers)
         if let point = try call.query.point("at") {
             return try readPast(key, at: point, condition, call)

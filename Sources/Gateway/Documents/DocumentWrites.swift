@@ -1,6 +1,8 @@
 import HTTPServer
 import JSON
 import Jute
+import Node
+import NodeCore
 import Text
 import ZnodeTree
 
@@ -15,7 +17,11 @@ struct DocumentWrites: Sendable {
         try SystemPath.requireOrdinary(call.path)
         let isDryRun = try call.query.flag("dryRun")
         call.audit(subtree: call.path, isDryRun: isDryRun)
-        _ = try call.query.choice("values", Rendering.Values.self)
+        let values = try call.query.choice("values", Document.Values.self) ?? .text
+        let mayDelete = try call.query.flag("prune", default: true)
+        guard mayDelete || values == .exact else {
+            throw Problem(.badParameter, "prune=false needs values=exact.")
+        }
         // This is how `/app/$name` looks if the variable is not set.
         if call.method == .put, !call.path.isRoot,
             call.request.head.rawPath.last == UInt8(ascii: "/")
@@ -28,11 +34,12 @@ struct DocumentWrites: Sendable {
             throw Problem(.badRequest, "On writes, If-None-Match can only be *.")
         }
         let change = DocumentChange(
-            path: call.path, document: try Self.parse(call.request.body),
+            path: call.path, document: try Self.parse(call.request.body, values),
             merges: call.method == .patch,
             acl: try Self.acl(call), ifMatch: condition.ifMatch,
             mustBeMissing: condition.ifNoneMatch != nil,
-            isDryRun: isDryRun)
+            isDryRun: isDryRun, values: values, mayDelete: mayDelete,
+            otherMembers: call.site.node.status.otherMembers)
         return editor.answer(call, isDryRun: isDryRun, change.plan)
     }
 
@@ -47,9 +54,11 @@ struct DocumentWrites: Sendable {
         return try call.resolve(ACL.list(list))
     }
 
-    private static func parse(_ body: [UInt8]) throws(Problem) -> Document {
+    private static func parse(_ body: [UInt8], _ values: Document.Values) throws(Problem)
+        -> Document
+    {
         do {
-            return try Document(json: SavedText.utf8(of: body))
+            return try Document(json: SavedText.utf8(of: body), isExact: values == .exact)
         } catch {
             throw error.isLimit
                 ? Problem(.documentTooLarge)

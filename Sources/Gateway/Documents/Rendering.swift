@@ -5,31 +5,37 @@ import ZnodeTree
 
 /// One state of a subtree as JSON. It is the same for all clients.
 final class Rendering: Sendable {
-    /// The parameter `values`.
-    enum Values: String, CaseIterable { case text, json }
-
     let survey: SubtreeSurvey
     /// Empty if the subtree is too large.
     let body: [UInt8]
-    /// A hash of the names and values. It does not depend on `Values`.
+    /// A hash of the names, values and notes. It does not depend on the parameter `values`.
     let tag: EntityTag
     /// How long it takes to check the ACLs, in bytes of `ShortWork`.
     let accessWork: Int
     private let packed: Mutex<[UInt8]??> = Mutex(nil)
 
     /// Nil if the znode does not exist.
-    init?(_ path: ZnodePath, in tree: DataTree, _ values: Values = .text) {
+    init?(_ path: ZnodePath, in tree: DataTree, _ values: Document.Values = .text) {
         guard let top = tree.find(path) else { return nil }
         let survey = SubtreeSurvey(path, in: tree, .document)
-        func text(_ values: Values) -> [UInt8] {
+        var hasTypes = false
+        func text(_ values: Document.Values) -> [UInt8] {
             guard survey.isWithinLimits else { return [] }
+            var writer = SubtreeWriter(tree: tree, values: values)
+            defer { hasTypes = writer.hasTypes }
             return JSONWriter.line(reserving: survey.bytes + 6 * survey.znodes + 16) {
-                Self.writeMembers(of: top, in: tree, values, to: &$0)
+                writer.writeMembers(of: top, to: &$0)
             }
         }
         let plain = text(.text)
-        tag = EntityTag(opaque: Array(("d" + Digest.sha256(plain).hexadecimal.prefix(32)).utf8))
-        (self.survey, body) = (survey, values == .text ? plain : text(values))
+        let exact = hasTypes ? text(.exact) : nil
+        tag = EntityTag(
+            opaque: Array(
+                ("d" + Digest.sha256(exact ?? plain).hexadecimal.prefix(32)
+                    + (exact == nil ? "" : "x")).utf8))
+        (self.survey, body) = (
+            survey, values == .text ? plain : (values == .exact ? exact : nil) ?? text(values)
+        )
         accessWork = survey.acls.reduce(0) { $0 + 128 * $1.count }
     }
 
@@ -45,35 +51,59 @@ final class Rendering: Sendable {
         packed.withLock { $0 = .some(made) }
         return made
     }
+}
 
-    /// The survey has limited the depth of this recursion.
-    private static func writeMembers(
-        of znode: ZnodeID, in tree: DataTree, _ values: Values, to json: inout JSONWriter
-    ) {
-        if tree.stat(of: znode).dataLength > 0 {
+/// Writes znodes as JSON. A survey has limited the depth of the recursion.
+private struct SubtreeWriter {
+    let tree: DataTree
+    let values: Document.Values
+    /// Whether a note gives some leaf another type than its text does.
+    var hasTypes: Bool = false
+
+    mutating func writeMembers(of znode: ZnodeID, to json: inout JSONWriter) {
+        let (tree, note) = (tree, tree.note(of: znode))
+        if note == nil, tree.stat(of: znode).dataLength > 0 {
             json.key(".")
-            writeValue(of: znode, in: tree, values, to: &json)
+            writeValue(of: znode, noted: nil, to: &json)
         }
+        let names = note.map { FolderNames(of: tree.path(of: znode), $0, in: tree) }
         tree.forEachOwnChild(of: znode) { child in
-            tree.withName(of: child) { json.key(utf8: $0.assumingMemoryBound(to: UInt8.self)) }
-            if tree.stat(of: child).numChildren > 0 {
-                json.object { writeMembers(of: child, in: tree, values, to: &$0) }
+            if let names {
+                names.member(for: tree.name(of: child)).withUnsafeBufferPointer {
+                    json.key(utf8: $0)
+                }
             } else {
-                writeValue(of: child, in: tree, values, to: &json)
+                tree.withName(of: child) { json.key(utf8: $0.assumingMemoryBound(to: UInt8.self)) }
+            }
+            if tree.stat(of: child).numChildren > 0 {
+                json.object { writeMembers(of: child, to: &$0) }
+            } else {
+                writeValue(of: child, noted: note?[tree.name(of: child)].type, to: &json)
             }
             return true
         }
     }
 
-    private static func writeValue(
-        of znode: ZnodeID, in tree: DataTree, _ values: Values, to json: inout JSONWriter
+    private mutating func writeValue(
+        of znode: ZnodeID, noted: DocumentNote.LeafType?, to json: inout JSONWriter
     ) {
-        tree.withData(of: znode) { data in
-            guard let data else { return json.string("") }
-            if values == .json, case let text = Array(data), JSONParser.isLiteral(text) {
-                return json.verbatim(text)
+        let values = values
+        let isNoted = tree.withData(of: znode) { stored in
+            var data = stored ?? .init(start: nil, count: 0)
+            var type = noted.flatMap { $0.fits(Array(data)) ? $0 : nil }
+            if DocumentNote.mayBe(data), DocumentNote(Array(data)) != nil {
+                (data, type) = (.init(start: nil, count: 0), .object)
             }
-            json.documentValue(data.assumingMemoryBound(to: UInt8.self))
+            switch values == .exact ? type : nil {
+            case .null: json.null()
+            case .object: json.object { _ in }
+            case nil where data.isEmpty: json.string("")
+            case nil where values != .text && JSONParser.isLiteral(Array(data)):
+                json.verbatim(Array(data))
+            case nil, .string: json.documentValue(data.assumingMemoryBound(to: UInt8.self))
+            }
+            return type != nil
         }
+        if isNoted { hasTypes = true }
     }
 }

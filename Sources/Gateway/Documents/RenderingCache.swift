@@ -1,3 +1,4 @@
+import JSON
 import Jute
 import Replica
 import Synchronization
@@ -7,7 +8,7 @@ import ZnodeTree
 final class RenderingCache: Sendable {
     struct Key: Hashable {
         let path: ZnodePath
-        let values: Rendering.Values
+        let values: Document.Values
     }
 
     private struct Entry {

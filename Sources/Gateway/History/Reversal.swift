@@ -81,15 +81,20 @@ struct Reversal: Sendable {
             throw OwnerAccess.hidden
         }
         let forgotten = ForgottenValues(in: basis.tree)
-        if changes.contains(where: { forgotten.hasValue(replacedBy: $0, at: zxid) }) {
+        if changes.contains(where: {
+            forgotten.hasValue(replacedBy: $0, at: zxid)
+                && DocumentNote($0.replaced.data ?? []) == nil
+        }) {
             throw Problem(.forgotten)
         }
         var edit = Edit(basis)
         let touched = Set(changes.map(\.path))
+        let counts = Dictionary(changes.map { ($0.path, 1) }, uniquingKeysWith: +)
         var checked: Set<ZnodePath> = []
         do throws(Problem) {
             for change in changes.reversed() {
                 if checked.insert(change.path).inserted {
+                    if counts[change.path] == 1, try undoNote(change, &edit) { continue }
                     try requireUnchanged(after: change, &edit)
                 }
                 try edit.add(opposite(of: change, in: basis.tree, touched))
@@ -101,6 +106,24 @@ struct Reversal: Sendable {
             throw namingRollback(problem)
         }
         return edit
+    }
+
+    /// Undoes the change of a note key by key, so that later changes of other keys stay.
+    ///
+    /// - Returns: False for any other change, and if one of its keys has changed again.
+    private func undoNote(_ change: Change, _ edit: inout Edit) throws(Problem) -> Bool {
+        guard change.kind == .dataChanged, let old = DocumentNote(change.replaced.data ?? []),
+            let new = DocumentNote(change.data ?? []), old != new,
+            let stat = edit.tree.stat(of: change.path), stat.czxid == change.znode.stat.czxid,
+            var note = DocumentNote((edit.tree.data(of: change.path) ?? nil) ?? [])
+        else { return false }
+        for name in new.differences(from: old) {
+            guard note[name] == new[name] else { return false }
+            note[name] = old[name]
+        }
+        edit.require(.mzxid([stat.mzxid]), of: change.path)
+        try edit.add(.setData(path: change.path, data: note.data, version: -1))
+        return true
     }
 
     /// Checks that a znode is still as its last change in the transaction has left it.
