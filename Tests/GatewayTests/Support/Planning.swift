@@ -9,17 +9,19 @@ import ZnodeTree
 /// A tree on which plans are carried out, without a node.
 struct Planning {
     var tree = DataTree()
+    var values = Document.Values.text
 
     var basis: PlanBasis { PlanBasis(tree: tree, credentials: Credentials(role: .owner)) }
     /// The document `/app`.
     var text: String {
-        String(decoding: Rendering("/app", in: tree)?.body.dropLast() ?? [], as: UTF8.self)
+        String(decoding: Rendering("/app", in: tree, values)?.body.dropLast() ?? [], as: UTF8.self)
     }
 
     func plan(_ json: String, merges: Bool = true, at path: ZnodePath = "/app") throws -> Edit {
         try DocumentChange(
-            path: path, document: Document(json: Array(json.utf8)), merges: merges,
-            ifMatch: merges || tree.find(path) == nil ? nil : .any
+            path: path, document: Document(json: Array(json.utf8), isExact: values == .exact),
+            merges: merges,
+            ifMatch: merges || tree.find(path) == nil ? nil : .any, values: values
         ).plan(basis)
     }
 

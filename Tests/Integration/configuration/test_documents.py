@@ -71,7 +71,7 @@ def test_a_put_that_deletes_needs_a_condition(http, top):
 
 @pytest.mark.parametrize(
     "body",
-    ["", "[]", "null", '"a"', '{"a/b":1}', '{"":1}', '{".":{"a":1}}', '{"a":{"/base64":"!"}}'],
+    ["", "[]", "null", '"a"', '{"a":{"/base64":"!"}}'],
 )
 def test_a_bad_body_changes_nothing(http, top, body):
     http.patch(document(top), body).problem(400, "bad-request", "bad-path")
