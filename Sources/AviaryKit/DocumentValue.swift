@@ -11,8 +11,9 @@ public enum DocumentValue: Codable, Equatable, Sendable {
     /// In a patch, this deletes a znode.
     case null
 
-    /// With `json`, numbers, booleans and arrays are not strings.
-    public enum Form: String, Sendable { case text, json }
+    /// With `json`, numbers, booleans and arrays are not strings. With `exact` on the write and the
+    /// read, every value comes back with its type.
+    public enum Form: String, Sendable { case text, json, exact }
 
     public subscript(name: String) -> DocumentValue? {
         if case .object(let members) = self { members[name] } else { nil }

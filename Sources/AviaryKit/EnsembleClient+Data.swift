@@ -97,10 +97,12 @@ extension EnsembleClient {
     @discardableResult
     public func putDocument(
         _ path: String, _ value: some Encodable, ifMatch: String? = nil, fence: String? = nil,
-        acl: [ACLEntry]? = nil
+        acl: [ACLEntry]? = nil, values: DocumentValue.Form? = nil
     ) async throws(AviaryError) -> ZnodeWrite {
         try await write(
-            Request(.PUT, "documents", at: path, ["acl": acl?.parameter()]).with(encoded: value),
+            Request(
+                .PUT, "documents", at: path, ["acl": acl?.parameter(), "values": values?.rawValue]
+            ).with(encoded: value),
             ifMatch, fence)
     }
 
@@ -108,10 +110,13 @@ extension EnsembleClient {
     @discardableResult
     public func patchDocument(
         _ path: String, _ changes: some Encodable, ifMatch: String? = nil, fence: String? = nil,
-        acl: [ACLEntry]? = nil
+        acl: [ACLEntry]? = nil, values: DocumentValue.Form? = nil
     ) async throws(AviaryError) -> ZnodeWrite {
         try await write(
-            Request(.PATCH, "documents", at: path, ["acl": acl?.parameter()]).with(
+            Request(
+                .PATCH, "documents", at: path,
+                ["acl": acl?.parameter(), "values": values?.rawValue]
+            ).with(
                 encoded: changes), ifMatch, fence)
     }
 

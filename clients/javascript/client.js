@@ -29,7 +29,7 @@ export { AviaryError, sleep }
 /** @typedef {{ local?: boolean, signal?: AbortSignal }} Reading `local` needs no quorum, but may be a moment old. */
 /** @typedef {{ ifMatch?: string, fence?: string, session?: Session, acl?: ACL, signal?: AbortSignal }} Writing */
 /** @typedef {import('./client/exchange.js').ACL} ACL */
-/** @typedef {{ values?: 'text' | 'json' }} Form With `json`, numbers, booleans and arrays are not strings. */
+/** @typedef {{ values?: 'text' | 'json' | 'exact' }} Form With `json`, numbers, booleans and arrays are not strings. With `exact` on the write and the read, every value keeps its type. */
 /** @typedef {import('./client/coordination.js').Lock} Lock */
 /** @typedef {import('./client/coordination.js').Options} Holding */
 /** @typedef {import('./client/exchange.js').Request} Request */
@@ -127,17 +127,17 @@ export class Aviary {
    * Replaces a subtree. To delete znodes, it needs `ifMatch`.
    * @param {string} path
    * @param {object} value
-   * @param {Writing} [options]
+   * @param {Writing & Form} [options]
    */
-  async putDocument(path, value, options) { return this.write('PUT', 'documents' + escapePath(path), value, options) }
+  async putDocument(path, value, options) { return this.write('PUT', 'documents' + escapePath(path), value, options, { values: options?.values }) }
 
   /**
    * Merges changes into a subtree; null deletes.
    * @param {string} path
    * @param {object} changes
-   * @param {Writing} [options]
+   * @param {Writing & Form} [options]
    */
-  async patchDocument(path, changes, options) { return this.write('PATCH', 'documents' + escapePath(path), changes, options) }
+  async patchDocument(path, changes, options) { return this.write('PATCH', 'documents' + escapePath(path), changes, options, { values: options?.values }) }
 
   /**
    * A document now and after each change, and null while it does not exist. It never goes back.
@@ -231,7 +231,7 @@ export class Aviary {
   /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */
   async write(method, target, body, { ifMatch, fence, session, acl, signal, ...others } = {}, query = {}) {
     // A misspelt condition must not give a write without one.
-    const unknown = Object.keys(others).find(name => !(['sequential', 'recursive'].includes(name) && name in query))
+    const unknown = Object.keys(others).find(name => !(['sequential', 'recursive', 'values'].includes(name) && name in query))
     if (unknown) throw new TypeError(`There is no option ${unknown}.`)
     const isValue = target.startsWith('znodes') && method !== 'DELETE'
     const content = enveloped(body, isValue ? acl : undefined)

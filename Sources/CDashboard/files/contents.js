@@ -1,7 +1,7 @@
 // The contents of a folder: its document, or else its children.
 
 import { may, readZnodes, request } from './api.js'
-import { documentURL, membersOf, readDocument } from './documents.js'
+import { documentURL, membersOf, readTexts } from './documents.js'
 import { button, h, pathLink, render } from './dom.js'
 import { childPath, count, escapePath, nameOf, plural, preview, size } from './format.js'
 import { inlineEditor } from './inline-editor.js'
@@ -52,7 +52,7 @@ export function contentsView(path, signal) {
     if (isOfSystem(path)) return listing('This folder belongs to the system.')
     if (!isLarge && children <= mostMembers) {
       const known = contents
-      const answer = await readDocument(path, { signal, headers: { ...headers, 'If-None-Match': known.tag } })
+      const answer = await readTexts(path, { signal, headers: { ...headers, 'If-None-Match': known.tag } })
         .catch(error => [403, 413].includes(error.status) ? error : Promise.reject(error))
       if (answer.status === 304) return known
       if (answer.status === 403) return listing('An ACL hides a part of this folder.')

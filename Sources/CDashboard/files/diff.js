@@ -68,6 +68,7 @@ export function editList({ results, kept = [] }) {
     results.toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
       h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', revealLine(edit.path))),
       Boolean(edit.old || edit.new) && difference(valueOf(edit.old), valueOf(edit.new), 200),
+      edit.notes?.map(note => h('p.muted', revealLine(note.path), `: ${note.old || 'plain'} → ${note.new || 'plain'}`)),
     ]),
     results.length > mostShownEdits && h('p.muted', `and ${plural(results.length - mostShownEdits, 'other znode')}`),
     kept.length > 0 && h('p.muted', `${plural(kept.length, 'ephemeral')} will stay.`))

@@ -18,14 +18,30 @@ import { childPath, escapePath } from './format.js'
  * @param {string} path
  */
 const resource = path => 'documents' + escapePath(path)
-/** The parameter `values` of all reads and writes. */
-const values = 'text'
+/** The parameter `values` of the editor, of uploads and of downloads. */
+const values = 'exact'
 
 /** @param {string} path */
 export const documentURL = path => `/v1/${resource(path)}?values=${values}`
 
 /** @param {string} path @param {{ signal?: AbortSignal, headers?: object }} options */
 export const readDocument = (path, options = {}) => request(resource(path), { ...options, query: { values } })
+
+/**
+ * The document with each znode's text, for `membersOf`.
+ * @param {string} path @param {{ signal?: AbortSignal, headers?: object }} options
+ */
+export const readTexts = (path, options = {}) => request(resource(path), options)
+
+/**
+ * The name of a member's znode. A node escapes names that a znode cannot have.
+ * @param {string} name
+ */
+function znodeName(name) {
+  if (/^\.{0,2}$/.test(name)) return name.replaceAll('.', '%2E') || '%'
+  const refused = /[/\p{Cc}\u{E000}-\u{F8FF}\u{FFF0}-\u{10FFFF}]/gu
+  return name.search(refused) < 0 ? name : name.replaceAll('%', '%25').replace(refused, encodeURIComponent)
+}
 
 /**
  * @param {'PUT' | 'PATCH'} method
@@ -43,6 +59,9 @@ export const writeDocument = (method, path, body, { headers, dryRun = false }) =
  */
 export const valueOfLeaf = leaf => typeof leaf === 'string' ? { text: leaf } : { base64: leaf['/base64'] }
 
+/** @param {any} member */
+const isLeaf = member => typeof member === 'string' || '/base64' in member
+
 /**
  * All znodes below `folder`, each parent before its children.
  * @param {Record<string, any>} content
@@ -50,9 +69,9 @@ export const valueOfLeaf = leaf => typeof leaf === 'string' ? { text: leaf } : {
  * @returns {Member[]}
  */
 export function membersOf(content, folder, level = 0) {
-  return Object.keys(content).filter(name => name !== '.').sort().flatMap(name => {
-    const [path, member] = [childPath(folder, name), content[name]]
-    if (typeof member === 'string' || '/base64' in member) return [{ path, level, isFolder: false, value: valueOfLeaf(member) }]
-    return [{ path, level, isFolder: true, value: '.' in member ? valueOfLeaf(member['.']) : null }, ...membersOf(member, path, level + 1)]
+  return Object.keys(content).filter(name => name !== '.' || !isLeaf(content[name])).sort().flatMap(name => {
+    const [path, member] = [childPath(folder, znodeName(name)), content[name]]
+    if (isLeaf(member)) return [{ path, level, isFolder: false, value: valueOfLeaf(member) }]
+    return [{ path, level, isFolder: true, value: '.' in member && isLeaf(member['.']) ? valueOfLeaf(member['.']) : null }, ...membersOf(member, path, level + 1)]
   })
 }

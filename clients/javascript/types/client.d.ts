@@ -17,7 +17,7 @@
 /** @typedef {{ local?: boolean, signal?: AbortSignal }} Reading `local` needs no quorum, but may be a moment old. */
 /** @typedef {{ ifMatch?: string, fence?: string, session?: Session, acl?: ACL, signal?: AbortSignal }} Writing */
 /** @typedef {import('./client/exchange.js').ACL} ACL */
-/** @typedef {{ values?: 'text' | 'json' }} Form With `json`, numbers, booleans and arrays are not strings. */
+/** @typedef {{ values?: 'text' | 'json' | 'exact' }} Form With `json`, numbers, booleans and arrays are not strings. With `exact` on the write and the read, every value keeps its type. */
 /** @typedef {import('./client/coordination.js').Lock} Lock */
 /** @typedef {import('./client/coordination.js').Options} Holding */
 /** @typedef {import('./client/exchange.js').Request} Request */
@@ -86,16 +86,16 @@ export class Aviary {
      * Replaces a subtree. To delete znodes, it needs `ifMatch`.
      * @param {string} path
      * @param {object} value
-     * @param {Writing} [options]
+     * @param {Writing & Form} [options]
      */
-    putDocument(path: string, value: object, options?: Writing | undefined): Promise<Written>;
+    putDocument(path: string, value: object, options?: (Writing & Form) | undefined): Promise<Written>;
     /**
      * Merges changes into a subtree; null deletes.
      * @param {string} path
      * @param {object} changes
-     * @param {Writing} [options]
+     * @param {Writing & Form} [options]
      */
-    patchDocument(path: string, changes: object, options?: Writing | undefined): Promise<Written>;
+    patchDocument(path: string, changes: object, options?: (Writing & Form) | undefined): Promise<Written>;
     /**
      * A document now and after each change, and null while it does not exist. It never goes back.
      * @param {string} path
@@ -243,10 +243,10 @@ export type Writing = {
 };
 export type ACL = import('./client/exchange.js').ACL;
 /**
- * With `json`, numbers, booleans and arrays are not strings.
+ * With `json`, numbers, booleans and arrays are not strings. With `exact` on the write and the read, every value keeps its type.
  */
 export type Form = {
-    values?: 'text' | 'json';
+    values?: 'text' | 'json' | 'exact';
 };
 export type Lock = import('./client/coordination.js').Lock;
 export type Holding = import('./client/coordination.js').Options;

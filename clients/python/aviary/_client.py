@@ -24,8 +24,9 @@ from ._values import (
     expecting,
 )
 
-# With "json", numbers, booleans and arrays are not strings.
-Values = Literal["text", "json"]
+# With "json", numbers, booleans and arrays are not strings. With "exact" on the write and the read,
+# every value comes back with its type.
+Values = Literal["text", "json", "exact"]
 
 
 class Writing(TypedDict, total=False):
@@ -125,16 +126,16 @@ class AsyncAviary:
         )
 
     async def put_document(
-        self, path: str, value: dict[str, Any], **how: Unpack[Writing]
+        self, path: str, value: dict[str, Any], *, values: Values = "text", **how: Unpack[Writing]
     ) -> Written:
         """Replaces a subtree. To delete znodes, it needs `if_match`."""
-        return await self._write("PUT", "documents" + escape(path), value, how)
+        return await self._write("PUT", "documents" + escape(path), value, how, values=values)
 
     async def patch_document(
-        self, path: str, changes: dict[str, Any], **how: Unpack[Writing]
+        self, path: str, changes: dict[str, Any], *, values: Values = "text", **how: Unpack[Writing]
     ) -> Written:
         """Merges changes into a subtree; None deletes."""
-        return await self._write("PATCH", "documents" + escape(path), changes, how)
+        return await self._write("PATCH", "documents" + escape(path), changes, how, values=values)
 
     async def live(
         self, path: str, *, values: Values = "text"
