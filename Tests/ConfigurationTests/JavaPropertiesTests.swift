@@ -1,6 +1,7 @@
 import Foundation
 import Simulation
 import Testing
+import Text
 
 @testable import aviary
 

@@ -1,5 +1,6 @@
 import Commands
 import Jute
+import Text
 import Zab
 
 extension Configuration {

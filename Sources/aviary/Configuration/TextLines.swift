@@ -28,3 +28,9 @@ func textLines(of path: String) throws(ConfigurationError) -> [[UInt8]] {
     }
     return lines
 }
+
+extension PropertiesFile {
+    init(reading path: String) throws(ConfigurationError) {
+        self.init(lines: try textLines(of: path))
+    }
+}

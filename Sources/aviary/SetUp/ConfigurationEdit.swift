@@ -1,3 +1,5 @@
+import Text
+
 /// A configuration file with new values. All other lines and comments stay as they are.
 struct ConfigurationEdit {
     private(set) var lines: [[UInt8]]

@@ -5,6 +5,7 @@ import Gateway
 import Jute
 import Storage
 import TLS
+import Text
 import Zab
 
 /// Founds a managed ensemble.

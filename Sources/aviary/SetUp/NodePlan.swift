@@ -7,6 +7,7 @@ import Node
 import NodeCore
 import Storage
 import TLS
+import Text
 import Zab
 import ZnodeTree
 

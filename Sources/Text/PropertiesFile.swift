@@ -1,32 +1,26 @@
-import Foundation
-import Text
-
-/// The lines of a `zoo.cfg`. Its format is that of Java's properties.
+/// The lines of a file of Java's properties, such as a `zoo.cfg`.
 ///
 /// Do not use swift-configuration instead: it cannot read this format. It also reports neither
 /// unknown keys nor line numbers, and the error messages need both.
-struct PropertiesFile {
-    struct Line: Equatable {
-        var number: Int
-        var key: String
-        var value: String
+package struct PropertiesFile {
+    package struct Line: Equatable {
+        package var number: Int
+        package var key: String
+        package var value: String
         /// Whether the line is not UTF-8, and was read in Java's encoding instead.
-        var isLatin1: Bool
+        package var isLatin1: Bool
     }
 
     private typealias Scalars = ArraySlice<Unicode.Scalar>
 
-    private(set) var lines: [Line] = []
+    package private(set) var lines: [Line] = []
 
-    init(reading path: String) throws(ConfigurationError) {
-        self.init(lines: try textLines(of: path))
-    }
-
-    init(parsing text: String) { self.init(lines: SavedText.lines(of: Array(text.utf8))) }
+    package init(parsing text: String) { self.init(lines: SavedText.lines(of: Array(text.utf8))) }
 
     /// A comment starts with `#` or `!`. A key ends at the first `=`, `:` or blank. If a line ends
-    /// with a backslash, it continues on the next line.
-    init(lines physical: [[UInt8]]) {
+    /// with a backslash, it continues on the next line. Java keeps blanks at the end of a value, and
+    /// ZooKeeper does not.
+    package init(lines physical: [[UInt8]], keepsBlanks: Bool = false) {
         var (logical, start, isLatin1) = (Scalars(), 0, false)
         for (number, bytes) in zip(1..., physical + [[]]) {
             let text = String(validating: bytes, as: UTF8.self)
@@ -43,7 +37,10 @@ struct PropertiesFile {
                 continue
             }
             let (key, value) = Self.parse(exchange(&logical, with: []))
-            lines.append(Line(number: start, key: key, value: value, isLatin1: isLatin1))
+            lines.append(
+                Line(
+                    number: start, key: keepsBlanks ? key : key.trimmed,
+                    value: keepsBlanks ? value : value.trimmed, isLatin1: isLatin1))
         }
     }
 
@@ -54,7 +51,10 @@ struct PropertiesFile {
         }
         var value = rest.drop(while: \.properties.isWhitespace)
         if value.first == "=" || value.first == ":" { value.removeFirst() }
-        return (unescaped(line[..<rest.startIndex]).trimmed, unescaped(value).trimmed)
+        return (
+            unescaped(line[..<rest.startIndex]),
+            unescaped(value.drop(while: \.properties.isWhitespace))
+        )
     }
 
     private static let controls: [Unicode.Scalar: Unicode.Scalar] = [
