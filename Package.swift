@@ -265,7 +265,8 @@ let package = Package(
         .testTarget(name: "AviaryKitTests", dependencies: ["AviaryKit"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(
-            name: "CommandsTests", dependencies: ["AviaryKit", "Commands"], swiftSettings: strict),
+            name: "CommandsTests", dependencies: ["AviaryKit", "Commands", "JSON"],
+            swiftSettings: strict),
         .testTarget(name: "TextTests", dependencies: ["Jute", "Text"], swiftSettings: strict),
         .testTarget(
             name: "ZnodeTreeTests", dependencies: ["Jute", "ZnodeTree"], swiftSettings: strict),

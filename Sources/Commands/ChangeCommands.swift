@@ -86,7 +86,7 @@ struct WatchCommand: ClientCommand {
         var follower = DocumentFollower(client, path.path)
         var state: Document? = try await follower.first(isPatient: true)
         while let present = state {
-            let text = try (document.format ?? .json).text(of: present, isCompact: format.json)
+            let text = try document.text(of: present, isCompact: format.json)
             // An empty line shows where a state of several lines ends.
             try await deliver(text + (format.json && command.isEmpty ? [] : [0x0A]))
             state = await follower.next()

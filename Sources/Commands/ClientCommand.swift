@@ -204,9 +204,12 @@ struct FreshnessOptions: ParsableArguments {
     var consistency: String? { local || at != nil || maxStale != nil ? nil : "linearizable" }
     var maximumAge: String? { maxStale.map { "\($0.value.milliseconds)ms" } }
 
-    func read(_ resource: String, _ path: ZnodePath) -> Request {
+    func read(_ resource: String, _ path: ZnodePath, values: Document.Values? = nil) -> Request {
         Request(
             .GET, resource, path,
-            ["consistency": consistency, "at": at?.text, "maxStale": maximumAge])
+            [
+                "consistency": consistency, "at": at?.text, "maxStale": maximumAge,
+                "values": values?.rawValue,
+            ])
     }
 }

@@ -5,6 +5,8 @@ import Foundation
 struct CommandWording: Wording {
     func explanation(of problem: ProblemDocument) -> String {
         switch (problem.code, problem.stat?.version) {
+        case ("not-empty", _) where problem.text.hasSuffix("pruning."):
+            problem.text.replacing("pruning", with: "--prune")
         case ("not-empty", _): "The znode has children; -r deletes them too."
         case ("no-parent", _): problem.text.replacing("?parents=true", with: "--parents")
         case ("precondition-failed", let version?): "The znode exists with the version \(version)."

@@ -48,6 +48,8 @@ struct ConfirmedChange {
     let request: (_ isDryRun: Bool) -> Request
     /// Prints the preview for people, unless `asJSON` is set. Returns whether anything would change.
     let show: (_ preview: JSONValue, _ asJSON: Bool) -> Bool
+    /// What `--dry-run --json` prints of the preview.
+    var printed: (JSONValue) -> JSONValue = { $0 }
 
     func preview(_ client: EnsembleClient) async throws(AviaryError) -> Answer {
         try await withProgress("comparing") { () throws(AviaryError) in
@@ -59,7 +61,7 @@ struct ConfirmedChange {
     func carryOut(_ manner: Manner, _ client: EnsembleClient) async throws(AviaryError) -> Answer? {
         let answer = try await preview(client)
         let preview = try answer.json()
-        if manner.asJSON, manner.isDryRun { output(json: preview) }
+        if manner.asJSON, manner.isDryRun { output(json: printed(preview)) }
         let next = manner.next(changesAnything: show(preview, manner.asJSON))
         if next == .stop { return nil }
         let tag = try approval.tag(of: answer)

@@ -16,11 +16,12 @@ struct UndoCommand: ClientCommand {
     @Argument(help: "The transaction, as `history` shows it.") var zxid: String
     @Flag(help: "Only show what would change.") var dryRun: Bool = false
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
+    @OptionGroup var preview: PreviewOptions
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let done = try await ConfirmedChange.edit(approval: .none, request).carryOut(
+        let done = try await ConfirmedChange.edit(approval: .none, preview, request).carryOut(
             .init(isDryRun: dryRun, isAgreed: yes, asJSON: format.json), client)
         if let done { show(edit: done, asJSON: format.json) }
     }

@@ -33,9 +33,11 @@ struct GetCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         if document.isWanted {
-            let whole = try Document(await client.send(freshness.read("/v1/documents", path.path)))
+            let whole = try Document(
+                await client.send(
+                    freshness.read("/v1/documents", path.path, values: document.values)))
             return output(
-                try (document.format ?? .json).text(of: whole, isCompact: format.json) + [0x0A])
+                try document.text(of: whole, isCompact: format.json) + [0x0A])
         }
         let znode = try await client.send(freshness.read("/v1/znodes", path.path)).json()
         if format.json { return output(json: znode) }
@@ -52,6 +54,9 @@ struct GetCommand: ClientCommand {
         let value = znode.znodeValue ?? []
         if value.isEmpty, znode["stat"]?["numChildren"] != .integer(0), isatty(STDOUT_FILENO) == 1 {
             note("\(path.path) has no value, but children; -r prints them")
+        }
+        if DocumentNote(value)?.isEmpty == false {
+            note("the value of \(path.path) is a note about its children; -r prints them")
         }
         if raw { output(value) } else { output(value: value) }
     }

@@ -9,50 +9,98 @@ import Text
 struct SourceOptions: ParsableArguments {
     @Argument(help: "The top of the subtree.") var path: PathArgument
     @Argument(
-        help: "A JSON, YAML or .env file, a folder, or - for standard input.", completion: .file())
+        help: "A JSON, YAML, .env or .properties file, a folder, or - for standard input.",
+        completion: .file())
     var source: String
     @Flag(help: "Also delete the znodes that the source does not have.") var prune: Bool = false
-    @Option(help: "The format, if the name of the file does not tell it.") var format:
-        DocumentFormat?
+    @Option(
+        help:
+            "The format, if the name of the file does not tell it. consul and etcd are their dumps."
+    ) var format: SourceFormat?
+    @Option(help: "With exact, every value keeps its type: also null, {} and a number in quotes.")
+    var values: Document.Values?
+    @Option(help: .init("Which document of a YAML file to read, from 1.", valueName: "n"))
+    var document: Int?
+    @Flag(help: "In a .env file, no_proxy and NO_PROXY are different names.") var keepCase: Bool =
+        false
     @OptionGroup var acl: ACLOptions
+    @OptionGroup var preview: PreviewOptions
+
+    private var isExact: Bool { values == .exact }
 
     func change(_ client: EnsembleClient, approval: ConfirmedChange.Approval)
         async throws(AviaryError) -> ConfirmedChange
     {
-        let body = try await read(client).additive.json()
+        let reading = try await read(client)
+        for remark in reading.remarks { note("warning: \(source): \(remark)") }
+        let body = (isExact ? reading.document : reading.document.additive).json()
         let acl = try acl.entries?.parameter()
-        return .edit(approval: approval) { isDryRun in
+        return .edit(approval: approval, preview) { isDryRun in
             Request(
                 prune ? .PUT : .PATCH, "/v1/documents", path.path,
-                ["dryRun": isDryRun ? "true" : nil, "acl": acl]
+                [
+                    "dryRun": isDryRun ? "true" : nil, "acl": acl,
+                    "values": isExact ? "exact" : nil, "prune": isExact && !prune ? "false" : nil,
+                ]
             )
             .with(body: body)
         }
     }
 
-    private func read(_ client: EnsembleClient) async throws(AviaryError) -> Document {
+    private func read(_ client: EnsembleClient) async throws(AviaryError) -> Reading {
         // An empty source usually comes from a step that has failed, and --prune would delete everything.
         let empty = AviaryError(.usage, "\(source) is empty; an empty document is a file with {}")
+        let stated = format ?? SourceFormat(ofFile: source)
+        if document != nil, stated != .yaml {
+            throw AviaryError(.usage, "--document is only for YAML")
+        }
         if FolderSource.isFolder(source) {
             let document = try FolderSource.read(source)
             if document.children.isEmpty { throw empty }
-            return document
+            return Reading(document)
+        }
+        if stated == .properties {
+            let content = try readInput(source == "-" ? source : "@" + source)
+            return try naming { try Reading(properties: content) }
         }
         let text = try readText(source)
         if text.trimmed.isEmpty { throw empty }
-        switch format ?? DocumentFormat(ofFile: source)
-            ?? (text.trimmed.hasPrefix("{") ? .json : nil)
-        {
-        case nil:
-            throw AviaryError(
-                .usage, "the format of \(source) is unknown; add --format json, yaml or env")
-        case .json: return try naming { try Document(json: Array(text.utf8)) }
-        case .yaml: return try naming { try YAMLFile.read(text) }
+        var reading: Reading
+        switch stated ?? (["{", "//", "/*"].contains(where: text.trimmed.hasPrefix) ? .json : nil) {
+        case nil, .properties: throw unknownFormat
+        case .json: reading = try naming { try JSONFile.read(text, isExact: isExact) }
+        case .yaml:
+            reading = try naming { try YAMLFile.read(text, number: document, isExact: isExact) }
+        case .consul: return try naming { try KeyDump.consul(text) }
+        case .etcd: return try naming { try KeyDump.etcd(text) }
         case .env:
-            let variables = try naming { try EnvFile.read(text) }
-            if variables.isEmpty { throw empty }
-            return try Variables.document(of: variables, like: await present(client))
+            let file = try naming { try EnvFile(text) }
+            if file.values.isEmpty, file.kept.isEmpty { throw empty }
+            let slip =
+                source.hasSuffix(".properties")
+                ? ["Java's escapes and comments need --format properties"] : []
+            return Reading(
+                try Variables.document(of: file, like: await present(client), keepsCase: keepCase),
+                remarks: file.remarks + slip)
         }
+        if values == nil { reading.warnOfTypes() }
+        return reading
+    }
+
+    private var unknownFormat: AviaryError {
+        guard source.lowercased().hasSuffix(".toml") else {
+            return AviaryError(
+                .usage,
+                "the format of \(source) is unknown; add --format json, yaml, env, properties, consul or etcd"
+            )
+        }
+        return AviaryError(
+            .usage,
+            """
+            \(source): TOML is not supported. Convert it, for example with Python 3.11 or later:
+              python3 -c 'import json, sys, tomllib; print(json.dumps(tomllib.load(sys.stdin.buffer), default=str))' < FILE |
+                aviary apply PATH - --format json --values exact -y
+            """)
     }
 
     private func naming<Content>(_ parse: () throws -> Content) throws(AviaryError) -> Content {
@@ -90,8 +138,9 @@ struct DiffCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let preview = Preview(
-            answer: try await source.change(client, approval: .none).preview(client).json())
-        if format.json { output(json: preview.answer) } else { preview.show() }
+            answer: try await source.change(client, approval: .none).preview(client).json(),
+            options: source.preview)
+        if format.json { output(json: preview.json) } else { preview.show() }
         if !preview.isEmpty { Foundation.exit(1) }
     }
 }
@@ -105,7 +154,7 @@ struct ApplyCommand: ClientCommand {
             exit status is 65. With --yes, that happens only if a znode that the source concerns has \
             changed. Without --prune, no znode is deleted.
 
-              aviary apply /app app.yaml
+              aviary apply /app app.yaml --values exact
               aviary apply /app config/ --prune -y
             """)
 

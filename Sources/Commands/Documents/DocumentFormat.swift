@@ -4,39 +4,65 @@ import Foundation
 package import JSON
 import Text
 
-/// The kinds of text that a document can be read from, and printed as.
-enum DocumentFormat: String, CaseIterable, ExpressibleByArgument {
-    case json, yaml, env
-
-    /// The format that the name of a file suggests. Notepad adds `.txt`.
-    init?(ofFile path: String) {
-        let endings = (path.split(separator: "/").last ?? "").lowercased().split(separator: ".")
-            .reversed()
-        guard
-            let known = endings.compactMap({ $0 == "yml" ? Self.yaml : Self(rawValue: String($0)) })
-                .first
-        else { return nil }
-        self = known
-    }
-
-    /// The text, without a newline at its end.
-    func text(of document: Document, isCompact: Bool = false) throws(AviaryError) -> [UInt8] {
-        switch self {
-        case .json: document.json(indent: isCompact ? nil : 0)
-        case .yaml: Array(YAMLFile.text(of: document).utf8.dropLast())
-        case .env: Array(EnvFile.text(of: try Variables(document).all).utf8)
-        }
-    }
-}
+/// The kinds of text that a document can be printed as.
+enum DocumentFormat: String, CaseIterable, ExpressibleByArgument { case json, yaml, env }
 
 extension Document.Values: ExpressibleByArgument {}
 
+/// How `get` and `watch` print a subtree.
 struct DocumentOptions: ParsableArguments {
     @Flag(name: .shortAndLong, help: "Print the whole subtree as one document.") var recursive:
         Bool = false
-    @Option(help: "The format of that document (default: json).") var format: DocumentFormat?
+    @Option(help: "The format of that document (default: json). The format env is for shells.")
+    var format: DocumentFormat?
+    @Option(
+        help:
+            "With json, numbers, booleans and lists are no strings. With exact, all values are as `apply --values exact` got them."
+    )
+    var values: Document.Values?
+    @Option(help: .init("With --format env: put this in front of each name.", valueName: "text"))
+    var prefix: String?
+    @Option(
+        help: .init(
+            "With --format env: print this variable, although it can make a shell run code.",
+            valueName: "name"))
+    var allow: [String] = []
+    @Flag(help: "With --format env: do not change names to upper case.") var keepCase: Bool = false
 
-    var isWanted: Bool { recursive || format != nil }
+    var isWanted: Bool { recursive || format != nil || values != nil }
+
+    func validate() throws {
+        if format != .env, prefix != nil || !allow.isEmpty || keepCase {
+            throw ValidationError("--prefix, --allow and --keep-case need --format env.")
+        }
+        if format == .env, values != nil {
+            throw ValidationError("Variables have no types, so --format env takes no --values.")
+        }
+    }
+
+    /// The text, without a newline at its end.
+    func text(of document: Document, isCompact: Bool, warn: (String) -> Void = note)
+        throws(AviaryError) -> [UInt8]
+    {
+        switch format ?? .json {
+        case .json: return document.json(indent: isCompact ? nil : 0)
+        case .yaml: return Array(YAMLWriter(infersTypes: values == nil).text(of: document).utf8)
+        case .env:
+            var variables = try Variables(document, prefix: prefix ?? "", keepsCase: keepCase)
+            let leftOut = variables.removeDangerous(except: allow, isForShell: true)
+            for name in leftOut {
+                warn(
+                    "warning: \(name) is left out, because it controls shells or programs; --allow \(name) prints it"
+                )
+            }
+            for name in variables.all.filter({ $1.utf8.contains(0x0D) }).keys.sorted() {
+                warn(
+                    "warning: \(name) has a carriage return, which a shell reads as \\r; `aviary exec` passes it on unchanged"
+                )
+            }
+            return Array(EnvFile.text(of: variables.all, leftOut: leftOut).utf8)
+        }
+    }
 }
 
 extension Document {
@@ -91,6 +117,9 @@ extension Document {
 struct DocumentBudget {
     private var (znodes, bytes): (Int, Int) = (0, 0)
 
+    static let limits: String =
+        "a document has at most 20,000 znodes, 30 levels and 16 MiB; see `aviary import`"
+
     mutating func count(znodes: Int = 1, bytes: Int, level: Int) throws(AviaryError) {
         (self.znodes, self.bytes) = (self.znodes + znodes, self.bytes + bytes)
         if self.znodes <= Document.mostZnodes, self.bytes <= Document.mostBytes,
@@ -99,8 +128,7 @@ struct DocumentBudget {
             return
         }
         throw AviaryError(
-            .usage,
-            "a document has at most 20,000 znodes, 30 levels and 16 MiB; see `aviary import`")
+            .usage, Self.limits)
     }
 }
 

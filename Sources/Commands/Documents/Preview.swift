@@ -1,30 +1,72 @@
+import ArgumentParser
 import AviaryKit
-import Foundation
 import JSON
+
+struct PreviewOptions: ParsableArguments {
+    @Flag(help: "Show which znodes change, but no values.") var namesOnly: Bool = false
+    @Flag(help: "Also show the values that an ACL hides from some clients.") var showProtected:
+        Bool = false
+}
 
 /// The answer to the dry run of a document or of an undo, for people.
 struct Preview {
     let answer: JSONValue
+    let options: PreviewOptions
 
     var isEmpty: Bool { answer[all: "results"].isEmpty }
     var deletions: [JSONValue] { answer[all: "results"].filter { $0[cell: "op"] == "delete" } }
 
+    /// The answer for `--json`.
+    var json: JSONValue {
+        func bare(_ value: JSONValue) -> JSONValue {
+            guard case .object(let object) = value else {
+                return value.array.map { .array($0.map(bare)) } ?? value
+            }
+            // The tag of the plan is a hash of the values.
+            let kept = object.members.filter {
+                !["old", "new", "plan"].contains(String(decoding: $0.key, as: UTF8.self))
+            }
+            return .object(JSONObject(kept.map { .init(key: $0.key, value: bare($0.value)) }))
+        }
+        return options.namesOnly ? bare(answer) : answer
+    }
+
     func show() {
-        for change in answer[all: "results"] {
-            let (path, old, new) = (
-                change[cell: "path"], Self.value(change["old"]), Self.value(change["new"])
+        let results = answer[all: "results"]
+        let notes = Dictionary(results.flatMap { $0[all: "notes"] }.map { ($0[cell: "path"], $0) })
+        { $1 }
+        let changed = Set(results.map { $0[cell: "path"] })
+        for change in results {
+            let path = change[cell: "path"]
+            let (old, new) = (
+                Self.value(change["old"], notes[path]?["old"]),
+                Self.value(change["new"], notes[path]?["new"])
             )
-            // Without a terminal, the output often ends in the log of a deployment.
+            // The output often ends in the log of a deployment.
             let isHidden =
-                change["protected"] == .bool(true) && !(old + new).isEmpty
-                && isatty(STDOUT_FILENO) == 0
+                change["protected"] == .bool(true) && !(old + new).isEmpty && !options.showProtected
             switch change[cell: "op"] {
-            case let name where isHidden:
-                output(line: "\(["create": "+", "delete": "-"][name] ?? "~") \(path) (protected)")
+            case "set" where change["notes"] != nil && old == new: break
+            case let name where isHidden || options.namesOnly:
+                output(
+                    line:
+                        "\(["create": "+", "delete": "-"][name] ?? "~") \(path)\(isHidden ? " (protected)" : "")"
+                )
             case "create": output(line: "+ " + path + (new.isEmpty ? "" : " = " + oneLine(new)))
             case "delete": output(line: "- " + path + (old.isEmpty ? "" : " = " + oneLine(old)))
             case "acl": output(line: "~ \(path): its earlier ACL")
             default: Self.show(path, from: old, to: new)
+            }
+            for entry in change[all: "notes"] where !changed.contains(entry[cell: "path"]) {
+                let names: [Substring?: String] = [
+                    "string": "a string", "null": "null", "object": "{}",
+                ]
+                let (was, becomes) = (
+                    names[Self.type(entry["old"])], names[Self.type(entry["new"])]
+                )
+                output(
+                    line: "~ \(entry[cell: "path"]): "
+                        + (becomes.map { "becomes " + $0 } ?? "is no longer \(was ?? "escaped")"))
             }
         }
         for path in answer[all: "kept"] { note("\(path.string ?? "") is ephemeral, so it stays") }
@@ -55,8 +97,19 @@ struct Preview {
         for line in after { output(line: "    + " + oneLine(Array(line), keeping: "\t\\")) }
     }
 
-    private static func value(_ json: JSONValue?) -> [UInt8] {
-        if case .string(let text)? = json { return text }
+    private static func type(_ entry: JSONValue?) -> Substring? {
+        entry?.text?.split(separator: " ").last
+    }
+
+    /// A value, as JSON writes it if its entry in a note changes too.
+    private static func value(_ json: JSONValue?, _ entry: JSONValue?) -> [UInt8] {
+        if case .string(let text)? = json {
+            guard let type = type(entry).flatMap({ DocumentNote.LeafType(rawValue: String($0)) }),
+                type.fits(text)
+            else { return text }
+            return type == .string
+                ? JSONValue.string(text).encoded : Array((type == .null ? "null" : "{}").utf8)
+        }
         if case .string(let digits)? = json?["/base64"] { return Base64.decode(digits) ?? [] }
         return []
     }
@@ -64,17 +117,21 @@ struct Preview {
 
 extension ConfirmedChange {
     /// A write of a document, or an undo.
-    static func edit(approval: Approval, _ request: @escaping (_ isDryRun: Bool) -> Request) -> Self
-    {
+    static func edit(
+        approval: Approval, _ options: PreviewOptions,
+        _ request: @escaping (_ isDryRun: Bool) -> Request
+    ) -> Self {
         Self(name: "the changes", approval: approval) { isDryRun in
             isDryRun ? request(true) : request(false).fenced().once()
         } show: { answer, asJSON in
-            let preview = Preview(answer: answer)
+            let preview = Preview(answer: answer, options: options)
             if !asJSON {
                 preview.isEmpty ? output(line: "There is nothing to change.") : preview.show()
             }
             if asJSON { warn(ofProtected: preview.deletions) }
             return !preview.isEmpty
+        } printed: {
+            Preview(answer: $0, options: options).json
         }
     }
 }

@@ -5,8 +5,8 @@ import JSON
 struct Variables: Equatable {
     private(set) var all: [String: String] = [:]
 
-    init(_ document: Document, prefix: String = "") throws(AviaryError) {
-        for (name, places) in Self.places(in: document, prefix: prefix).sorted(by: {
+    init(_ document: Document, prefix: String = "", keepsCase: Bool = false) throws(AviaryError) {
+        for (name, places) in Self.places(in: document, prefix: prefix, keepsCase).sorted(by: {
             $0.key < $1.key
         }) {
             let place = try Self.only(places, name)
@@ -23,14 +23,16 @@ struct Variables: Equatable {
 
     /// The document for the lines of a `.env` file. A name means the znode that `present` has for it, or
     /// else a new child of this name.
-    static func document(of variables: [String: [UInt8]], like present: Document)
+    static func document(of file: EnvFile, like present: Document, keepsCase: Bool = false)
         throws(AviaryError) -> Document
     {
-        let known = places(in: present, prefix: "")
-        var all: [Place] = []
-        let lines = Dictionary(grouping: variables.map { (names: [$0], value: $1) }) {
-            name(for: $0.names[0])
+        let known = places(in: present, prefix: "", keepsCase)
+        let lines = Dictionary(grouping: file.values.map { (names: [$0], value: $1) }) {
+            name(for: $0.names[0], keepsCase)
         }
+        var all: [Place] = Set(file.kept.map { name(for: $0, keepsCase) }).filter {
+            lines[$0] == nil
+        }.flatMap { known[$0] ?? [] }
         for (name, same) in lines {
             let line = try only(same, name)
             all.append((try only(known[name] ?? [line], name).names, line.value))
@@ -39,9 +41,10 @@ struct Variables: Equatable {
             let below = Dictionary(grouping: places.filter { $0.names.count > level }) {
                 Array($0.names[level].utf8)
             }
+            let value = level == 0 ? present.value : places.first { $0.names.count == level }?.value
+            if level > 0, below.isEmpty { return Document(value ?? []) }
             return Document(
-                value: level == 0 ? present.value : places.first { $0.names.count == level }?.value,
-                children: below.map { .init($0, document(of: $1, level: level + 1)) })
+                value: value, children: below.map { .init($0, document(of: $1, level: level + 1)) })
         }
         return document(of: all, level: 0)
     }
@@ -49,11 +52,22 @@ struct Variables: Equatable {
     /// Removes the variables with which a writer of the subtree could run code on this machine.
     ///
     /// - Returns: Their names.
-    mutating func removeDangerous(except allowed: [String]) -> [String] {
-        let names = all.keys.filter { Self.isDangerous($0) && !allowed.contains($0) }.sorted()
+    mutating func removeDangerous(except allowed: [String], isForShell: Bool = false) -> [String] {
+        let names = all.keys.filter {
+            (Self.isDangerous($0.uppercased()) || isForShell && Self.ofShells.contains($0[...]))
+                && !allowed.contains($0)
+        }.sorted()
         for name in names { all[name] = nil }
         return names
     }
+
+    /// A shell evaluates what is assigned to these, or refuses or ignores the assignment.
+    private static let ofShells: Set<Substring> = Set(
+        """
+        RANDOM SRANDOM OPTIND OPTERR SECONDS LINENO HISTCMD BASHPID EPOCHSECONDS EPOCHREALTIME MAILCHECK MAILPATH TMOUT \
+        FUNCNEST FUNCNAME SHLVL UID EUID PPID GROUPS DIRSTACK PIPESTATUS PS0 PS1 PS2 PS3 HISTFILE HISTSIZE HISTFILESIZE \
+        GLOBIGNORE EXECIGNORE POSIXLY_CORRECT PWD OLDPWD
+        """.split(separator: " "))
 
     private static func isDangerous(_ name: String) -> Bool {
         let beginnings = [
@@ -81,10 +95,15 @@ struct Variables: Equatable {
         if places.count == 1 { return places[0] }
         let paths = places.prefix(2).map { $0.names.joined(separator: "/") }
         throw AviaryError(
-            .conflict, "\(paths.joined(separator: " and ")) would both be the variable \(name)")
+            .conflict,
+            "\(paths.joined(separator: " and ")) would both be the variable \(name)"
+                + (paths[0].lowercased() == paths[1].lowercased()
+                    ? "; --keep-case tells them apart" : ""))
     }
 
-    private static func places(in document: Document, prefix: String) -> [String: [Place]] {
+    private static func places(in document: Document, prefix: String, _ keepsCase: Bool) -> [String:
+        [Place]]
+    {
         func below(_ document: Document, _ names: [String]) -> [Place] {
             document.entries.flatMap { name, content -> [Place] in
                 (content.value.map { [(names + [name], $0)] } ?? [])
@@ -92,13 +111,14 @@ struct Variables: Equatable {
             }
         }
         return Dictionary(grouping: below(document, [])) {
-            name(for: prefix + $0.names.joined(separator: "_"))
+            name(for: prefix + $0.names.joined(separator: "_"), keepsCase)
         }
     }
 
-    private static func name(for text: String) -> String {
+    private static func name(for text: String, _ keepsCase: Bool) -> String {
         let name = text.unicodeScalars.map {
-            $0.isASCII && isNameByte(UInt8($0.value)) ? String($0).uppercased() : "_"
+            $0.isASCII && isNameByte(UInt8($0.value))
+                ? (keepsCase ? String($0) : String($0).uppercased()) : "_"
         }.joined()
         return name.first?.isNumber == true ? "_" + name : name
     }

@@ -77,7 +77,7 @@ BOMB = "a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} {{b: *a{n}, c: *a{n}}}\n"
         ("tag.yaml", "a: !vault b", "!vault"),
         ("latin.yaml", "a: ü", "UTF-8"),
         ("open.env", 'A=1\nB="2\n', "line 2"),
-        ("comma.json", '{"a": 1,}', "comma.json"),
+        ("comma.json", '{"a": 1,,}', "comma.json"),
         ("a.toml", "a = 1", "--format"),
     ],
     ids=lambda value: value[:12],
@@ -238,8 +238,7 @@ def test_token_refuses_lines_that_a_node_would_not_read(shell):
 @pytest.mark.parametrize(
     ("name", "text", "cause"),
     [
-        ("a.json", '{"a": 1,\n}', "no comma after the last item, in line 2"),
-        ("a.json", '{ // note\n"a": 1}', "no comments, in line 1"),
+        ("a.json", '{"a": 1 // note\n"b": 2}', "is missing, in line 2"),
         ("a.yaml", "a: [!vault x]", "the tag !vault"),
     ],
 )

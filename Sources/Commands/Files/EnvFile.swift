@@ -6,22 +6,40 @@ struct EnvFile {
     private var rest: ArraySlice<UInt8>
     private var line: Int = 1
 
-    static func read(_ text: String) throws(AviaryError) -> [String: [UInt8]] {
-        var file = EnvFile(rest: ArraySlice(text.utf8))
-        var (found, budget): ([String: [UInt8]], DocumentBudget) = ([:], DocumentBudget())
-        while let (name, value) = try file.next() {
+    private(set) var values: [String: [UInt8]] = [:]
+    /// The variables that `aviary get` has left out. Their znodes must stay as they are.
+    private(set) var kept: [String] = []
+    /// The lines that a shell would read differently.
+    private var unexpanded: [String] = []
+
+    private static let mark: String = "# aviary keeps: "
+
+    init(_ text: String) throws(AviaryError) {
+        rest = ArraySlice(text.utf8)
+        var budget = DocumentBudget()
+        while let (name, value) = try next() {
             try budget.count(bytes: value.count, level: 1)
-            guard found.updateValue(value, forKey: name) == nil else {
-                throw file.mistake("\(name) is there twice")
+            guard values.updateValue(value, forKey: name) == nil else {
+                throw mistake("\(name) is there twice")
             }
         }
-        return found
+    }
+
+    var remarks: [String] {
+        unexpanded.isEmpty
+            ? []
+            : [
+                "line \(shortList(unexpanded)): ${…}, $(…) and backticks stay as they are, because nothing is expanded"
+            ]
     }
 
     private mutating func next() throws(AviaryError) -> (String, [UInt8])? {
         take { $0 <= 0x20 }
         while rest.first == UInt8(ascii: "#") {
-            take { $0 != 0x0A }
+            let comment = String(decoding: take { $0 != 0x0A }, as: UTF8.self)
+            if comment.hasPrefix(Self.mark) {
+                kept.append(String(comment.dropFirst(Self.mark.count)).trimmed)
+            }
             take { $0 <= 0x20 }
         }
         if rest.isEmpty { return nil }
@@ -30,7 +48,21 @@ struct EnvFile {
         guard words.count == 1, rest.popFirst() == UInt8(ascii: "="),
             words[0].allSatisfy({ Variables.isNameByte($0) || "-.".utf8.contains($0) })
         else { throw mistake("a line must be NAME=value") }
-        return (String(decoding: words[0], as: UTF8.self), try value())
+        let (start, first) = (rest.drop { $0 == 0x20 }, line)
+        let value = try value()
+        let typed = Array(start.prefix(start.count - rest.count))
+        func expands(_ text: [UInt8]) -> Bool {
+            text.indices.contains { index in
+                (index == 0 || text[index - 1] != 0x5C)
+                    && (text[index] == 0x60
+                        || text[index] == 0x24
+                            && text.dropFirst(index + 1).first.map {
+                                "{(".utf8.contains($0) || 0x41...0x5A ~= $0
+                            } == true)
+            }
+        }
+        if typed.first != 0x27, expands(typed), expands(value) { unexpanded.append("\(first)") }
+        return (String(decoding: words[0], as: UTF8.self), value)
     }
 
     private mutating func value() throws(AviaryError) -> [UInt8] {
@@ -78,8 +110,12 @@ struct EnvFile {
         AviaryError(.usage, "line \(line): \(text)")
     }
 
-    /// A shell that reads this text runs no part of a value.
-    static func text(of variables: [String: String]) -> String {
+    /// A shell that reads this text runs no part of a value, if the dangerous names are in `leftOut`.
+    static func text(of variables: [String: String], leftOut: [String] = []) -> String {
+        (leftOut.map { mark + $0 } + lines(of: variables)).joined(separator: "\n")
+    }
+
+    private static func lines(of variables: [String: String]) -> [String] {
         variables.sorted { $0.key < $1.key }.map { name, value in
             if value.utf8.allSatisfy({ Variables.isNameByte($0) || "-./:,@%+".utf8.contains($0) }) {
                 return "\(name)=\(value)"
@@ -89,6 +125,6 @@ struct EnvFile {
                 $0 == "\r" ? "\\r" : "\"\\$`".unicodeScalars.contains($0) ? "\\\($0)" : "\($0)"
             }
             return "\(name)=\"\(escaped.joined())\""
-        }.joined(separator: "\n")
+        }
     }
 }

@@ -1,0 +1,62 @@
+import AviaryKit
+import JSON
+
+/// JSON as people keep it in files: with comments, and with a comma after the last item.
+enum JSONFile {
+    static func read(_ text: String, isExact: Bool) throws(AviaryError) -> Reading {
+        let strict = try strict(Array(text.utf8))
+        if strict.first(where: { $0 > 0x20 }) == UInt8(ascii: "[") {
+            throw AviaryError(
+                .usage,
+                "it is a list, and a document is an object. A dump of `consul kv export` needs --format consul; `aviary set PATH @FILE` stores any file in one znode"
+            )
+        }
+        do {
+            var reading = Reading(try Document(json: strict, isExact: isExact))
+            if ["header", "kvs"].allSatisfy({ reading.document[Array($0.utf8)] != nil }) {
+                reading.remarks = [
+                    "it looks like a dump of etcdctl; --format etcd would read its keys"
+                ]
+            }
+            return reading
+        } catch {
+            throw AviaryError(.usage, "\(error)")
+        }
+    }
+
+    /// Replaces comments and last commas by blanks, so that errors keep their line and byte.
+    private static func strict(_ original: [UInt8]) throws(AviaryError) -> [UInt8] {
+        var (text, index) = (original, 0)
+        // The last two bytes that count.
+        var (last, before): (Int?, Int?)
+        while index < text.count {
+            var end = index + 1
+            if text[index] == UInt8(ascii: "/"), end < text.count, "/*".utf8.contains(text[end]) {
+                let isBlock = text[end] == UInt8(ascii: "*")
+                let close = text[(end + 1)...].firstRange(of: Array((isBlock ? "*/" : "\n").utf8))?
+                    .upperBound
+                guard close != nil || !isBlock else {
+                    throw AviaryError(
+                        .usage,
+                        "line \(text[..<index].count { $0 == 0x0A } + 1): this comment has no end")
+                }
+                end = close ?? text.count
+                for place in index..<end where text[place] != 0x0A { text[place] = 0x20 }
+            } else if text[index] > 0x20 {
+                if text[index] == UInt8(ascii: "\"") {
+                    while end < text.count, text[end] != text[index] {
+                        end += text[end] == UInt8(ascii: "\\") ? 2 : 1
+                    }
+                    end += 1
+                } else if let last, let before, text[last] == UInt8(ascii: ","),
+                    "]}".utf8.contains(text[index]), !"[{".utf8.contains(text[before])
+                {
+                    text[last] = 0x20
+                }
+                (last, before) = (index, last)
+            }
+            index = end
+        }
+        return text
+    }
+}

@@ -1,0 +1,81 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+import Text
+
+/// The kinds of file that a document can be read from.
+enum SourceFormat: String, CaseIterable, ExpressibleByArgument {
+    case json, yaml, env, properties, consul, etcd
+
+    /// The format that the name of a file suggests. Notepad adds `.txt`.
+    init?(ofFile path: String) {
+        let known: [Substring: Self] = [
+            "json": .json, "jsonc": .json, "yaml": .yaml, "yml": .yaml, "env": .env,
+            "properties": .properties,
+        ]
+        guard
+            let format = (path.split(separator: "/").last ?? "").lowercased().split(separator: ".")
+                .compactMap({ known[$0] }).last
+        else { return nil }
+        self = format
+    }
+}
+
+/// The document in a file, and what its user should know about it. No remark has a value.
+struct Reading {
+    let document: Document
+    var remarks: [String]
+
+    init(_ document: Document, remarks: [String] = []) {
+        (self.document, self.remarks) = (document, remarks)
+    }
+
+    /// Java's properties. A key is one name, with its dots.
+    init(properties content: [UInt8]) throws(AviaryError) {
+        var (values, repeated, budget): ([[UInt8]: Document], [String], DocumentBudget) = (
+            [:], [], DocumentBudget()
+        )
+        let lines = SavedText.lines(of: content)
+        if lines.contains(where: { $0.contains(0) }) { throw AviaryError(.usage, "it is not text") }
+        for line in PropertiesFile(lines: lines, keepsBlanks: true).lines {
+            try budget.count(bytes: line.key.utf8.count + line.value.utf8.count, level: 1)
+            if values.updateValue(Document(Array(line.value.utf8)), forKey: Array(line.key.utf8))
+                != nil
+            {
+                repeated.append("\(line.number)")
+            }
+        }
+        if values.isEmpty { throw AviaryError(.usage, "it has no keys") }
+        self.init(
+            Document(members: values.map { .init($0, $1) }),
+            remarks: repeated.isEmpty
+                ? []
+                : [
+                    "line \(shortList(repeated)): a key is repeated; the last value counts, as in Java"
+                ])
+    }
+
+    /// Names the values that only an exact write would bring back.
+    mutating func warnOfTypes() {
+        func lost(in document: Document, at path: String) -> [String] {
+            document.members.flatMap { child -> [String] in
+                let place = path + oneLine(child.name)
+                guard let content = child.content, content.notedType == nil,
+                    !content.isObject || !content.children.isEmpty
+                else { return [place] }
+                return lost(in: content, at: place + "/")
+            }
+        }
+        let paths = lost(in: document, at: "")
+        if paths.isEmpty { return }
+        remarks.append(
+            "null, {} and numbers or booleans in quotes will not come back with their type: \(shortList(paths)). --values exact keeps them"
+        )
+    }
+}
+
+/// The first items, and how many more there are.
+func shortList(_ items: [String]) -> String {
+    items.prefix(8).joined(separator: ", ")
+        + (items.count > 8 ? " and \(items.count - 8) more" : "")
+}

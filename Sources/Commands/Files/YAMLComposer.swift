@@ -1,0 +1,186 @@
+import AviaryKit
+private import CYaml
+import JSON
+
+/// A part of a YAML document, with its aliases and merges resolved.
+struct YAMLNode {
+    enum Content {
+        /// A scalar is plain if it has no quotes, and is no block.
+        case scalar(String, isPlain: Bool)
+        case sequence([YAMLNode])
+        case mapping([(name: [UInt8], value: YAMLNode)])
+    }
+
+    var content: Content
+    /// A standard tag without its prefix, such as `str`.
+    var tag: String?
+    var line: Int
+    var depth: Int = 0
+
+    var isEmpty: Bool { if case .scalar("", true) = content { true } else { false } }
+
+    func mistake(_ text: String) -> AviaryError { AviaryError(.usage, "line \(line): \(text)") }
+}
+
+/// Builds nodes from the events of LibYAML. Unlike Yams' own composer, it checks the limits while it reads,
+/// and its errors quote no value.
+final class YAMLComposer {
+    private let parser: UnsafeMutablePointer<yaml_parser_t> = .allocate(capacity: 1)
+    private var event = yaml_event_t()
+    private var anchors: [String: (node: YAMLNode, weight: Int)] = [:]
+    /// The size of the document so far, with each alias in full.
+    private var weight: Int = 0
+
+    /// A list may be as deep again as the document around it.
+    private static let mostLevels: Int = 2 * Document.mostLevels
+    private static let nodeWeight: Int = 32
+
+    private init() { yaml_parser_initialize(parser) }
+
+    deinit {
+        yaml_event_delete(&event)
+        yaml_parser_delete(parser)
+        parser.deallocate()
+    }
+
+    /// The documents of a text.
+    static func documents(in text: String) throws(AviaryError) -> [YAMLNode] {
+        try (Array(text.utf8) + [0]).withUnsafeBufferPointer { bytes throws(AviaryError) in
+            let composer = YAMLComposer()
+            yaml_parser_set_input_string(composer.parser, bytes.baseAddress, bytes.count - 1)
+            var found: [YAMLNode] = []
+            while try composer.advance() != YAML_STREAM_END_EVENT {
+                guard composer.event.type == YAML_DOCUMENT_START_EVENT else { continue }
+                composer.anchors = [:]
+                if let node = try composer.next(level: 0) { found.append(node) }
+            }
+            return found
+        }
+    }
+
+    private func advance() throws(AviaryError) -> yaml_event_type_t {
+        yaml_event_delete(&event)
+        if yaml_parser_parse(parser, &event) == 1 { return event.type }
+        let state = parser.pointee
+        let before = UnsafeBufferPointer(
+            start: state.input.string.start, count: state.problem_offset)
+        let line =
+            state.error == YAML_READER_ERROR ? before.count { $0 == 0x0A } : state.problem_mark.line
+        let context = state.context.map {
+            ", \(String(cString: $0)) from line \(state.context_mark.line + 1)"
+        }
+        let problem = state.problem.map { String(cString: $0) } ?? "it is not YAML"
+        if problem.hasPrefix("Maximum nesting") {
+            throw AviaryError(.usage, "line \(line + 1): it is nested too deeply")
+        }
+        let hint =
+            problem.hasSuffix("start any token")
+            ? " (a tab in an indent, or @, ` or % without quotes)" : ""
+        throw AviaryError(.usage, "line \(line + 1): \(problem)\(hint)\(context ?? "")")
+    }
+
+    /// Nil at the end of a list or a mapping.
+    private func next(level: Int) throws(AviaryError) -> YAMLNode? {
+        let (type, start) = (try advance(), weight)
+        var node = YAMLNode(content: .sequence([]), line: event.start_mark.line + 1)
+        guard level <= Self.mostLevels else { throw node.mistake("it is nested too deeply") }
+        var anchor: String?
+        switch type {
+        case YAML_ALIAS_EVENT:
+            guard let known = anchors[String(cString: event.data.alias.anchor)] else {
+                throw node.mistake(
+                    "this alias has no anchor before it; put a text that begins with * in quotes")
+            }
+            (node.content, node.tag, node.depth) = (
+                known.node.content, known.node.tag, known.node.depth
+            )
+            weight += known.weight
+        case YAML_SCALAR_EVENT:
+            let scalar = event.data.scalar
+            anchor = try label(&node, scalar.anchor, scalar.tag)
+            let text = String(
+                decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length),
+                as: UTF8.self)
+            node.content = .scalar(text, isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE)
+            weight += scalar.length
+        case YAML_SEQUENCE_START_EVENT:
+            anchor = try label(
+                &node, event.data.sequence_start.anchor, event.data.sequence_start.tag)
+            node.content = .sequence(try items(of: &node, level: level))
+        case YAML_MAPPING_START_EVENT:
+            anchor = try label(&node, event.data.mapping_start.anchor, event.data.mapping_start.tag)
+            node.content = .mapping(try Self.members(items(of: &node, level: level)))
+        default: return nil
+        }
+        weight += Self.nodeWeight
+        guard weight <= Document.mostBytes + 2 * Self.nodeWeight * Document.mostZnodes else {
+            throw node.mistake(DocumentBudget.limits)
+        }
+        guard level + node.depth <= Self.mostLevels else {
+            throw node.mistake("it is nested too deeply")
+        }
+        if let anchor { anchors[anchor] = (node, weight - start) }
+        return node
+    }
+
+    /// Sets the tag, and returns the anchor.
+    private func label(
+        _ node: inout YAMLNode, _ anchor: UnsafeMutablePointer<UInt8>?,
+        _ tag: UnsafeMutablePointer<UInt8>?
+    )
+        throws(AviaryError) -> String?
+    {
+        node.tag = tag.map { String(String(cString: $0).trimmingPrefix("tag:yaml.org,2002:")) }.map
+        { $0 == "!" ? "str" : $0 }
+        if let tag = node.tag, tag.hasPrefix("!") {
+            // A tag without a value is probably a password that lacks its quotes.
+            let isValue = event.type == YAML_SCALAR_EVENT && event.data.scalar.length == 0
+            throw node.mistake(
+                "the tag\(isValue ? " after !" : " " + tag) means something only to other programs; put the value in quotes"
+            )
+        }
+        return anchor.map { String(cString: $0) }
+    }
+
+    private func items(of node: inout YAMLNode, level: Int) throws(AviaryError) -> [YAMLNode] {
+        var items: [YAMLNode] = []
+        while let item = try next(level: level + 1) {
+            items.append(item)
+            node.depth = max(node.depth, item.depth + 1)
+        }
+        return items
+    }
+
+    /// Pairs names and values, and adds the members that `<<` merges.
+    private static func members(_ items: [YAMLNode]) throws(AviaryError) -> [(
+        name: [UInt8], value: YAMLNode
+    )] {
+        var (own, merged):
+            ([(name: [UInt8], value: YAMLNode)], [(name: [UInt8], value: YAMLNode)]) = ([], [])
+        var seen: Set<[UInt8]> = []
+        for index in stride(from: 1, to: items.count, by: 2) {
+            let (key, value) = (items[index - 1], items[index])
+            guard case .scalar(let name, let isPlain) = key.content else {
+                throw key.mistake("a name must be text; put {{…}} in quotes")
+            }
+            guard seen.insert(Array(name.utf8)).inserted else {
+                throw key.mistake(
+                    "duplicate name \(name.prefix(100))"
+                        + (name == "<<" ? "; write <<: [*a, *b]" : ""))
+            }
+            guard name == "<<", isPlain else {
+                own.append((Array(name.utf8), value))
+                continue
+            }
+            let sources =
+                if case .sequence(let several) = value.content { several } else { [value] }
+            for source in sources {
+                guard case .mapping(let more) = source.content else {
+                    throw key.mistake("<< needs a mapping")
+                }
+                merged += more
+            }
+        }
+        return own + merged.filter { seen.insert($0.name).inserted }
+    }
+}

@@ -1,0 +1,115 @@
+import AviaryKit
+import JSON
+
+/// Reads YAML as a document, with the types of YAML 1.2.
+struct YAMLFile {
+    /// Otherwise, scalars outside lists keep the text that was typed.
+    private let isExact: Bool
+    private var budget = DocumentBudget()
+    /// The lines whose scalars stay text, although other readers give them a type.
+    private var doubtful: Set<Int> = []
+
+    /// `number` chooses one of several documents, from 1.
+    static func read(_ text: String, number: Int? = nil, isExact: Bool = false) throws(AviaryError)
+        -> Reading
+    {
+        let numbered = try YAMLComposer.documents(in: text)
+        let all = numbered.filter { number != nil || !$0.isEmpty }
+        guard all.count <= 1 || number != nil else {
+            throw all[1].mistake(
+                "a second document begins here; choose one of the \(numbered.count) with --document N"
+            )
+        }
+        if let number, !(number >= 1 && number <= all.count) {
+            throw AviaryError(.usage, "it has no document \(number), only \(all.count)")
+        }
+        guard let top = all.dropFirst((number ?? 1) - 1).first, case .mapping = top.content else {
+            throw AviaryError(
+                .usage,
+                "it must have lines such as `name: value`; `aviary set PATH @FILE` stores any file in one znode"
+            )
+        }
+        var file = YAMLFile(isExact: isExact)
+        var reading = Reading(try file.document(top, level: 0))
+        if !file.doubtful.isEmpty {
+            let lines = shortList(file.doubtful.sorted().map(String.init))
+            reading.remarks = [
+                "line \(lines): a value such as yes, off or 0644\(isExact ? "" : " (without --values exact, also True or .5)") stays text, although some readers of YAML give it a type; write true, false or a decimal number, or add quotes"
+            ]
+        }
+        return reading
+    }
+
+    private mutating func document(_ node: YAMLNode, level: Int) throws(AviaryError) -> Document {
+        switch node.content {
+        case .mapping(let members):
+            return Document(
+                members: try members.map { name, value throws(AviaryError) in
+                    try budget.count(bytes: name.count, level: level + 1)
+                    return Document.Child(name, try document(value, level: level + 1))
+                })
+        case .sequence: return Document(try json(node).encoded, kind: .literal)
+        case .scalar(let text, _) where node.tag == "binary":
+            guard let bytes = Base64.decode(text.utf8.filter { $0 > 0x20 }) else {
+                throw node.mistake("!!binary needs Base64")
+            }
+            return Document(bytes)
+        case .scalar(let text, _):
+            switch try json(node) {
+            case .null: return Document([], kind: .null)
+            case .number(let literal) where isExact || literal == text:
+                return Document(Array(literal.utf8), kind: .literal)
+            case .number: doubtful.insert(node.line)
+            default: break
+            }
+            return Document(Array(text.utf8))
+        }
+    }
+
+    /// Numbers and booleans are `.number`, with their text in JSON.
+    private mutating func json(_ node: YAMLNode) throws(AviaryError) -> JSONValue {
+        switch node.content {
+        case .sequence(let items):
+            return .array(try items.map { item throws(AviaryError) in try json(item) })
+        case .mapping(let members):
+            return .object(
+                JSONObject(
+                    try members.map { name, value throws(AviaryError) in
+                        .init(key: name, value: try json(value))
+                    }))
+        case .scalar(let text, let isPlain):
+            guard node.tag.map(["int", "float", "bool", "null"].contains) ?? isPlain else {
+                return .text(text)
+            }
+            if ["", "~", "null", "Null", "NULL"].contains(text) { return .null }
+            if ["true", "True", "TRUE", "false", "False", "FALSE"].contains(text) {
+                return .number(text.lowercased())
+            }
+            if JSONParser.isLiteral(Array(text.utf8)) { return .number(text) }
+            if isExact, let number = Self.decimal(text) { return .number(number) }
+            if Self.isDoubtful(text) { doubtful.insert(node.line) }
+            return .text(text)
+        }
+    }
+
+    /// JSON's form of `0x1F`, `0o17`, `+1`, `.5` or `5.`; nil for any other text.
+    private static func decimal(_ text: String) -> String? {
+        for (prefix, radix) in [("0x", 16), ("0o", 8)]
+        where text.hasPrefix(prefix) && text.dropFirst(2).allSatisfy(\.isHexDigit) {
+            return UInt64(text.dropFirst(2), radix: radix).map(String.init)
+        }
+        let digits = text.dropFirst("+-".contains(text.first ?? " ") ? 1 : 0)
+        let number =
+            (text.first == "-" ? "-" : "") + (digits.first == "." ? "0" : "") + digits
+            + (digits.last == "." ? "0" : "")
+        return digits.drop { $0 == "." }.first?.isNumber == true
+            && JSONParser.isLiteral(Array(number.utf8)) ? number : nil
+    }
+
+    private static func isDoubtful(_ text: String) -> Bool {
+        guard text.utf8.count < 40 else { return false }
+        let bare = text.lowercased().dropFirst("+-".contains(text.first ?? " ") ? 1 : 0)
+        return ["yes", "no", "on", "off", ".inf", ".nan"].contains(bare) || decimal(text) != nil
+            || bare.first?.isNumber == true && Double(bare.filter { $0 != "_" && $0 != "b" }) != nil
+    }
+}

@@ -1,0 +1,129 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+import Testing
+
+@testable import Commands
+
+private func compact(_ document: Document) -> String {
+    String(decoding: document.json(), as: UTF8.self)
+}
+
+private let chain: String = (0..<100).map { "- &a\($0 + 1) [*a\($0)]\n" }.joined()
+private let doubling: String = (0..<30).map { "a\($0 + 1): &a\($0 + 1) [*a\($0), *a\($0)]\n" }
+    .joined()
+
+struct FileTests {
+    @Test(arguments: [
+        ("a: ~\nb: null\nc:\nd: 'null'", #"{"a":null,"b":null,"c":null,"d":"null"}"#),
+        ("l: [~, True, {a: }, !!str 5]", #"{"l":[null,true,{"a":null},"5"]}"#),
+        (
+            "a: 0x1F\nb: .5\nc: 1.10\nd: '1'\ne: {}\nf: .",
+            #"{"a":31,"b":0.5,"c":1.10,"d":"1","e":{},"f":"."}"#
+        ),
+        (
+            "---\n---\na: &x {b: 1, c: 1}\nd: {<<: *x, c: 2}\n---",
+            #"{"a":{"b":1,"c":1},"d":{"b":1,"c":2}}"#
+        ),
+        ("e:\n  .: {x: y}", #"{"e":{".":{"x":"y"}}}"#),
+    ])
+    func `YAML keeps its types, also when it is written and read again`(text: String, json: String)
+        throws
+    {
+        let reading = try YAMLFile.read(text, isExact: true)
+        #expect(compact(reading.document) == json && reading.remarks.isEmpty)
+        #expect(
+            compact(
+                try YAMLFile.read(
+                    YAMLWriter(infersTypes: false).text(of: reading.document), isExact: true
+                ).document) == json)
+    }
+
+    @Test(
+        arguments: [
+            ("pw: swordfish\na: 1\na: 2", "line 3: duplicate name a"),
+            ("a: 1\n---\nb: 2", "--document"),
+            ("a: !Join [x]", "!Join"), ("pw: !swordfish", "in quotes"),
+            ("pw: *swordfish", "in quotes"), ("pw: \"swordfish\n", "from line 1"),
+            ("a: 1\nb: \u{1}", "line 2"), ("a: &a [*a]", "no anchor"),
+            ("l:\n- &a0 x\n\(chain)", "too deeply"), ("a0: &a0 x\n\(doubling)*a30 : v", "at most"),
+        ] as [(String, String)])
+    func `an error has its cause and no value`(text: String, cause: String) {
+        let error = #expect(throws: AviaryError.self) { try YAMLFile.read(text) }
+        #expect(
+            error?.description.contains(cause) == true
+                && error?.description.contains("swordfish") == false)
+    }
+
+    @Test func `values that change their type are named`() throws {
+        var reading = try YAMLFile.read(
+            "x: 1\n---\na: {pin: '1', port: 1}\nb: ~\nc: no\nd: True", number: 2)
+        reading.warnOfTypes()
+        #expect(
+            reading.remarks[0].hasPrefix("line 5, 6:")
+                && reading.remarks[1].contains(": a/pin, b. --values exact"))
+    }
+
+    @Test func `long and similar names, and many brackets, are read back`() throws {
+        let names = [String(repeating: "n", count: 1_100), "caf\u{e9}", "cafe\u{301}"]
+        let document = Document(
+            children: names.map {
+                .init(Array($0.utf8), Document([UInt8](repeating: 0x5B, count: 2_000)))
+            })
+        #expect(
+            try YAMLFile.read(YAMLWriter(infersTypes: true).text(of: document)).document == document
+        )
+        let texts = try Document(json: Array(#"{"a":"[\"x\",2]","b":"0.5","c":"12e345"}"#.utf8))
+        #expect(
+            YAMLWriter(infersTypes: true).text(of: texts)
+                == "a:\n  - x\n  - 2\nb: 0.5\nc: \"12e345\"")
+    }
+
+    @Test func `the other formats`() throws {
+        #expect(
+            compact(
+                try JSONFile.read(#"/* " */{"a":"//\",}", // x\#n"b":1,/**/}"#, isExact: true)
+                    .document) == #"{"a":"//\",}","b":1}"#)
+        for text in ["{,}", "{} /*", "[]"] {
+            #expect(throws: AviaryError.self) { try JSONFile.read(text, isExact: true) }
+        }
+        let properties = try Reading(
+            properties: Array("a.b = http\\://h\nc=a #b \nn=caf\\u00e9".utf8))
+        #expect(compact(properties.document) == #"{"a.b":"http://h","c":"a #b ","n":"café"}"#)
+        let dumps = [
+            try KeyDump.consul(
+                #"[{"key":"db/","flags":0,"value":""},{"key":"db/host","flags":0,"value":"aA=="}]"#),
+            try KeyDump.etcd(
+                #"{"header":{},"kvs":[{"key":"L2RiL2hvc3Q=","value":"aA=="}],"count":1}"#),
+        ]
+        #expect(dumps.allSatisfy { compact($0.document) == #"{"db":{"host":"h"}}"# })
+    }
+
+    @Test func `a variable that a shell would run is left out, and its znode is kept`() throws {
+        let document = try Document(
+            json: Array(#"{"db":{"host":"it's $HOME"},"path":"/x","random":"x[$(y)]"}"#.utf8))
+        var warnings: [String] = []
+        let text = try DocumentOptions.parse(["--format", "env", "--allow", "PATH"]).text(
+            of: document, isCompact: false
+        ) { warnings.append($0) }
+        let file = try EnvFile(String(decoding: text, as: UTF8.self))
+        #expect(
+            file.values.keys.sorted() == ["DB_HOST", "PATH"] && warnings.count == 1
+                && file.remarks.isEmpty)
+        #expect(try Variables.document(of: file, like: document) == document)
+    }
+
+    @Test func `variables can keep their case`() throws {
+        let file = try EnvFile("no_proxy=a\nNO_PROXY=\"${no_proxy}\"")
+        #expect(file.remarks.first?.hasPrefix("line 2:") == true)
+        #expect(throws: AviaryError.self) {
+            try Variables.document(of: file, like: Document(children: []))
+        }
+        let document = try Variables.document(
+            of: file, like: Document(children: []), keepsCase: true)
+        #expect(
+            try Variables(document, keepsCase: true).all == [
+                "no_proxy": "a", "NO_PROXY": "${no_proxy}",
+            ])
+    }
+}
