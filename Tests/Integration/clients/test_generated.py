@@ -247,6 +247,15 @@ def test_values(client, call, ensemble, path):
     call(404, "read_znode", path)
 
 
+def test_raw_is_a_flag_or_a_media_type(client, call, path):
+    call(201, "put_znode", path, raw=True, **client.value(text="1"))
+    assert call(200, "read_znode", path, raw=False).data.text == "1"
+    text = client.choice("ReadZnodeHeadRawType1", "text")
+    for raw, kind in (True, "application/octet-stream"), (text, "text/plain"):
+        answer = call(200, "read_znode_head", path, raw=raw)
+        assert kind in answer.headers["content-type"]
+
+
 def test_a_missing_body_is_the_empty_value(client, call):
     """openapi-generator's client sends the envelope's content type even without a body."""
     assert call(201, "put_znode", f"{client.heading}-empty").data.stat.data_length == 0
