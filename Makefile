@@ -160,7 +160,7 @@ test-upgrade: release ## Build each release, and replace its nodes one by one un
 	done
 
 .PHONY: test-applications
-test-applications: release ## Kafka, Patroni, Spark, zk-shell, ZooKeeper 3.9, Kerberos. Needs micromamba.
+test-applications: release ## Kafka, Patroni, Spark, Traefik, Vault, Kerberos and more. Needs micromamba.
 	@scripts/install-applications
 	$(INTEGRATION) -m '' -o faulthandler_timeout=900 \
 		Tests/Integration/{applications,zookeeper_clients/test_kerberos.py}
