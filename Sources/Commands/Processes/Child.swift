@@ -19,8 +19,6 @@ final class Child: Sendable {
     init(
         _ command: [String], adding variables: [String: String], input: [UInt8]? = nil
     ) throws(AviaryError) {
-        // If this signal is ignored, the exit status of a child is lost.
-        signal(SIGCHLD, SIG_DFL)
         aviary_adopt_orphans()
         let pipe = try Child.makePipe()
         defer { close(pipe.reading) }
@@ -31,12 +29,12 @@ final class Child: Sendable {
         var spawn = Spawn(
             arguments: [Keeper.name, "\(pipe.reading)", inherited].map { Array($0.utf8) }
                 + cStrings(CommandLine.unsafeArgv).suffix(command.count),
-            blockedSignals: [SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTTOU])
+            blockedSignals: SignalPolicy.endings + SignalPolicy.notices + [SIGTTOU])
         spawn.add(variables)
         if let input { spawn.input = try Child.reader(of: input) }
         defer { if let reader = spawn.input { close(reader) } }
         do {
-            keeper = try spawn.start(Array("/proc/self/exe".utf8)).get()
+            keeper = try Reaper.start(spawn, Array("/proc/self/exe".utf8)).get()
         } catch {
             throw AviaryError(
                 .other, code: "cannot-run",
@@ -68,7 +66,7 @@ final class Child: Sendable {
     func wait() async -> Int32 {
         let ending = await withCheckedContinuation { continuation in
             Thread.detachNewThread { [keeper] in
-                let ending = ProcessExit(of: keeper)
+                let ending = Reaper.wait(for: keeper)
                 // If the keeper was killed, its processes now belong to this one.
                 if ending.isBySignal { Descendant.killAll() }
                 continuation.resume(returning: ending)
@@ -76,6 +74,28 @@ final class Child: Sendable {
         }
         if let pipe = orders.withLock({ $0.take() }) { close(pipe) }
         return ending.exitStatus
+    }
+
+    /// Like `wait`, but stops the command after `limit`, or if the task is cancelled.
+    ///
+    /// - Returns: Nil if the command was stopped.
+    func wait(within limit: Duration?) async -> Int32? {
+        let timer = Task { while await pause(limit ?? .seconds(3_600)), limit == nil {} }
+        let stopping = Task { () -> Bool in
+            await timer.value
+            if Task.isCancelled { return false }
+            send(SIGTERM)
+            while await pause(.seconds(1)) { send(SIGKILL) }
+            return true
+        }
+        let status = await withTaskCancellationHandler {
+            await wait()
+        } onCancel: {
+            timer.cancel()
+        }
+        stopping.cancel()
+        timer.cancel()
+        return await stopping.value ? nil : status
     }
 
     /// A descriptor from which these bytes can be read.

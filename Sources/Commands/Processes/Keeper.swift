@@ -25,6 +25,8 @@ final class Keeper: Sendable {
     private let hasGroup = foregroundGroup() == nil
     private let isInterrupted = Atomic(false)
     private let hasEnded = Atomic(false)
+    /// The last signal that only the command has got.
+    private let lastNotice: Atomic<Int32> = Atomic(0)
     /// Whether the user was told that processes are left.
     private let hasComplained = Atomic(false)
 
@@ -72,6 +74,8 @@ final class Keeper: Sendable {
         while read(orders, &order, 1) == 1 {
             if order > Self.onlyCommand {
                 if !hasEnded.load(ordering: .relaxed) {
+                    lastNotice.store(
+                        Int32(order) - Self.onlyCommand, ordering: .sequentiallyConsistent)
                     kill(command, Int32(order) - Self.onlyCommand)
                 }
                 continue
@@ -110,6 +114,12 @@ final class Keeper: Sendable {
     private func wait() -> Int32 {
         let ending = ProcessExit(of: command)
         hasEnded.store(true, ordering: .relaxed)
+        // The command has not survived a signal for it alone. Nothing else would end its workers.
+        if ending.isBySignal,
+            ending.exitStatus - 128 == lastNotice.load(ordering: .sequentiallyConsistent)
+        {
+            send(SIGTERM)
+        }
         if ending.isBySignal || isInterrupted.load(ordering: .relaxed) {
             let patienceEnds = ContinuousClock.now + .seconds(2)
             while let left = Descendant.all().first {

@@ -70,10 +70,10 @@ struct ProcessExit {
 
     /// Waits for a child. Other children that end before it are removed from the process table.
     init(of pid: pid_t) {
-        while case let ended = waitpid(-1, &status, 0), ended != pid {
-            ShellCommand.note(ended, status: status)
-        }
+        while waitpid(-1, &status, 0) != pid {}
     }
+
+    init(status: Int32) { self.status = status }
 
     var isBySignal: Bool { status & 0x7F != 0 }
     /// The exit status, or 128 plus the number of the signal, as in a shell.

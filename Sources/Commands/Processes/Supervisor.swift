@@ -8,26 +8,36 @@ final class Supervisor: Sendable {
     private struct State {
         var child: Child?
         var cleanUp: (@Sendable () async -> Void)?
+        var prepareStop: (@Sendable () async -> Void)?
         var isEnding = false
-        var hasGotSIGINT = false
-        var wasAskedToEnd = false
+        var received: Set<Int32> = []
+
+        var wasAskedToEnd: Bool { !received.isDisjoint(with: SignalPolicy.endings) }
     }
 
     private let state = Mutex(State())
     private let signals: Signals
+    private let policy: SignalPolicy
+    private let reload: @Sendable () -> Void
 
-    init() {
+    init(_ policy: SignalPolicy = .holder, reload: @escaping @Sendable () -> Void = {}) {
+        (self.policy, self.reload) = (policy, reload)
         // After `nohup`, SIGHUP must stay ignored, here and in the command.
-        let hangup = aviary_is_signal_ignored(SIGHUP) ? [] : [SIGHUP]
-        signals = Signals([SIGINT, SIGTERM, SIGQUIT] + hangup)
+        signals = Signals(
+            SignalPolicy.endings + SignalPolicy.notices.filter { !aviary_is_signal_ignored($0) })
     }
 
-    /// Whether a signal has come that is not SIGHUP, which many commands survive.
+    /// Whether SIGINT, SIGTERM or SIGQUIT has come.
     var wasAskedToEnd: Bool { state.withLock { $0.wasAskedToEnd } }
 
     /// Sets the action that gives up whatever this process holds in the ensemble.
     func beforeExit(_ cleanUp: @escaping @Sendable () async -> Void) {
         state.withLock { $0.cleanUp = cleanUp }
+    }
+
+    /// Sets the action that runs once, before the command gets SIGTERM or SIGINT.
+    func beforeStop(_ prepare: @escaping @Sendable () async -> Void) {
+        state.withLock { $0.prepareStop = prepare }
     }
 
     /// Starts the user's command. From now on, signals go to it, and no longer end this process.
@@ -47,6 +57,7 @@ final class Supervisor: Sendable {
     /// The result is not `Never`, because the optimizer of Swift 6.3 can drop such an asynchronous call.
     func run(_ body: () async throws -> Int32) async {
         let listening = Task { while let number = await signals.next() { await take(number) } }
+        Task { while await pause(.seconds(1)) { Reaper.collect() } }
         let status: Int32
         var failure: (any Error)?
         do {
@@ -63,26 +74,38 @@ final class Supervisor: Sendable {
     }
 
     private func take(_ number: Int32) async {
-        let mustEnd = state.withLock { state in
-            if number == SIGINT { state.hasGotSIGINT = true }
-            if number != SIGHUP { state.wasAskedToEnd = true }
-            if state.isEnding { return false }
-            state.child?.forward(number)
-            state.isEnding = state.child == nil
-            return state.isEnding
+        let (action, child) = state.withLock { state -> (SignalPolicy.Action, Child?) in
+            state.received.insert(number)
+            if state.isEnding { return (.ignore, nil) }
+            let action = policy.action(for: number, hasProgram: state.child != nil)
+            state.isEnding = action == .end
+            return (action, state.child)
         }
-        if mustEnd { await end(128 + number) }
+        switch action {
+        case .ignore: break
+        case .reload: reload()
+        case .end: await end(128 + number)
+        case .notify: child?.notify(number)
+        case .forward: child?.forward(number)
+        case .stop:
+            await state.withLock { $0.prepareStop.take() }?()
+            child?.forward(number)
+        }
     }
 
     private func end(_ status: Int32) async {
         await state.withLock { $0.cleanUp }?()
         // A shell stops its script after Ctrl-C only if the signal has ended the command.
-        if status == 128 + SIGINT, state.withLock({ $0.hasGotSIGINT }) {
+        // And systemd counts an end by SIGTERM as clean, but not the status 143.
+        let raised: [Int32] =
+            if case .renderer = policy { [SIGINT, SIGTERM, SIGHUP] } else { [SIGINT] }
+        let number = status - 128
+        if raised.contains(number), state.withLock({ $0.received.contains(number) }) {
             var all = sigset_t()
             sigfillset(&all)
-            signal(SIGINT, SIG_DFL)
+            signal(number, SIG_DFL)
             pthread_sigmask(SIG_UNBLOCK, &all, nil)
-            raise(SIGINT)
+            raise(number)
         }
         exit(status)
     }

@@ -31,15 +31,11 @@ struct RegisterCommand: ClientCommand {
         let registrar = try Registrar(
             client, path.text, readInput(value ?? ""),
             sessionTimeout: supervision.sessionTimeout.value, acl: acl.entries)
-        let supervisor = Supervisor()
+        let supervisor = Supervisor(.server)
         await supervisor.run {
-            let registration: Task<Void, Never>
-            if health.isWanted {
-                try await checkRights(client)
-                registration = Task { await keepWhileHealthy(registrar) }
-            } else {
-                registration = registrar.keep(try await registrar.register())
-            }
+            let registration = try await begin(registrar, client)
+            // During an outage, the server must still get its signal soon.
+            supervisor.beforeStop { await registration.stop(within: .seconds(2)) }
             supervisor.beforeExit {
                 registration.cancel()
                 await registration.value
@@ -48,6 +44,19 @@ struct RegisterCommand: ClientCommand {
             while supervision.command.isEmpty { _ = await pause(.seconds(3_600)) }
             return try await supervisor.start(supervision.command, connection.childVariables).wait()
         }
+    }
+
+    /// - Returns: The task that keeps the znode until it is cancelled.
+    private func begin(_ registrar: Registrar, _ client: EnsembleClient) async throws(AviaryError)
+        -> Task<Void, Never>
+    {
+        do {
+            guard health.isWanted else { return registrar.keep(try await registrar.register()) }
+            try await checkRights(client)
+        } catch  where error.kind == .unavailable {
+            note("no node is available; \(path.path) will be listed later")
+        }
+        return health.isWanted ? Task { await keepWhileHealthy(registrar) } : registrar.keep()
     }
 
     /// Wrong credentials must end the command at its start, and not only when the service is healthy.
@@ -71,5 +80,4 @@ struct RegisterCommand: ClientCommand {
             await registration.value
         }
     }
-
 }
