@@ -8,11 +8,17 @@ package final class NewFile: Sendable {
     private let path: String
     private let descriptor: Int32
 
-    /// The file gets the permissions and, if possible, the owner of the one that it replaces.
-    package init(replacing name: String, permissions: UInt32) throws(AviaryError) {
-        let url = URL(fileURLWithPath: name).resolvingSymlinksInPath()
+    /// The code of the error of `finish` if the old file is a mount point.
+    static let mountedCode: String = "mounted-file"
+
+    /// With `keepsPermissions`, the file gets the permissions and, if possible, the owner of the one
+    /// that it replaces.
+    package init(replacing name: String, permissions: UInt32, keepsPermissions: Bool = true)
+        throws(AviaryError)
+    {
+        let url = try Self.target(of: name)
         var old = stat()
-        let exists = stat(url.path, &old) == 0
+        let exists = stat(name, &old) == 0
         guard !name.hasSuffix("/"), !exists || old.st_mode & S_IFMT == S_IFREG else {
             throw AviaryError(.usage, "\(name) is a folder or a device, not a file")
         }
@@ -25,7 +31,7 @@ package final class NewFile: Sendable {
             throw AviaryError(.usage, "cannot write in the folder of \(name): \(systemError)")
         }
         (path, temporaryPath, self.descriptor) = (url.path, temporary, descriptor)
-        guard exists else { return }
+        guard exists, keepsPermissions else { return }
         // Only root can give a file away. Others can at least try to keep its group.
         if fchown(descriptor, old.st_uid, old.st_gid) != 0 {
             _ = fchown(descriptor, .max, old.st_gid)
@@ -44,12 +50,37 @@ package final class NewFile: Sendable {
 
     /// Durable on return.
     package func finish() throws(AviaryError) {
-        try require(fsync(descriptor) == 0 && rename(temporaryPath, path) == 0)
+        try require(fsync(descriptor) == 0)
+        let isRenamed = rename(temporaryPath, path) == 0
+        if !isRenamed, errno == EBUSY {
+            throw AviaryError(
+                .other, code: Self.mountedCode, "\(path) is mounted; mount its folder instead")
+        }
+        try require(isRenamed)
         let folder = open(
             URL(fileURLWithPath: path).deletingLastPathComponent().path, O_RDONLY | O_CLOEXEC)
         defer { close(folder) }
         // Some network file systems cannot sync a folder.
         try require(folder < 0 || fsync(folder) == 0 || errno == EINVAL)
+    }
+
+    /// Follows links, also to a file that does not exist yet.
+    private static func target(of name: String) throws(AviaryError) -> URL {
+        var url = URL(fileURLWithPath: name)
+        var buffer = [UInt8](repeating: 0, count: Int(PATH_MAX))
+        for _ in 0..<40 {
+            let count = readlink(url.path, &buffer, buffer.count)
+            guard count > 0 else { return url }
+            // The kernel may forbid following another user's link in a folder such as /tmp.
+            guard access(url.path, F_OK) == 0 || errno == ENOENT else {
+                throw AviaryError(.usage, "\(name): \(systemError)")
+            }
+            let link = String(decoding: buffer[..<count], as: UTF8.self)
+            url = URL(
+                fileURLWithPath: link.hasPrefix("/")
+                    ? link : url.deletingLastPathComponent().path + "/" + link)
+        }
+        throw AviaryError(.usage, "\(name): too many levels of symbolic links")
     }
 
     private func require(_ hasSucceeded: Bool) throws(AviaryError) {
