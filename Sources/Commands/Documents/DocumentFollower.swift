@@ -7,16 +7,33 @@ import Jute
 struct DocumentFollower: Sendable {
     private let client: EnsembleClient
     private let path: ZnodePath
+    private let values: Document.Values
     private var tag: String?
-    private var zxid: String?
+    private(set) var zxid: String?
     /// The last trouble that was reported.
     private var trouble: String?
 
-    init(_ client: EnsembleClient, _ path: ZnodePath) { (self.client, self.path) = (client, path) }
+    init(_ client: EnsembleClient, _ path: ZnodePath, values: Document.Values = .text) {
+        (self.client, self.path, self.values) = (client, path, values)
+    }
+
+    func request(needsQuorum: Bool = false) -> Request {
+        Request(
+            .GET, "/v1/documents", path,
+            [
+                "consistency": needsQuorum ? "linearizable" : nil,
+                "values": values == .text ? nil : values.rawValue,
+            ])
+    }
+
+    /// The state that a quorum confirms.
+    mutating func current(within limit: Duration? = nil) async throws(AviaryError) -> Document {
+        try take(await client.send(request(needsQuorum: true), within: limit))
+    }
 
     /// With `isPatient`, waits for a node and for the znode. Wrong credentials are an error.
     mutating func first(isPatient: Bool) async throws(AviaryError) -> Document {
-        let request = Request(.GET, "/v1/documents", path, ["consistency": "linearizable"])
+        let request = request(needsQuorum: true)
         while true {
             do {
                 return try take(await isPatient ? client.persist(request) : client.send(request))
@@ -29,17 +46,13 @@ struct DocumentFollower: Sendable {
 
     /// Waits for another state. Outages, refusals and a missing znode are only reported.
     ///
-    /// - Parameters:
-    ///   - calm: Further changes are awaited for this long, up to ten times.
-    ///   - limit: How long to wait; nil for no limit.
-    /// - Returns: Nil if the time is over, or if the task is cancelled.
-    mutating func next(calm: Duration = .zero, within limit: Duration? = nil) async -> Document? {
-        let end = limit.map { ContinuousClock.now + $0 }
+    /// - Parameter calm: Further changes are awaited for this long, up to ten times.
+    /// - Returns: Nil if the task is cancelled.
+    mutating func next(calm: Duration = .zero) async -> Document? {
         var found: Document?
         while found == nil {
-            let wait = min(.seconds(10), end.map { $0 - .now } ?? .seconds(10))
-            guard wait > .zero, !Task.isCancelled else { return nil }
-            found = await poll(wait)
+            if Task.isCancelled { return nil }
+            found = await poll(.seconds(10))
         }
         for _ in 0..<10 where calm > .zero {
             guard await pause(calm), let newer = await poll(.zero) else { break }
@@ -49,8 +62,12 @@ struct DocumentFollower: Sendable {
     }
 
     private mutating func poll(_ wait: Duration) async -> Document? {
-        let request = Request(.GET, "/v1/documents", path).with(header: "If-None-Match", tag)
-            .with(header: "Aviary-Min-Zxid", zxid).waiting(wait)
+        // After a stale start there is no tag, and a node's own state could be even older.
+        let request =
+            tag == nil
+            ? request(needsQuorum: true)
+            : request().with(header: "If-None-Match", tag)
+                .with(header: "Aviary-Min-Zxid", zxid).waiting(wait)
         do {
             let answer = try await client.send(request)
             if trouble.take() != nil { note("following \(path) again") }
@@ -74,7 +91,7 @@ struct DocumentFollower: Sendable {
     private mutating func recover() async -> Document? {
         let known = tag
         // The caller reports the outage.
-        let current = try? await first(isPatient: false)
+        let current = try? await current()
         return tag == known ? nil : current
     }
 
@@ -87,7 +104,8 @@ struct DocumentFollower: Sendable {
         return document
     }
 
-    private mutating func report(_ text: String) {
+    /// Prints a trouble, unless it is the same as the last one.
+    mutating func report(_ text: String) {
         if exchange(&trouble, with: text) != text { note(text) }
     }
 }
@@ -99,6 +117,12 @@ struct FollowOptions: ParsableArguments {
             "Wait until nothing has changed for this long (default: 250ms).", valueName: "duration")
     )
     var settle: DurationArgument?
+    @Flag(help: "Without a quorum, start with a node's local state.") var stale: Bool = false
+    @Option(
+        help: .init(
+            "Like --stale, and keep the last good state in this file for a start without any node.",
+            valueName: "file"), completion: .file())
+    var cache: String?
 
     var calm: Duration { settle?.value ?? .milliseconds(250) }
 }

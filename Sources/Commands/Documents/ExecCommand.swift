@@ -55,16 +55,17 @@ struct ExecCommand: ClientCommand {
     }
 
     private struct State: Sendable {
-        var follower: DocumentFollower
+        var feed: DocumentFeed
         var variables: [String: String]
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let supervisor = Supervisor()
+        let supervisor = Supervisor(.server)
         await supervisor.run {
-            var follower = DocumentFollower(client, path.path)
-            let first = try variables(of: await follower.first(isPatient: !follow.once))
-            var state = State(follower: follower, variables: first)
+            var feed = DocumentFeed(client, path, follow)
+            let first = try await feed.first()
+            var state = State(feed: feed, variables: try variables(of: first.document))
+            feed.remember(first)
             while true {
                 let child = try supervisor.start(
                     command, connection.childVariables.merging(state.variables) { $1 })
@@ -83,9 +84,10 @@ struct ExecCommand: ClientCommand {
     /// - Returns: The state for the next start; nil if the command has ended by itself.
     private func stopAfterChange(_ child: Child, _ first: State) async -> State? {
         var state = first
-        while let document = await state.follower.next(calm: follow.calm), !Task.isCancelled {
+        while let next = await state.feed.next(), !Task.isCancelled {
             do {
-                let new = try variables(of: document)
+                let new = try variables(of: next.document)
+                state.feed.remember(next)
                 guard exchange(&state.variables, with: new) != new else { continue }
             } catch {
                 note("\(error); keeping the last state")

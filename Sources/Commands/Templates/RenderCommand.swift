@@ -3,6 +3,7 @@ import AviaryKit
 import Foundation
 import JSON
 import Jute
+import Synchronization
 
 struct RenderCommand: ClientCommand {
     static let configuration = CommandConfiguration(
@@ -10,7 +11,7 @@ struct RenderCommand: ClientCommand {
         discussion: """
             TEMPLATE is Mustache: {{db.host}} is a value, and {{#web._children}}{{_name}} \
             {{.}}{{/web._children}} is a loop. After OUTPUT has changed, COMMAND runs until it \
-            succeeds. During an outage, OUTPUT stays as it is.
+            succeeds. During an outage, OUTPUT stays as it is. SIGHUP reads TEMPLATE again.
 
               aviary render /services nginx.mustache /etc/nginx/nginx.conf \\
                 --check 'nginx -t -c "$AVIARY_FILE"' -- nginx -s reload
@@ -26,6 +27,14 @@ struct RenderCommand: ClientCommand {
             "A shell command that must accept the new file, $AVIARY_FILE, before it replaces OUTPUT.",
             valueName: "line"))
     var check: String?
+    @Option(help: "With json or exact, values have types, and a section loops over a list.")
+    var values: Document.Values = .text
+    @Flag(help: "If a value is missing, keep OUTPUT as it is.") var strict: Bool = false
+    @Option(
+        help: .init(
+            "Stop COMMAND after this time (default: 60s, and no limit with --once).",
+            valueName: "duration"))
+    var reloadTimeout: DurationArgument?
     @OptionGroup var follow: FollowOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
     @Argument(parsing: .postTerminator, help: "The command that reloads, after --.") var command:
@@ -36,60 +45,122 @@ struct RenderCommand: ClientCommand {
         if file != "-", from.resolvingSymlinksInPath() == to.resolvingSymlinksInPath() {
             throw ValidationError("The output would overwrite the template.")
         }
+        if let cache = follow.cache.map({ URL(fileURLWithPath: $0).resolvingSymlinksInPath() }),
+            [from, to].contains(where: { $0.resolvingSymlinksInPath().path == cache.path })
+        {
+            throw ValidationError("The cache would overwrite the template or the output.")
+        }
+        if reloadTimeout?.value == .zero {
+            throw ValidationError("--reload-timeout must be more than zero.")
+        }
         if file == "-", check != nil || !command.isEmpty {
             throw ValidationError("--check and a command need a file as the output.")
         }
+    }
+
+    /// Collects what arrives while a file is being checked or reloaded.
+    private final class Inbox: Sendable {
+        let state: Mutex<DocumentState?> = Mutex(nil)
+        let hasHangup: Atomic<Bool> = Atomic(false)
+        let wakeUps: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation) =
+            AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+
+        func wake() { wakeUps.continuation.yield() }
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let template = try Template(file: template)
         // A wrong folder must end the command now, because later errors are only reported.
         if file != "-" { _ = try NewFile(replacing: file, permissions: 0o666) }
-        var follower = DocumentFollower(client, path.path)
-        var document = try await follower.first(isPatient: !follow.once)
-        var delay: Duration?
-        while true {
+        let inbox = Inbox()
+        let supervisor = Supervisor(.renderer(isFollowing: !follow.once)) {
+            inbox.hasHangup.store(true, ordering: .sequentiallyConsistent)
+            inbox.wake()
+        }
+        let work = Task { try await keepCurrent(template, client, inbox) }
+        supervisor.beforeExit { await work.stop(within: .seconds(3)) }
+        await supervisor.run {
+            try await work.value
+            return 0
+        }
+    }
+
+    private func keepCurrent(_ first: Template, _ client: EnsembleClient, _ inbox: Inbox)
+        async throws(AviaryError)
+    {
+        var feed = DocumentFeed(client, path, values: values, follow)
+        var (template, state) = (first, try await feed.first())
+        var warned: Set<Template.Warning> = []
+        if follow.once { return try await publish(text(template, state, &warned), state, feed) }
+        Task { [feed] in
+            var feed = feed
+            while let next = await feed.next() {
+                inbox.state.withLock { $0 = next }
+                inbox.wake()
+            }
+        }
+        var (delay, timer): (Duration?, Task<Void, Never>?) = (nil, nil)
+        inbox.wake()
+        for await _ in inbox.wakeUps.stream where !Task.isCancelled {
+            timer?.cancel()
+            state = inbox.state.withLock { $0.take() } ?? state
+            if inbox.hasHangup.exchange(false, ordering: .sequentiallyConsistent) {
+                readAgain(&template)
+            }
             do {
-                try await publish(
-                    template.text(
-                        for: document, named: String(decoding: path.path.name, as: UTF8.self)))
+                try await publish(text(template, state, &warned), state, feed)
                 delay = nil
-            } catch  where !follow.once {
+            } catch {
+                if Task.isCancelled { return }
                 delay = min(.seconds(30), (delay ?? .milliseconds(500)) * 2)
                 note("\(error); trying again in \(delay?.components.seconds ?? 0) s")
             }
-            if follow.once { return }
-            document = await follower.next(calm: follow.calm, within: delay) ?? document
+            timer = Task { [delay] in if await isDue(after: delay) { inbox.wake() } }
         }
     }
 
-    /// Exists while a reload is due, so that the next start of this command repeats a failed one too.
-    private var reminder: String {
-        let url = URL(fileURLWithPath: file)
-        return url.deletingLastPathComponent().path + "/.\(url.lastPathComponent).reload"
+    /// Waits for the delay after a failure, or else until the output is deleted.
+    private func isDue(after delay: Duration?) async -> Bool {
+        if let delay { return await pause(delay) }
+        while file != "-", await pause(.seconds(1)) {
+            if access(file, F_OK) != 0 { return true }
+        }
+        return false
     }
 
-    private func publish(_ text: [UInt8]) async throws(AviaryError) {
-        if file == "-" { return output(text) }
-        if FileManager.default.contents(atPath: file)?.elementsEqual(text) != true {
-            let new = try NewFile(replacing: file, permissions: 0o666)
-            try new.append(text)
-            if let check,
-                let failure = await ShellCommand.failure(
-                    of: check, adding: ["AVIARY_FILE": new.temporaryPath], within: .seconds(60))
-            {
-                throw AviaryError(
-                    .other, "the check has failed (\(failure)), so \(file) stays as it is")
-            }
-            if !command.isEmpty { try NewFile(replacing: reminder, permissions: 0o666).finish() }
-            try new.finish()
-            if !follow.once { note("wrote \(file)") }
+    private func readAgain(_ parsed: inout Template) {
+        guard template != "-" else { return }
+        do { parsed = try Template(file: template) } catch {
+            note("\(error); keeping the last template")
         }
-        guard !command.isEmpty, access(reminder, F_OK) == 0 else { return }
-        let status = await (try Child(command, adding: connection.childVariables)).wait()
-        guard status == 0 else {
-            throw AviaryError(.other, "\(command[0]) has ended with the status \(status)")
+    }
+
+    /// Prints only the warnings that the last text did not have.
+    private func text(
+        _ template: Template, _ state: DocumentState, _ warned: inout Set<Template.Warning>
+    ) throws(AviaryError) -> [UInt8] {
+        let (text, warnings) = template.render(
+            state.document, named: String(decoding: path.path.name, as: UTF8.self), values: values)
+        for warning in warnings where !warned.contains(warning) { note("warning: \(warning.text)") }
+        warned = Set(warnings)
+        if strict, warnings.contains(where: \.isMissing) {
+            throw AviaryError(.notFound, "a value is missing, so nothing is written")
         }
-        unlink(reminder)
+        return Array(text.utf8)
+    }
+
+    private func publish(_ text: [UInt8], _ state: DocumentState, _ feed: DocumentFeed)
+        async throws(AviaryError)
+    {
+        let target = RenderedFile(
+            path: file, check: check, command: command, variables: connection.childVariables,
+            reloadLimit: reloadTimeout?.value ?? (follow.once ? nil : .seconds(60)))
+        if file == "-" {
+            output(text)
+        } else if try await target.write(text), !follow.once {
+            note("wrote \(file)")
+        }
+        feed.remember(state)
+        try await target.reloadIfDue()
     }
 }

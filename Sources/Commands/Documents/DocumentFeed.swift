@@ -1,0 +1,109 @@
+import AviaryKit
+import JSON
+import Jute
+
+/// The states of a document for `exec` and `render`, which can begin during an outage.
+struct DocumentFeed: Sendable {
+    private let client: EnsembleClient
+    private let path: ZnodePath
+    private let options: FollowOptions
+    private let cache: DocumentCache?
+    private var follower: DocumentFollower
+
+    /// For how long a start waits for a quorum before it accepts a stale state.
+    private static let patience: Duration = .seconds(2)
+    private static let advice: String = "--stale or --cache FILE can start without a quorum"
+
+    init(
+        _ client: EnsembleClient, _ path: PathArgument, values: Document.Values = .text,
+        _ options: FollowOptions
+    ) {
+        (self.client, self.path, self.options) = (client, path.path, options)
+        follower = DocumentFollower(client, path.path, values: values)
+        cache = options.cache.map {
+            DocumentCache(
+                file: $0, endpoints: client.endpoints.map(\.description), path: path.text,
+                values: values)
+        }
+    }
+
+    mutating func first() async throws(AviaryError) -> DocumentState {
+        var cached = cache?.load()
+        let acceptsStale = options.stale || cache != nil
+        var isKnownMissing = false
+        repeat {
+            do {
+                let limit = options.once && !acceptsStale ? nil : Self.patience
+                let document = try await follower.current(within: limit)
+                return await state(of: document)
+            } catch  where error.code == "no-node" {
+                isKnownMissing = true
+                if cached.take() != nil { cache?.discard() }
+                if options.once { throw error }
+                follower.report("\(path) does not exist; waiting for it")
+            } catch  where error.kind == .unavailable && !Task.isCancelled {
+                if acceptsStale, !isKnownMissing, let state = try await stale(cached) {
+                    return state
+                }
+                let hint = acceptsStale ? "there is no earlier state to start with" : Self.advice
+                if options.once { throw AviaryError(.unavailable, "\(error)\n\(hint)") }
+                follower.report("no node is available; still trying (\(hint))")
+            }
+        } while await pause(.milliseconds(500))
+        throw AviaryError(.other, "interrupted")
+    }
+
+    /// - Returns: Nil if the task is cancelled.
+    mutating func next() async -> DocumentState? {
+        guard let document = await follower.next(calm: options.calm) else { return nil }
+        return await state(of: document)
+    }
+
+    /// Caches a state that has proved usable.
+    func remember(_ state: DocumentState) { cache?.save(state) }
+
+    private func state(of document: Document) async -> DocumentState {
+        DocumentState(
+            document: document, zxid: follower.zxid ?? "", ensemble: await ensemble(of: client))
+    }
+
+    private func stale(_ cached: DocumentState?) async throws(AviaryError) -> DocumentState? {
+        var local: DocumentState?
+        let reads = client.endpoints.map { node in Task { await localState(of: client.only(node)) }
+        }
+        for read in reads {
+            if let state = try await read.value.get(), state.zxid > local?.zxid ?? "" {
+                local = state
+            }
+        }
+        let usesCache = cached?.supersedes(local) == true
+        guard let state = usesCache ? cached : local else { return nil }
+        let source = usesCache ? "the cache" : "a node's local state"
+        note("warning: no quorum; starting with \(source) at \(state.zxid), which may be stale")
+        return state
+    }
+
+    /// Nil if the node does not answer, or lacks the znode. A refusal is a failure.
+    private func localState(of node: EnsembleClient) async -> Result<DocumentState?, AviaryError> {
+        do {
+            let answer = try await node.send(follower.request(), within: .zero)
+            return .success(
+                DocumentState(
+                    document: try Document(answer), zxid: answer.zxid ?? "",
+                    ensemble: await ensemble(of: node)))
+        } catch {
+            return error.kind == .denied ? .failure(error) : .success(nil)
+        }
+    }
+
+    private func ensemble(of nodes: EnsembleClient) async -> String? {
+        guard cache != nil else { return nil }
+        do {
+            return try await nodes.send(Request(.GET, "/v1/node"), within: .zero).json()[
+                "ensemble"]?.string
+        } catch {
+            // A token for a few folders may not read this. The endpoints then identify the ensemble.
+            return nil
+        }
+    }
+}

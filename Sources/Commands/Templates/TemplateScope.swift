@@ -1,0 +1,83 @@
+import JSON
+import Mustache
+
+/// Evaluates the tags inside one section, or at the top of a template.
+struct TemplateScope: MustacheParent {
+    enum Trouble: String {
+        case missing = "has no value"
+        case listAsText = "is a list, but counts as one text; --values json loops over it"
+        case falseAsText = "counts as true; with --values json it is false"
+    }
+
+    /// A `TemplateValue`, or the result of a function.
+    let value: Any
+    /// The values of the enclosing sections. The innermost one is first.
+    let outer: [TemplateValue]
+    let tags: [TemplateTags.Tag]
+    /// Gets the number of a tag, and what is wrong with it.
+    let report: (Int, Trouble) -> Void
+
+    private var own: [TemplateValue] { (value as? TemplateValue).map { [$0] } ?? [] }
+
+    /// The library asks with the number of a tag.
+    func child(named name: String) -> Any? {
+        guard let number = Int(name), tags.indices.contains(number) else { return nil }
+        let tag = tags[number]
+        let argument = find(tag.name)
+        guard let result = tag.functions.reduce(argument, Self.apply) else {
+            // A section is the way to ask whether a name or a first item exists.
+            let isQuestion =
+                tag.isSection
+                && (argument == nil || tag.functions.contains(where: ["first", "last"].contains))
+            if !isQuestion { report(number, .missing) }
+            return tag.isSection ? false : ""
+        }
+        if tag.isSection { return section(result, number) }
+        if let list = result as? [TemplateValue] { return TemplateValue.json(of: list) }
+        return (result as? TemplateValue)?.text ?? "\(result)"
+    }
+
+    private func section(_ result: Any, _ number: Int) -> Any {
+        if type(of: result) == Bool.self { return result }
+        if let list = result as? [TemplateValue] { return list.map(entering) }
+        guard let found = result as? TemplateValue else { return entering(result) }
+        if let list = found.list { return list.map(entering) }
+        if found.values == .text {
+            if found.items != nil { report(number, .listAsText) }
+            if found.isCapitalFalse { report(number, .falseAsText) }
+        }
+        return found.isFalse ? false : entering(found)
+    }
+
+    private func entering(_ inner: Any) -> TemplateScope {
+        TemplateScope(value: inner, outer: own + outer, tags: tags, report: report)
+    }
+
+    /// The innermost value that has the first part of a name hides the outer ones.
+    private func find(_ name: String) -> Any? {
+        let parts = name.split(separator: ".")[...]
+        guard let first = parts.first else { return value }
+        let stack = name.first == "." ? own : own + outer
+        let owner = stack.firstIndex { $0.member(String(first)) != nil }
+        if let owner, let found = stack[owner].find(parts) { return found }
+        for candidate in stack[..<(owner ?? stack.count)] {
+            if let found = candidate.find(parts) { return found }
+        }
+        return nil
+    }
+
+    private static func apply(to argument: Any?, _ function: String) -> Any? {
+        guard let argument else { return nil }
+        let found = argument as? TemplateValue
+        if let found, function == "json" { return found.json }
+        if let list = found?.list ?? argument as? [TemplateValue] {
+            switch function {
+            case "json": return TemplateValue.json(of: list)
+            case "reversed": return Array(list.reversed())
+            default: return list.transform(function)
+            }
+        }
+        if let found { return found.text.transform(function) }
+        return (argument as? any MustacheTransformable)?.transform(function)
+    }
+}

@@ -1,0 +1,97 @@
+import JSON
+
+/// A znode, or a part of its JSON, as a template sees it. Its text is parsed only at the first use.
+final class TemplateValue {
+    let values: Document.Values
+    private let name: String
+    private let content: Document
+
+    init(_ name: String, _ content: Document, _ values: Document.Values) {
+        (self.name, self.content, self.values) = (name, content, values)
+    }
+
+    private(set) lazy var text: String = String(decoding: content.value ?? [], as: UTF8.self)
+
+    var json: String {
+        String(decoding: (values == .text ? Self.untyped(content) : content).json(), as: UTF8.self)
+    }
+
+    static func json(of list: [TemplateValue]) -> String {
+        "[" + list.map(\.json).joined(separator: ",") + "]"
+    }
+
+    var isCapitalFalse: Bool { content.children.isEmpty && ["False", "FALSE"].contains(text) }
+
+    var isFalse: Bool {
+        guard content.children.isEmpty else { return false }
+        return switch values {
+        case .text: text.isEmpty || text == "false"
+        case .json: text.isEmpty || text == "false" || isCapitalFalse
+        case .exact: text.isEmpty || text == "false" && content.kind == .literal
+        }
+    }
+
+    /// What a section loops over; nil if this value is no list.
+    var list: [TemplateValue]? { values != .text && content.kind == .literal ? items : nil }
+
+    /// Nil unless the text is a JSON array. Any other text is an ordinary value, and no error.
+    private(set) lazy var items: [TemplateValue]? = {
+        guard content.children.isEmpty,
+            let array = (try? JSONParser.parse(content.value ?? []))?.array
+        else { return nil }
+        return array.enumerated().map { TemplateValue("\($0)", document(of: $1), values) }
+    }()
+
+    /// Follows a name that was split at its dots. The name of a member can have dots too.
+    func find(_ parts: ArraySlice<Substring>) -> Any? {
+        for last in parts.indices {
+            guard let found = member(parts[...last].joined(separator: ".")) else { continue }
+            if last == parts.endIndex - 1 { return found }
+            if let inner = (found as? TemplateValue)?.find(parts[(last + 1)...]) { return inner }
+        }
+        return nil
+    }
+
+    func member(_ name: String) -> Any? {
+        switch name {
+        case "_name": self.name
+        case "_children": content.children.isEmpty ? items ?? innerMembers : children
+        default: byName[name]
+        }
+    }
+
+    private lazy var children: [TemplateValue] = members(of: content)
+
+    /// Empty unless the text is a JSON object. Any other text is an ordinary value, and no error.
+    private lazy var innerMembers: [TemplateValue] =
+        content.value.flatMap { try? Document(json: $0) }.map(members) ?? []
+
+    private lazy var byName: [String: TemplateValue] = Dictionary(
+        (children + innerMembers).map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+
+    private func members(of document: Document) -> [TemplateValue] {
+        document.children.filter { $0.content != nil || values != .text }.map {
+            TemplateValue(
+                String(decoding: $0.name, as: UTF8.self), $0.content ?? Document([], kind: .null),
+                values)
+        }
+    }
+
+    private func document(of item: JSONValue) -> Document {
+        switch item {
+        case .string(let text): Document(text)
+        case .null where values != .text: Document([], kind: .null)
+        default: Document(item.encoded, kind: .literal)
+        }
+    }
+
+    /// With strings only, and without `null`.
+    private static func untyped(_ document: Document) -> Document {
+        guard document.isObject else { return Document(document.value ?? []) }
+        return Document(
+            value: document.value,
+            children: document.children.compactMap { child in
+                child.content.map { Document.Child(child.name, untyped($0)) }
+            })
+    }
+}
