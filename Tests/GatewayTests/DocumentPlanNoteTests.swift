@@ -54,6 +54,12 @@ private func merged(_ target: JSONValue?, _ patch: JSONValue) -> JSONValue {
             let (before, json, merges) = (
                 world.text, randomJSON(&random), Bool.random(using: &random)
             )
+            if problem({ try world.plan(json, merges: merges) }) == .hasOwnValue {
+                try #require((before + json).contains(#"".":"#))
+                world = Planning(values: .exact)
+                try world.write(json, merges: false)
+                continue
+            }
             try world.write(json, merges: merges)
             let wanted = try merges ? merged(parsed(before), parsed(json)) : parsed(json)
             let isEqual = try parsed(world.text) == wanted
@@ -70,9 +76,9 @@ private func merged(_ target: JSONValue?, _ patch: JSONValue) -> JSONValue {
     {
         var (random, accepted) = (SeededGenerator(seed: 2), 0)
         for _ in 0..<400 {
-            let own = randomJSON(&random)
+            let own = randomJSON(&random).replacing(#"".":"#, with: #""..":"#)
             let outdated = try world.plan(own)
-            try world.write(randomJSON(&random))
+            try world.write(randomJSON(&random).replacing(#"".":"#, with: #""..":"#))
             let before = world.text
             do { try world.commit(outdated.write) } catch { continue }
             accepted += 1

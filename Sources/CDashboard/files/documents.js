@@ -44,13 +44,14 @@ function znodeName(name) {
 }
 
 /**
+ * A PATCH deletes nothing, because the `null` of a downloaded document is a value.
  * @param {'PUT' | 'PATCH'} method
  * @param {string} path
  * @param {string | Uint8Array} body
  * @param {{ headers?: object, dryRun?: boolean }} options
  */
 export const writeDocument = (method, path, body, { headers, dryRun = false }) =>
-  request(resource(path), { method, body, headers, query: { values, dryRun }, onlyReads: dryRun })
+  request(resource(path), { method, body, headers, query: { values, dryRun, prune: method === 'PATCH' && 'false' }, onlyReads: dryRun })
 
 /**
  * A leaf of a document, or `old` or `new` of a dry run.

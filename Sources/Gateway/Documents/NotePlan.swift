@@ -21,6 +21,7 @@ struct NotePlan {
     private(set) var note: DocumentNote
     private let old: DocumentNote
     private let isExact: Bool
+    private let isTop: Bool
     private let path: ZnodePath
 
     /// `hasValue` says whether the znode is an object with an ordinary value of its own.
@@ -32,13 +33,17 @@ struct NotePlan {
     {
         (self.old, note) = (old ?? DocumentNote(), old ?? DocumentNote())
         (self.path, isExact, value) = (path, change.values == .exact, wanted.value)
+        isTop = path == change.path
         guard wanted.isObject else { return }
         var names = FolderNames(of: path, note, in: tree)
         let needsNote = wanted.children.contains {
             $0.content != nil && !ZnodePath.isValidName($0.name)
         }
         // An own value would be in the way of a note, and without children it would come back as a leaf.
-        let isDotChild = !hasValue && (isExact || needsNote || names.hasEscaped(Document.ownName))
+        let fitsExactly = old == nil && wanted.ownValueComesBack(isTop: isTop)
+        let isDotChild =
+            !hasValue
+            && (isExact && !fitsExactly || needsNote || names.hasEscaped(Document.ownName))
         if isDotChild { value = nil }
         if isExact, let value, Document(value, kind: wanted.kind).notedType != nil || value.isEmpty,
             wanted.kind != .null || change.storesNull
@@ -80,6 +85,8 @@ struct NotePlan {
                 .badRequest, #"A value like {"/note":{…}} is reserved for the notes of documents."#,
                 path: path)
         }
+        // Without children, the object would come back as a plain value.
+        if isExact, isObject, !hasChildren, !own.isEmpty, !isTop { throw conflict }
         // A note can outlast children that were deleted in another way. It makes its znode an empty object.
         guard hasChildren else {
             return own.isEmpty && note == old && (isObject || !isExact) ? note.data : own
@@ -89,4 +96,15 @@ struct NotePlan {
     }
 
     private var conflict: Problem { Problem(.hasOwnValue, path: path) }
+}
+
+extension Document {
+    /// Whether an exact read would show the member `.` as it is, if it became the folder's own value.
+    fileprivate func ownValueComesBack(isTop: Bool) -> Bool {
+        guard let value, !value.isEmpty, Document(value, kind: kind).notedType == nil else {
+            return false
+        }
+        return (isTop || !children.isEmpty)
+            && children.allSatisfy { $0.content != nil && $0.content?.notedType == nil }
+    }
 }

@@ -7,6 +7,7 @@ import subprocess
 import yaml
 from harness.client import document, tree, znode
 from harness.seed import SEED
+from harness.waiting import eventually
 
 NAMES = ["a", "b", "a/b", "a%2Fb", "", ".", "..", "😀", "\n", "/base64", "/note"]
 LEAVES = [
@@ -47,12 +48,17 @@ def has(http, path, content, **query):
 
 def test_random_json_through_undo_rollback_export_and_import(http, top):
     draw = random.Random(SEED)
-    http.put(exact(top), {}).expect(200)
     for number in range(40):
         first, second = random_object(draw), random_object(draw) | {"number": number}
-        moment = http.put(exact(top), first, If_Match="*").expect(200).json["zxid"]
+        http.delete(znode(top, recursive=True)).expect(204, 404)
+        moment = http.put(exact(top), first).expect(200).json["zxid"]
         has(http, top, first)
-        zxid = http.put(exact(top), second, If_Match="*").expect(200).json["zxid"]
+        changed = http.put(exact(top), second, If_Match="*")
+        if changed.status != 200:
+            changed.problem(409, "has-own-value")
+            assert all('".":' in json.dumps(each) for each in (first, second))
+            continue
+        zxid = changed.json["zxid"]
         has(http, top, first, at=moment)
         http.put(tree(f"{top}-{number}"), http.get(tree(top)).body).expect(200)
         has(http, f"{top}-{number}", second)
@@ -104,3 +110,10 @@ def test_sourcing_variables_runs_nothing(cli, http, top):
     subprocess.run(["bash", "-exc", ". ./a.env; ls"], cwd=cli.folder, check=True)
     assert not (cli.folder / "ran").exists()
     cli.run("diff", top, "a.env", "--prune")
+
+
+def test_a_copy_keeps_the_value_of_a_folder(cli, http, top):
+    http.put(exact(top), {"db": {".": "own", "port": 1}, "none": None}).expect(200)
+    assert http.get(znode(top + "/db", raw=True)).text == "own"
+    watching = cli.start("aviary", "watch", top, "--values", "exact", "--json")
+    eventually(lambda: '"port":1},"none":null' in watching.output(), "it prints the types")
