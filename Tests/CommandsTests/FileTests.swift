@@ -43,7 +43,8 @@ struct FileTests {
         arguments: [
             ("pw: swordfish\na: 1\na: 2", "line 3: duplicate name a"),
             ("a: 1\n---\nb: 2", "--document"),
-            ("a: !Join [x]", "!Join"), ("pw: !swordfish", "in quotes"),
+            ("a: !Join [x]", "!Join"), ("pw: !swordfish two", "in quotes"),
+            ("pw: !!swordfish", "in quotes"),
             ("pw: *swordfish", "in quotes"), ("pw: \"swordfish\n", "from line 1"),
             ("a: 1\nb: \u{1}", "line 2"), ("a: &a [*a]", "no anchor"),
             ("l:\n- &a0 x\n\(chain)", "too deeply"), ("a0: &a0 x\n\(doubling)*a30 : v", "at most"),

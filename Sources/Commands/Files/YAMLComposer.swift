@@ -132,11 +132,17 @@ final class YAMLComposer {
     {
         node.tag = tag.map { String(String(cString: $0).trimmingPrefix("tag:yaml.org,2002:")) }.map
         { $0 == "!" ? "str" : $0 }
-        if let tag = node.tag, tag.hasPrefix("!") {
-            // A tag without a value is probably a password that lacks its quotes.
-            let isValue = event.type == YAML_SCALAR_EVENT && event.data.scalar.length == 0
+        let known = [
+            "str", "int", "float", "bool", "null", "binary", "timestamp", "map", "seq", "set",
+            "omap", "pairs", "merge",
+        ]
+        if let tag = node.tag, !known.contains(tag) {
+            // Another tag of a scalar may be a password that lacks its quotes.
+            let isNamed =
+                event.type != YAML_SCALAR_EVENT
+                || ["!vault", "!include", "!secret", "!Ref", "!Sub"].contains(tag)
             throw node.mistake(
-                "the tag\(isValue ? " after !" : " " + tag) means something only to other programs; put the value in quotes"
+                "the tag \(isNamed ? tag : "after !") means something only to other programs; put the value in quotes"
             )
         }
         return anchor.map { String(cString: $0) }

@@ -78,6 +78,7 @@ struct YAMLFile {
                         .init(key: name, value: try json(value))
                     }))
         case .scalar(let text, let isPlain):
+            if node.tag == "binary" { doubtful.insert(node.line) }
             guard node.tag.map(["int", "float", "bool", "null"].contains) ?? isPlain else {
                 return .text(text)
             }
