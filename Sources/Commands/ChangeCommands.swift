@@ -83,7 +83,7 @@ struct WatchCommand: ClientCommand {
     }
 
     private func followDocument(_ client: EnsembleClient) async throws(AviaryError) {
-        var follower = DocumentFollower(client, path.path)
+        var follower = DocumentFollower(client, path.path, values: document.values ?? .text)
         var state: Document? = try await follower.first(isPatient: true)
         while let present = state {
             let text = try document.text(of: present, isCompact: format.json)

@@ -74,6 +74,10 @@ struct SourceOptions: ParsableArguments {
         case .consul: return try naming { try KeyDump.consul(text) }
         case .etcd: return try naming { try KeyDump.etcd(text) }
         case .env:
+            if isExact {
+                throw AviaryError(
+                    .usage, "variables have no types, so a .env file takes no --values exact")
+            }
             let file = try naming { try EnvFile(text) }
             if file.values.isEmpty, file.kept.isEmpty { throw empty }
             let slip =

@@ -25,6 +25,10 @@ struct DocumentCache: Sendable {
     }
 
     func save(_ state: DocumentState) {
+        let present = FileManager.default.contents(atPath: file) ?? Data()
+        guard zip(present, #"{"ensemble""#.utf8).allSatisfy({ $0 == $1 }) else {
+            return note("warning: \(file) is no cache, so it is not overwritten; name another file")
+        }
         do {
             let new = try NewFile(replacing: file, permissions: 0o600, keepsPermissions: false)
             try new.append(text(of: state))

@@ -28,6 +28,15 @@ struct DocumentFeed: Sendable {
     }
 
     mutating func first() async throws(AviaryError) -> DocumentState {
+        do {
+            return try await begin()
+        } catch {
+            if ["unauthenticated", "forbidden"].contains(error.code) { cache?.discard() }
+            throw error
+        }
+    }
+
+    private mutating func begin() async throws(AviaryError) -> DocumentState {
         var cached = cache?.load()
         let acceptsStale = options.stale || cache != nil
         var isKnownMissing = false
@@ -92,7 +101,8 @@ struct DocumentFeed: Sendable {
                     document: try Document(answer), zxid: answer.zxid ?? "",
                     ensemble: await ensemble(of: node)))
         } catch {
-            return error.kind == .denied ? .failure(error) : .success(nil)
+            return error.kind == .denied && error.code != "certificate"
+                ? .failure(error) : .success(nil)
         }
     }
 

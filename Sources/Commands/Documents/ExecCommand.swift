@@ -41,6 +41,7 @@ struct ExecCommand: ClientCommand {
             "Set this variable although it can run code, such as PATH or LD_PRELOAD.",
             valueName: "name"))
     var allow: [String] = []
+    @Flag(help: "Do not change names to upper case, as for no_proxy.") var keepCase: Bool = false
     @Option(
         help: "Send this signal instead of restarting. The variables then keep their old values.")
     var signal: Signal?
@@ -111,7 +112,7 @@ struct ExecCommand: ClientCommand {
         if document.children.isEmpty {
             note("\(path.path) has no children, so there are no variables")
         }
-        var variables = try Variables(document, prefix: prefix)
+        var variables = try Variables(document, prefix: prefix, keepsCase: keepCase)
         for name in variables.removeDangerous(except: allow) {
             note("\(name) is not set; --allow \(name) would set it")
         }

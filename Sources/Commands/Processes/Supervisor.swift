@@ -12,7 +12,7 @@ final class Supervisor: Sendable {
         var isEnding = false
         var received: Set<Int32> = []
 
-        var wasAskedToEnd: Bool { !received.isDisjoint(with: SignalPolicy.endings) }
+        var wasAskedToEnd: Bool { !received.isDisjoint(with: [SIGINT, SIGTERM]) }
     }
 
     private let state = Mutex(State())
@@ -27,7 +27,7 @@ final class Supervisor: Sendable {
             SignalPolicy.endings + SignalPolicy.notices.filter { !aviary_is_signal_ignored($0) })
     }
 
-    /// Whether SIGINT, SIGTERM or SIGQUIT has come.
+    /// Whether SIGINT or SIGTERM has come. A program may survive SIGQUIT, as Java does.
     var wasAskedToEnd: Bool { state.withLock { $0.wasAskedToEnd } }
 
     /// Sets the action that gives up whatever this process holds in the ensemble.

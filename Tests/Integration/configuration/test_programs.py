@@ -145,6 +145,11 @@ def test_a_cache_is_private_and_hides_no_refusal(cli, node, http, top, render):
     assert "damaged" in cli.run(*command).stderr
     assert (cli.folder / "cache").stat().st_mode & 0o777 == 0o600
     cli.use([node], "stranger").run(*command, status=77)
+    assert not (cli.folder / "cache").exists()
+    (cli.folder / ".env").write_text("A=1")
+    cli.use([node], "olga").run(*render, "--once", "--cache", ".env")
+    assert cli.text(".env") == "A=1"
+    cli.run(*command)
     http.delete(znode(top, recursive=True)).expect(204)
     cli.use([node], "olga").run(*command, status=66)
     assert not (cli.folder / "cache").exists()
@@ -188,3 +193,14 @@ def test_programs_start_in_an_outage(shell, make_ensemble, tmp_path):
     assert cli.text("stale") == "new\n"
     for process in cli.processes:
         process.terminate()
+
+
+def test_a_program_that_survives_quit_is_still_restarted(cli, http, top):
+    http.put(document(top), {"a": "1"}).expect(200)
+    script = "trap 'echo quit >>seen' QUIT; echo $a >>seen; while :; do sleep 0.05 & wait; done"
+    running = cli.start("aviary", "exec", top, "--keep-case", "--", "sh", "-c", script)
+    eventually(lambda: cli.text("seen") == "1\n", "it runs")
+    os.kill(running.pid, signal.SIGQUIT)
+    eventually(lambda: "quit" in cli.text("seen"), "it gets the signal")
+    http.put(znode(top + "/a"), "2").expect(200)
+    eventually(lambda: cli.text("seen").endswith("2\n"), "it has restarted")
