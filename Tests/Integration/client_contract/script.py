@@ -1,0 +1,91 @@
+"""An address that acts as a row of the table says."""
+
+import contextlib
+import json
+import select
+import socket
+import socketserver
+import time
+from http.client import parse_headers
+from threading import Thread
+
+from harness.ports import free_port
+
+PROBLEMS = {"electing": (503, "electing"), "denied": (401, "unauthenticated")}
+LOSSES = ("lost", "dropped", "asleep")
+
+
+class Address(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+
+    def __init__(self, script, node_port, stranger, clock, outage_seconds):
+        super().__init__(("127.0.0.1", 0), _Exchange)
+        self.steps, self.node_port, self.stranger = script.split(">"), node_port, stranger
+        self.clock, self.outage_seconds = clock, outage_seconds
+        self.requests, self.first_asked = 0, None
+        port = free_port() if script == "down" else self.server_address[1]
+        self.url = f"{'https' if script == 'stranger' else 'http'}://127.0.0.1:{port}"
+        # A frozen process has a listening socket too.
+        self.serves = script not in ("down", "frozen")
+        if self.serves:
+            Thread(target=self.serve_forever, args=(0.1,), daemon=True).start()
+
+    def close(self):
+        if self.serves:
+            self.shutdown()
+        self.server_close()
+
+    def step(self, target):
+        step, is_probe = self.steps[0], target.startswith((b"/readyz", b"/livez"))
+        self.first_asked = self.first_asked or time.monotonic()
+        if not is_probe:
+            self.requests += 1
+            self.steps = self.steps[1:] or self.steps
+        if step == "outage":
+            return (
+                "node" if time.monotonic() > self.first_asked + self.outage_seconds else "electing"
+            )
+        if step == "judging":
+            return "node" if is_probe or target.startswith(b"/v1/outcomes/") else "electing"
+        return "node" if is_probe and step in LOSSES else step
+
+
+class _Exchange(socketserver.StreamRequestHandler):
+    def handle(self):
+        # A client may leave at any moment.
+        with contextlib.suppress(OSError):
+            if self.server.steps == ["stranger"]:
+                self.server.stranger.wrap_socket(self.connection.dup(), server_side=True).close()
+            elif line := self.rfile.readline():
+                self.act(self.server.step(line.split()[1]), line, parse_headers(self.rfile))
+
+    def act(self, step, line, headers):
+        body = self.rfile.read(int(headers.get("Content-Length", 0)))
+        if step.isdigit():
+            self.answer(step, "Content-Type: text/html\r\nLocation: /login", "<h1>Back soon</h1>")
+        elif step in PROBLEMS:
+            status, code = PROBLEMS[step]
+            problem = {"code": code, "status": status, "detail": code, "outcome": "not-applied"}
+            fields = "Content-Type: application/problem+json\r\nAviary-Node: 1"
+            self.answer(status, fields, json.dumps(problem | {"retryable": status == 503}))
+        elif step != "dropped":
+            del headers["Connection"]
+            head = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+            self.relay(line + head.encode() + b"Connection: close\r\n\r\n" + body, step)
+
+    def relay(self, request, step):
+        with socket.create_connection(("127.0.0.1", self.server.node_port)) as node:
+            node.sendall(request)
+            while node in select.select([node, self.connection], [], [])[0] and (
+                piece := node.recv(1 << 16)
+            ):
+                if step == "node":
+                    self.wfile.write(piece)
+        if step == "asleep":
+            self.server.clock.touch()
+
+    def answer(self, status, fields, body):
+        head = (
+            f"HTTP/1.1 {status} X\r\n{fields}\r\nConnection: close\r\nContent-Length: {len(body)}"
+        )
+        self.wfile.write(f"{head}\r\n\r\n{body}".encode())

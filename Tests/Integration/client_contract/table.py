@@ -1,0 +1,71 @@
+"""What every client does after each answer, silence and pause. docs/reference/clients.md says it in words.
+
+Each address of a row is a script in front of one real node. `a>b` acts as `a` once, and as `b` from then on.
+
+    node        passes the request on
+    down        refuses the connection
+    frozen      accepts it, and says nothing
+    200 … 503   answers with a proxy's page of this status
+    stranger    has a certificate of an unknown CA
+    electing    is a node without a leader
+    denied      is a node that refuses the token
+    outage      is `electing` until it has refused for longer than the row's timeout
+    lost        passes the write on, and loses its answer
+    dropped     loses the write on its way
+    asleep      is `lost`, while the client's machine sleeps for eleven minutes
+    judging     is `electing` for writes, and passes the cancellation of a key on
+
+A probe of /readyz does not use up `lost`, `dropped` or `asleep`.
+"""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Row:
+    call: str
+    addresses: str
+    # "ok", the code of the error, or the outcome of a write that is not `not-applied`.
+    told: str
+    # How many znodes a write has created in the end.
+    writes: int = 0
+    # None for the client's default.
+    timeout: int | None = None
+    # For all addresses together, without probes.
+    most_requests: int = 1000
+
+    def __str__(self):
+        return f"{self.call}: {self.addresses}"
+
+
+FAILURES = ["down", "frozen", "200", "302", "404", "503", "stranger", "electing"]
+
+TABLE = [
+    # Only a node's answer confirms anything, and the next address is tried.
+    *(Row("get", f"{failure} node", "ok") for failure in FAILURES),
+    *(Row("create", f"{failure} node", "ok", writes=1) for failure in ("frozen", "200", "404")),
+    Row("live", "404 node", "ok"),
+    Row("lock", "stranger 200 node", "ok"),
+    # Only these fail at once.
+    Row("get", "denied node", "unauthenticated", timeout=600, most_requests=1),
+    Row("get", "stranger stranger", "certificate", timeout=600),
+    # The outcome of a write.
+    Row("create", "lost>node", "ok", writes=1),
+    Row("create", "dropped>node", "ok", writes=1),
+    Row("create", "down", "unavailable", timeout=1),
+    Row("create", "electing", "unavailable", timeout=3),
+    Row("create", "dropped>judging", "unavailable", timeout=3),
+    Row("create", "lost>judging", "applied", writes=1, timeout=3),
+    Row("create", "lost>electing", "unknown", writes=1, timeout=3),
+    Row("create", "200", "unknown", timeout=3),
+    # No key is sent or cancelled after its time.
+    Row("create", "asleep>node", "unknown", writes=1, most_requests=1),
+    # Limits hold, however many addresses there are. Pauses grow.
+    Row("get", "frozen " * 30, "unavailable", timeout=1),
+    Row("lock-within-1s", "frozen " * 30, "unavailable", timeout=600),
+    Row("get", "electing", "unavailable", timeout=4, most_requests=10),
+    # Without a deadline, these wait through an outage at their start.
+    *(Row(call, "outage", "ok", timeout=2) for call in ("live", "lock", "register")),
+    # The lock's entry is deleted while the work runs.
+    Row("hold", "node", "lock-lost"),
+]

@@ -1,0 +1,154 @@
+"""Runs the table with the three clients and the command line.
+
+A driver gets the arguments CALL, PATH and, unless it is the default, the timeout in seconds. Its nodes are in
+AVIARY_ENDPOINTS. It prints one line: `ok`, or the code and the outcome of its error. The calls are:
+
+    get             reads PATH, whose value must be `value`
+    create          creates the sequential znode PATH/job
+    live            waits for the first state of the document PATH
+    lock            takes the lock PATH, and releases it
+    lock-within-1s  does the same with a `wait` of one second
+    register        registers PATH/server, and ends the registration
+    hold            takes the lock PATH, creates the znode PATH-held, and works until it is told to stop
+"""
+
+import contextlib
+import ssl
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from harness import aviary
+from harness.client import children, znode
+from harness.waiting import eventually
+
+from .script import Address
+from .table import TABLE
+
+HERE = Path(__file__).parent
+DRIVERS = {
+    "python": [sys.executable, HERE / "driver.py"],
+    "javascript": ["node", HERE / "driver.mjs"],
+    "swift": [aviary.ROOT / ".build/debug/ContractDriver"],
+}
+STATUSES = {"ok": 0, "unavailable": 69, "applied": 74, "unknown": 74, "lock-lost": 76}
+STATUSES |= {"unauthenticated": 77, "certificate": 77}
+
+
+def command_line(row, path):
+    options = ["--timeout", f"{row.timeout}s"] if row.timeout else []
+    program = aviary.binary()
+    name, *rest = {
+        "get": ["get", path],
+        "create": ["create", f"{path}/job", "x", "--sequential"],
+        "live": ["exec", path, "--", "true"],
+        "lock": ["lock", path, "--", "true"],
+        "lock-within-1s": ["lock", path, "--wait", "1s", "--", "true"],
+        "register": [
+            "register",
+            f"{path}/server",
+            "x",
+            "--",
+            program,
+            "exec",
+            f"{path}/server",
+            "--",
+            "true",
+        ],
+        "hold": [
+            "lock",
+            path,
+            "--",
+            "sh",
+            "-c",
+            f'"$0" set {path}-held x; exec sleep 600',
+            program,
+        ],
+    }[row.call]
+    return [program, name, *options, *rest]
+
+
+@pytest.fixture(scope="module")
+def stage(make_shared_ensemble, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("contract")
+    subprocess.run(
+        ["cc", "-shared", "-fPIC", "-o", folder / "sleep.so", HERE / "sleep.c"], check=True
+    )
+    aviary.run("certificates", folder, "--nodes", "stranger").check_returncode()
+    stranger = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    stranger.load_cert_chain(folder / "stranger.pem")
+    return make_shared_ensemble(["aviary"]).wait_sessions()[1], stranger, folder
+
+
+def play(stage, client, row):
+    node, stranger, folder = stage
+    name = f"{client}-{TABLE.index(row)}"
+    path, clock = f"/{name}", folder / name
+    with contextlib.ExitStack() as stack:
+        http = stack.enter_context(node.client())
+        http.put(znode(path), "value").expect(201)
+        addresses = [
+            stack.enter_context(
+                contextlib.closing(
+                    Address(script, node.seat.http, stranger, clock, (row.timeout or 0) + 1)
+                )
+            )
+            for script in row.addresses.split()
+        ]
+        variables = aviary.environment() | {"PYTHONPATH": str(aviary.ROOT / "clients/python")}
+        variables["AVIARY_ENDPOINTS"] = ",".join(address.url for address in addresses)
+        if "asleep" in row.addresses:
+            variables |= {"LD_PRELOAD": str(folder / "sleep.so"), "TEST_SLEPT": str(clock)}
+        command = command_line(row, path)
+        if client in DRIVERS:
+            command = [
+                *DRIVERS[client],
+                row.call,
+                path,
+                *([str(row.timeout)] if row.timeout else []),
+            ]
+        process = stack.enter_context(
+            subprocess.Popen(
+                command,
+                env=variables,
+                text=True,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+            )
+        )
+        stack.callback(process.kill)
+        if row.call == "hold":
+            eventually(lambda: http.get(znode(f"{path}-held")).status == 200, "the lock is held")
+            (entry,) = http.get(children(path)).json["children"]
+            http.delete(znode(f"{path}/{entry}")).expect(204)
+        output, errors = process.communicate(timeout=45)
+        http.close()
+        # This also shows that no entry of a lock and no registration is left.
+        assert http.get(znode(path)).json["stat"]["numChildren"] == row.writes, errors
+        assert sum(address.requests for address in addresses) <= row.most_requests
+        return process.returncode, output.split(), errors
+
+
+@pytest.fixture(scope="module", params=[*DRIVERS, "command"])
+def plays(request, stage):
+    """The rows mostly wait, so several run at once."""
+    with ThreadPoolExecutor(5) as pool:
+        yield request.param, {row: pool.submit(play, stage, request.param, row) for row in TABLE}
+
+
+@pytest.mark.parametrize("row", TABLE, ids=lambda row: str(row)[:32])
+def test_row(plays, row):
+    client, started = plays
+    status, words, errors = started[row].result()
+    if client == "command":
+        # A job of cron must not pile up during an outage, so the command keeps its status 69.
+        told = "unavailable" if str(row) == "lock: outage" else row.told
+        assert status == STATUSES[told], errors
+    elif row.told in ("applied", "unknown"):
+        assert (status, words[1:]) == (0, [row.told]), errors
+    else:
+        assert (status, words[:1]) == (0, [row.told]), errors
+        assert row.told in ("ok", "lock-lost") or words[1] == "not-applied"
