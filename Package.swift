@@ -238,6 +238,11 @@ let package = Package(
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
 
+        // Runs one row of the clients' contract with the Swift client.
+        .executableTarget(
+            name: "ContractDriver", dependencies: ["AviaryClient"], path: "Tests/ContractDriver",
+            swiftSettings: strict),
+
         // For tests of the gateway: a single node, without a socket.
         .target(
             name: "GatewayTesting",

@@ -20,8 +20,12 @@ public struct AviaryError: Error, CustomStringConvertible {
     public internal(set) var outcome: Outcome
     /// Whether the same request may be sent again, and may then succeed.
     var isTemporary: Bool = false
-    /// Whether a node has accepted the connection.
-    var hasReachedNode: Bool = false
+    var contact: Contact = .nothing
+
+    /// What an attempt has found at an address.
+    enum Contact: Comparable { case nothing, silence, page, node }
+
+    static let cancelled: AviaryError = AviaryError(.unavailable, "the call was cancelled")
 
     package init(_ kind: Kind, code: String? = nil, _ description: String, outcome: Outcome? = nil)
     {
@@ -29,7 +33,7 @@ public struct AviaryError: Error, CustomStringConvertible {
         self.outcome = outcome ?? (kind == .outcomeUnknown ? .unknown : .notApplied)
     }
 
-    /// For a success or a redirect that no node has sent, such as a maintenance page. A proxy may have
+    /// For an answer that no node has sent, such as a maintenance page. A proxy may have
     /// passed the request on nevertheless.
     init(foreign answer: Answer, from endpoint: Endpoint, to request: Request) {
         let reason =
@@ -37,7 +41,7 @@ public struct AviaryError: Error, CustomStringConvertible {
             + "so it comes from a proxy or another server"
         if request.isRepeatable {
             self.init(.unavailable, reason, outcome: .unknown)
-            (isTemporary, hasReachedNode) = (request.file == nil, true)
+            (isTemporary, contact) = (request.file == nil, .page)
         } else {
             self.init(
                 .outcomeUnknown, "\(endpoint): \(reason); the write may or may not have happened")
@@ -45,15 +49,14 @@ public struct AviaryError: Error, CustomStringConvertible {
     }
 
     /// Reads the problem document of an answer.
-    init(_ answer: Answer, from endpoint: Endpoint, _ wording: (any Wording)?) {
-        guard let problem = try? answer.decoded(as: ProblemDocument.self) else {
-            // Probably a proxy has answered. It does not know what the node has done.
+    init(_ answer: Answer, _ wording: (any Wording)?) {
+        let problem: ProblemDocument
+        do { problem = try answer.decoded() } catch {
+            // The answer to HEAD has no body, and a proxy may have replaced the body.
             self.init(
                 answer.status >= 500 ? .outcomeUnknown : .other,
-                "\(endpoint) has answered with the status \(answer.status); "
-                    + (answer.status >= 502
-                        ? "it may be a proxy that finds no node with a leader"
-                        : "is it an Aviary node?"))
+                "the node has answered with the status \(answer.status)")
+            contact = .node
             return
         }
         let kind: Kind =
@@ -73,7 +76,7 @@ public struct AviaryError: Error, CustomStringConvertible {
             kind, code: problem.code,
             "\(path)\(wording?.explanation(of: problem) ?? problem.text) (\(problem.code))",
             outcome: problem.outcome.flatMap(Outcome.init) ?? .unknown)
-        hasReachedNode = true
+        contact = .node
         isTemporary = outcome == .notApplied && problem.retryable == true && kind != .lockBusy
     }
 }

@@ -49,6 +49,7 @@ public final class AviaryLock: Sendable {
         while isHeld {
             guard await pause(.milliseconds(100)) else { return nil }
         }
+        session.stopRenewing()
         return loss
     }
 }

@@ -18,6 +18,11 @@ public struct AviaryRequest: Sendable {
     public var patience: Duration?
     /// After this time, the nodes may soon forget the request's key. It is then no longer sent.
     var keyExpiry: ContinuousClock.Instant?
+    /// Ends the call even if the request has its own patience.
+    var deadline: ContinuousClock.Instant?
+    var backoff: Backoff = Backoff()
+    /// If so, its failure must not claim that nothing was changed.
+    var isAboutEarlierWrite: Bool = false
     /// Replaces the body, and is read while it is sent. `onSent` gets the size of each piece.
     package var file: (descriptor: Int32, size: Int?, onSent: @Sendable (Int) -> Void)?
     /// Gets the body of an answer with status 200, piece by piece, instead of `Answer.body`.
@@ -103,6 +108,26 @@ public struct AviaryRequest: Sendable {
 
     /// Whether the node may be silent for longer than during an ordinary wait.
     var isSlow: Bool { patience ?? .zero > .seconds(60) }
+
+    /// Whether an attempt may outlast the client's timeout.
+    var hasOwnPace: Bool { patience != nil || !isRepeatable || file != nil || sink != nil }
+
+    /// Whether this is a write, or its dry run, that may go through a large subtree.
+    var isPlanned: Bool {
+        method != .GET
+            && (target.contains("recursive=true")
+                || ["/v1/documents", "/v1/undo", "/v1/forget"].contains(where: target.hasPrefix))
+    }
+
+    func ending(at deadline: ContinuousClock.Instant?) -> Self {
+        var request = self
+        request.deadline = deadline
+        return request
+    }
+
+    func capped(_ time: ContinuousClock.Instant) -> ContinuousClock.Instant {
+        min(time, deadline ?? time)
+    }
 
     /// For work that takes the longer the more data there are.
     package func slow() -> Self {

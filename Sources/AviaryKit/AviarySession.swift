@@ -24,12 +24,15 @@ public final class AviarySession: Sendable {
 
     /// Opens a session. If the request is repeated, the unused sessions expire by themselves.
     /// With `isPatient`, waits for the end of an outage.
-    init(_ client: EnsembleClient, timeout: Duration, isPatient: Bool = false)
+    init(
+        _ client: EnsembleClient, timeout: Duration, isPatient: Bool = false,
+        deadline: ContinuousClock.Instant? = nil
+    )
         async throws(AviaryError)
     {
         let request = try Request(.POST, "/v1/sessions").repeatable().with(encoded: [
             "timeout": timeout.text
-        ])
+        ]).ending(at: deadline)
         let sentAt = ContinuousClock.now
         let opened: Opened = try await (isPatient ? client.persist(request) : client.send(request))
             .decoded()
@@ -57,14 +60,18 @@ public final class AviarySession: Sendable {
 
     var isClosed: Bool { state.withLock { $0.renewal == nil } }
 
+    /// Lets the session expire, unless it is closed first.
+    func stopRenewing() { state.withLock { $0.renewal }?.cancel() }
+
     /// Renews the session once.
     ///
     /// - Throws: `lockLost` if the session has ended, and `unavailable` if no node could renew it.
-    func renew() async throws(AviaryError) {
+    func renew(until deadline: ContinuousClock.Instant? = nil) async throws(AviaryError) {
         var request = own(Request(.POST, "/v1/sessions/\(id)/keepalive")).repeatable()
         request.patience = timeout / 8
+        request.backoff.longest = min(request.backoff.longest, timeout / 12)
         let sentAt = ContinuousClock.now
-        _ = try await client.send(request, within: timeout / 3)
+        _ = try await client.send(request.ending(at: deadline), within: timeout / 3)
         state.withLock { $0.renewedAt = max($0.renewedAt, sentAt) }
     }
 
@@ -84,7 +91,9 @@ public final class AviarySession: Sendable {
     }
 
     /// Ends the session, and so deletes its ephemerals and releases its locks.
-    package func close() async {
+    package func close() async { await close(within: EnsembleClient.allowance) }
+
+    func close(within limit: Duration) async {
         let renewal = state.withLock { state in
             state.ending =
                 state.ending
@@ -94,14 +103,14 @@ public final class AviarySession: Sendable {
         guard let renewal else { return }
         renewal.cancel()
         // A cancelled task can send nothing.
-        await Task { await self.delete() }.value
+        await Task { await self.delete(within: limit) }.value
     }
 
-    private func delete() async {
+    private func delete(within limit: Duration) async {
         var request = own(Request(.DELETE, "/v1/sessions/\(id)")).repeatable()
         request.patience = .seconds(1)
         do {
-            _ = try await client.send(request, within: .seconds(3))
+            _ = try await client.send(request.ending(at: .now + limit), within: limit)
         } catch  where error.code != "session-expired" {
             client.report(
                 "the session could not be closed; it expires after \(timeout.components.seconds) s")

@@ -19,24 +19,30 @@ package struct Candidacy: Sendable {
         deadline = wait.map { .now + $0 }
     }
 
-    /// Waits for the lock. The caller releases it by closing its session.
+    /// The end of all requests. It outlasts one frozen node, and leaves a moment to leave the queue.
+    private var cutoff: ContinuousClock.Instant? { deadline.map { $0 + .milliseconds(2_500) } }
+
+    /// Waits for the lock. The caller releases it by closing its session. Unless `isPatient`, an
+    /// outage at the start ends the call after the client's timeout.
     package func win(
-        sessionTimeout: Duration, onSession: (AviarySession) -> Void = { _ in },
+        sessionTimeout: Duration, isPatient: Bool = false,
+        onSession: (AviarySession) -> Void = { _ in },
         onQueue: () -> Void = {}
     ) async throws(AviaryError) -> AviaryLock {
-        var isPatient = false
+        var isPatient = isPatient
         while true {
             let session = try await AviarySession(
-                client, timeout: sessionTimeout, isPatient: isPatient)
-            // A contender that waits for ever also waits for the end of a later outage.
-            isPatient = deadline == nil
+                client, timeout: sessionTimeout, isPatient: isPatient, deadline: cutoff)
+            isPatient = true
             onSession(session)
             do {
                 return AviaryLock(client, path, try await acquire(session, onQueue), session)
             } catch {
                 // Only an expiry is a reason to queue again, and not a `close` by the caller.
                 let mayRetry = error.code == "session-expired" && !session.isClosed
-                await session.close()
+                let overtime = deadline.map { max(.zero, .now - $0) } ?? .zero
+                await session.close(
+                    within: max(EnsembleClient.allowance - overtime, .milliseconds(500)))
                 if !mayRetry { throw error }
             }
         }
@@ -48,21 +54,37 @@ package struct Candidacy: Sendable {
         var hasWaited = false
         while true {
             let request = session.own(request.waiting(hasWaited ? nextWait : .zero))
-            let answer =
-                deadline == nil ? try await client.persist(request) : try await client.send(request)
+            let answer: Answer
+            do {
+                answer = try await client.persist(request.ending(at: cutoff))
+            } catch  where hasWaited && error.kind == .unavailable && !Task.isCancelled {
+                throw busy
+            }
             let entry: Entry = try answer.decoded()
             if !hasWaited, let warning = entry.warning { client.report("warning: \(warning)") }
             if answer.status == 201 {
-                // This process may have been paused since the node has answered.
-                while session.remaining < session.timeout / 2 { try await session.renew() }
+                try await refresh(session)
                 return entry
             }
-            guard nextWait > .zero else {
-                throw AviaryError(.lockBusy, code: "held", "\(path): another client holds the lock")
-            }
+            guard nextWait > .zero else { throw busy }
             if !exchange(&hasWaited, with: true) { onQueue() }
             await waitForTurn(entry)
         }
+    }
+
+    /// This process may have been paused since the node has granted the lock.
+    private func refresh(_ session: AviarySession) async throws(AviaryError) {
+        while session.remaining < session.timeout / 2 {
+            do { try await session.renew(until: cutoff) } catch {
+                guard error.kind == .unavailable, nextWait > .zero, !Task.isCancelled else {
+                    throw error
+                }
+            }
+        }
+    }
+
+    private var busy: AviaryError {
+        AviaryError(.lockBusy, code: "held", "\(path): another client holds the lock")
     }
 
     private var nextWait: Duration {
@@ -73,7 +95,8 @@ package struct Candidacy: Sendable {
     private func waitForTurn(_ entry: Entry) async {
         do throws(AviaryError) {
             let read = try Request(.GET, "locks", at: path + "/" + entry.token).with(
-                header: "Aviary-Min-Zxid", entry.zxid)
+                header: "Aviary-Min-Zxid", entry.zxid
+            ).ending(at: deadline.map { $0 + .milliseconds(500) })
             while case let wait = nextWait, wait > .zero {
                 if try await client.send(read.waiting(wait)).decoded(as: Entry.self).position == nil
                 {

@@ -3,7 +3,7 @@ extension EnsembleClient {
     public func withSession<Value: Sendable>(
         timeout: Duration = .seconds(20), _ body: @Sendable (AviarySession) async throws -> Value
     ) async throws -> Value {
-        let session = try await AviarySession(self, timeout: timeout)
+        let session = try await cancellable { try await AviarySession(self, timeout: timeout) }
         return try await run({ try await body(session) }, finally: session.close)
     }
 
@@ -44,7 +44,8 @@ extension EnsembleClient {
     ) async throws -> Value {
         let registrar = try Registrar(
             self, path, Array(value.utf8), sessionTimeout: sessionTimeout, acl: acl)
-        let keeping = registrar.keep(try await registrar.register())
+        let keeping = registrar.keep(
+            try await cancellable { try await registrar.registerPatiently() })
         return try await run(body) {
             keeping.cancel()
             await keeping.value
@@ -55,7 +56,9 @@ extension EnsembleClient {
         _ candidacy: Candidacy, _ timeout: Duration,
         _ body: @escaping @Sendable (AviaryLock) async throws -> Value
     ) async throws -> Value {
-        let lock = try await candidacy.win(sessionTimeout: timeout)
+        let lock = try await cancellable {
+            try await candidacy.win(sessionTimeout: timeout, isPatient: true)
+        }
         let work = Task { try await body(lock) }
         let watcher = Task { if await lock.waitForLoss() != nil { work.cancel() } }
         let result = await withTaskCancellationHandler {
@@ -70,6 +73,13 @@ extension EnsembleClient {
         throw AviaryError(
             .lockLost, code: "lock-lost", "\(candidacy.path) is no longer held: \(loss)",
             outcome: .unknown)
+    }
+
+    private func cancellable<Value>(_ start: () async throws -> Value) async throws -> Value {
+        do { return try await start() } catch {
+            try Task.checkCancellation()
+            throw error
+        }
     }
 
     private func run<Value>(_ body: () async throws -> Value, finally end: () async -> Void)

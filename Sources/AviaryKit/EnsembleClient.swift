@@ -8,6 +8,7 @@ public final class EnsembleClient: Sendable {
     public let endpoints: [AviaryEndpoint]
     /// Added to every request.
     private let credentials: [String: String]
+    private let tokenFile: TokenFile?
     private let transport: any AviaryTransport
     private let wording: (any Wording)?
     /// Hears of trouble that the client deals with by itself.
@@ -15,37 +16,45 @@ public final class EnsembleClient: Sendable {
     /// The clock for the age of keys. It goes on while the process is stopped or the machine sleeps.
     private let now: @Sendable () -> ContinuousClock.Instant
     /// For how long a request is tried again.
-    private let timeout: Duration
-    /// The same, if no node accepts a connection. The address is then probably wrong.
-    private let timeoutWithoutNodes: Duration
+    private var timeout: Duration { statedTimeout ?? .seconds(10) }
+    /// Nil for a command without `--timeout`.
+    private let statedTimeout: Duration?
     /// The index of the endpoint that is asked first: the last one that has worked.
     private let preferred = Atomic(0)
     /// The node that has last served a write, and when.
     private let lastWrite: Mutex<(endpoint: Endpoint, time: ContinuousClock.Instant)?> = Mutex(nil)
 
     /// A client with a transport of your own. The module `AviaryClient` has a simpler initializer.
+    ///
+    /// - Parameters:
+    ///   - endpoints: The addresses, in the order in which they are tried.
+    ///   - token: The token, or `@FILE` for a file that is read again when it changes.
+    ///   - transport: Sends single requests.
+    ///   - timeout: The limit of a call. With zero, each address is asked once.
+    ///   - onTrouble: Hears of outages that are waited out.
+    /// - Throws: `usage` if the token file cannot be read.
     public convenience init(
         _ endpoints: [AviaryEndpoint], token: String?, transport: any AviaryTransport,
         timeout: Duration = .seconds(10), onTrouble: @escaping @Sendable (String) -> Void
     ) throws(AviaryError) {
         let token = withoutBlanks(token ?? "")
-        guard !token.hasPrefix("@") else {
-            throw AviaryError(.usage, "pass the token itself, and not @FILE")
-        }
+        let file = token.hasPrefix("@") ? try TokenFile(String(token.dropFirst())) : nil
         self.init(
-            endpoints, credentials: token.isEmpty ? [:] : ["Authorization": "Bearer " + token],
-            transport: transport, timeout: timeout, wording: nil, report: onTrouble)
+            endpoints,
+            credentials: token.isEmpty || file != nil ? [:] : ["Authorization": "Bearer " + token],
+            tokenFile: file, transport: transport, timeout: timeout, wording: nil, report: onTrouble
+        )
     }
 
     package init(
-        _ endpoints: [Endpoint], credentials: [String: String], transport: any AviaryTransport,
+        _ endpoints: [Endpoint], credentials: [String: String], tokenFile: TokenFile? = nil,
+        transport: any AviaryTransport,
         timeout: Duration?, wording: (any Wording)?, report: @escaping @Sendable (String) -> Void,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
     ) {
         (self.endpoints, self.credentials, self.now) = (endpoints, credentials, now)
         (self.transport, self.wording, self.report) = (transport, wording, report)
-        self.timeout = timeout ?? .seconds(10)
-        timeoutWithoutNodes = timeout ?? .seconds(2)
+        (statedTimeout, self.tokenFile) = (timeout, tokenFile)
     }
 
     /// A client for one node, perhaps with another token.
@@ -53,7 +62,8 @@ public final class EnsembleClient: Sendable {
         var credentials = credentials
         if let token { credentials["Authorization"] = "Bearer " + token }
         return EnsembleClient(
-            [endpoint], credentials: credentials, transport: transport, timeout: timeout,
+            [endpoint], credentials: credentials, tokenFile: token == nil ? tokenFile : nil,
+            transport: transport, timeout: timeout,
             wording: wording, report: report, now: now)
     }
 
@@ -61,7 +71,7 @@ public final class EnsembleClient: Sendable {
     ///
     /// - Parameters:
     ///   - request: The request.
-    ///   - limit: Replaces the timeout of the client.
+    ///   - limit: Replaces the timeout of the client. With zero, each address is asked once.
     /// - Returns: A node's answer with a status below 400.
     /// - Throws: The node's problem, or the reasons why no node could answer.
     public func send(_ request: AviaryRequest, within limit: Duration? = nil)
@@ -71,6 +81,10 @@ public final class EnsembleClient: Sendable {
         if request.key != nil { request.keyExpiry = now() + Self.keyLifetime * 1.5 }
         let isTooLong = request.key != nil && limit ?? timeout > Self.keyLifetime
         let limit = isTooLong ? Self.keyLifetime : limit
+        var end = ContinuousClock.now + (limit ?? timeout) + Self.allowance
+        var rest: Duration {
+            limit ?? timeout > .zero ? max(end - .now, .milliseconds(100)) : .zero
+        }
         do {
             let answer = try await firstAnswer(to: request, within: limit, &mayBeApplied)
             // The pause may have come while the last copy was connecting.
@@ -84,15 +98,23 @@ public final class EnsembleClient: Sendable {
             }
             guard mayBeApplied, let key = request.key else { throw error }
             error.outcome = .notApplied
-            if try await cancel(key, before: request.keyExpiry) { throw error }
+            // The last attempt may have been one that is not cut short.
+            end = max(end, .now + .seconds(2))
+            if try await cancel(key, before: request.keyExpiry, within: rest) { throw error }
         }
         do {
-            return try await firstAnswer(to: request, within: limit, &mayBeApplied)
+            (request.deadline, request.isAboutEarlierWrite) = (
+                max(end - .seconds(1), .now + .milliseconds(100)), true
+            )
+            return try await firstAnswer(to: request, within: rest, &mayBeApplied)
         } catch {
             throw AviaryError(
                 .outcomeUnknown, "the write has happened, but \(error)", outcome: .applied)
         }
     }
+
+    /// The time after a limit in which a call may learn a write's outcome, or leave a queue.
+    static let allowance: Duration = .seconds(3)
 
     /// For how long a write with a key is repeated at most. The last round and the cancellation get
     /// half as much time again. Nodes keep a key for ten minutes.
@@ -101,13 +123,15 @@ public final class EnsembleClient: Sendable {
     /// Makes sure that no copy of a write is applied later.
     ///
     /// - Returns: False if a copy is applied already.
-    private func cancel(_ key: String, before expiry: ContinuousClock.Instant?)
+    private func cancel(
+        _ key: String, before expiry: ContinuousClock.Instant?, within limit: Duration
+    )
         async throws(AviaryError) -> Bool
     {
         var request = Request(.DELETE, "/v1/outcomes/" + key).repeatable()
-        request.keyExpiry = expiry
+        (request.keyExpiry, request.isAboutEarlierWrite) = (expiry, true)
         do {
-            _ = try await send(request, within: min(timeout, .seconds(5)))
+            _ = try await send(request, within: limit)
             // A node that has forgotten an applied write also accepts its cancellation.
             try requireValidKey(request)
             return true
@@ -132,64 +156,78 @@ public final class EnsembleClient: Sendable {
         to request: Request, within limit: Duration?, _ mayBeApplied: inout Bool
     ) async throws(AviaryError) -> Answer {
         let start = ContinuousClock.now
-        var reasons = [String?](repeating: nil, count: endpoints.count)
-        var (hasReachedNode, lacksLeader) = (false, false)
+        let end = request.capped(start + (limit ?? timeout))
+        let isOneRound = limit ?? timeout <= .zero
+        let isDefault = limit == nil && statedTimeout == nil
+        let takesItsTime = isOneRound || request.hasOwnPace || isDefault && request.isPlanned
+        let cutoff = takesItsTime ? request.deadline : end
+        let lastStart = limit == nil || isOneRound ? cutoff : end
+        var (failures, backoff) = (AddressFailures(endpoints), request.backoff)
         for round in 0... {
             let first = preferred.load(ordering: .relaxed)
             for index in endpoints.indices.map({ ($0 + first) % endpoints.count }) {
+                let next = (index + 1) % endpoints.count
                 do throws(AviaryError) {
-                    let answer = try await attempt(request, endpoints[index], round: round)
+                    let answer = try await attempt(
+                        request, endpoints[index], round: round, until: cutoff)
                     // A node without a leader learns of no changes. So do not wait there again.
                     let isCutOff = answer.header("Aviary-Role") == "looking"
-                    preferred.store(isCutOff ? index + 1 : index, ordering: .relaxed)
+                    preferred.store(isCutOff ? next : index, ordering: .relaxed)
                     return answer
                 } catch {
                     if error.outcome != .notApplied { mayBeApplied = true }
-                    guard error.isTemporary, !Task.isCancelled else {
+                    guard error.isTemporary else {
                         if error.code != nil { preferred.store(index, ordering: .relaxed) }
                         throw error
                     }
-                    reasons[index] = "\(endpoints[index]): \(error)"
-                    hasReachedNode = hasReachedNode || error.hasReachedNode
-                    lacksLeader = lacksLeader || ["electing", "no-quorum"].contains(error.code)
-                    if let limit, .now - start > limit { break }
+                    if Task.isCancelled { throw .cancelled }
+                    // Otherwise a frozen node would use up the time of each short call.
+                    _ = preferred.compareExchange(
+                        expected: index, desired: next, ordering: .relaxed)
+                    failures.add(error, at: index)
+                    if let refusal = failures.certificateError { throw refusal }
+                    if let lastStart, .now >= lastStart - .milliseconds(5) { break }
                 }
             }
-            let allowed = limit ?? (hasReachedNode ? timeout : timeoutWithoutNodes)
-            guard .now - start < allowed, await pause(.milliseconds(200)) else { break }
+            // If nothing accepts a command's connection, the address is probably wrong.
+            let left =
+                (isDefault && !failures.hasConnected ? min(end, start + .seconds(2)) : end) - .now
+            guard left > .zero else { break }
+            // The last round begins early enough to get an answer.
+            let isOver = left < .milliseconds(300)
+            guard await pause(isOver ? left : min(backoff.next(), left - .milliseconds(250))) else {
+                throw .cancelled
+            }
+            if isOver { break }
         }
-        let lines = reasons.compactMap { $0.map { "\n  " + $0 } }.joined()
-        // If an attempt may be applied, `send` reports this failure only after it has cancelled it.
-        let isUnchanged = !mayBeApplied || request.key != nil || request.method == .GET
-        let summary =
-            lacksLeader
-            ? "no leader" + (isUnchanged ? ", nothing was changed" : "")
-            : "no node can serve the request"
-        let advice =
-            wording.map { "\n" + $0.advice(for: request, hasReachedNode: hasReachedNode) } ?? ""
-        throw AviaryError(.unavailable, "\(summary):\(lines)\(advice)")
+        throw failures.outage(request, mayBeApplied: mayBeApplied, wording)
     }
 
-    /// Like `send`, but continues until a node answers. Unless `isQuiet`, reports an outage once.
+    /// Like `send`, but continues until a node answers, or until the request's deadline. Unless
+    /// `isQuiet`, reports an outage once.
     package func persist(_ request: Request, isQuiet: Bool = false) async throws(AviaryError)
         -> Answer
     {
-        var hasWarned = isQuiet
+        var (request, hasWarned) = (request, isQuiet)
         while true {
             do {
                 return try await send(request)
             } catch  where error.kind == .unavailable && !Task.isCancelled {
+                request.backoff = .slowest
+                let delay = request.backoff.next()
+                if let deadline = request.deadline, .now + delay >= deadline { throw error }
                 if !exchange(&hasWarned, with: true) {
                     report("no node is available; still trying")
                 }
-                _ = await pause(.milliseconds(200))
+                _ = await pause(delay)
             }
         }
     }
 
     private func attempt(
-        _ request: Request, _ endpoint: Endpoint, round: Int
+        _ request: Request, _ endpoint: Endpoint, round: Int, until cutoff: ContinuousClock.Instant?
     ) async throws(AviaryError) -> Answer {
+        var left: Duration? { cutoff.map { max($0 - .now, .milliseconds(10)) } }
         // If a write goes to a node that hangs, its outcome is unknown. So check the node first.
         // And a slow request would wait for such a node for a long time.
         let isWrite = !request.isRepeatable || request.key != nil
@@ -202,23 +240,18 @@ public final class EnsembleClient: Sendable {
             do {
                 _ = try await ask(
                     Request(.GET, isWrite ? "/readyz" : "/livez"), endpoint,
-                    patience: .seconds(1 + round))
+                    patience: min(.seconds(1 + round), left ?? .seconds(60)))
             } catch var error {
                 error.outcome = .notApplied
                 // A proxy may pass on only /v1.
                 if error.isTemporary || error.kind != .other { throw error }
             }
         }
-        // A node answers a write within its own deadline, which is 10 s by default.
-        let usual = request.isRepeatable ? .seconds(2 + 4 * round) : timeout + .seconds(5)
         var (request, endpoint) = (request, endpoint)
-        if request.key != nil || request.method == .GET && request.patience == nil {
-            // The node answers before the client gives up. It can then say that nothing has changed.
-            let limit = min(timeout, usual - .seconds(1))
-            request = request.with(header: "Request-Timeout", limit.text)
-        }
         for _ in 0..<4 {
-            let answer = try await ask(request, endpoint, patience: request.patience ?? usual)
+            let time = AttemptTime(request, round: round, left: left, timeout: timeout)
+            request = request.with(header: "Request-Timeout", time.nodeTimeout?.text)
+            let answer = try await ask(request, endpoint, patience: time.patience)
             guard answer.isFromNode else {
                 throw AviaryError(foreign: answer, from: endpoint, to: request)
             }
@@ -235,7 +268,7 @@ public final class EnsembleClient: Sendable {
         // Behind a proxy, the other members may be out of reach. But a node usually gets its
         // missing history within seconds.
         var failure = AviaryError(.unavailable, "its redirect cannot be followed")
-        (failure.isTemporary, failure.hasReachedNode) = (true, true)
+        (failure.isTemporary, failure.contact) = (true, .node)
         throw failure
     }
 
@@ -243,29 +276,37 @@ public final class EnsembleClient: Sendable {
         _ request: Request, _ endpoint: Endpoint, patience: Duration
     ) async throws(AviaryError) -> Answer {
         var request = request
+        if request.headers["Authorization"] == nil, let token = tokenFile?.token, !token.isEmpty {
+            request.headers["Authorization"] = "Bearer " + token
+        }
         request.headers.merge(credentials) { own, _ in own }
         guard request.headers.allSatisfy({ ($0 + $1).utf8.allSatisfy { $0 >= 0x20 } }) else {
             throw AviaryError(.usage, "a token, a user, a tag or a fence must be one line")
         }
         try requireValidKey(request)
+        if Task.isCancelled { throw .cancelled }
         var failure: AviaryError
         switch await transport.send(request, to: endpoint, patience: patience) {
         case .success(var answer):
             answer.endpoint = endpoint
-            if answer.status < 400 { return answer }
-            failure = AviaryError(answer, from: endpoint, wording)
+            // The caller judges other pages, because they are harmless as answers to a probe.
+            if answer.status < (answer.isFromNode ? 400 : 500) { return answer }
+            guard answer.isFromNode else {
+                throw AviaryError(foreign: answer, from: endpoint, to: request)
+            }
+            failure = AviaryError(answer, wording)
             if failure.kind == .outcomeUnknown { failure.isTemporary = request.isRepeatable }
             // The write is applied, and another node has its answer.
             if request.key != nil, failure.code == "node-behind" { failure.isTemporary = true }
             if request.file != nil { failure.isTemporary = false }
         case .failure(let error) where error.stage == .refusedCertificate:
-            failure = AviaryError(.denied, code: "certificate", "\(endpoint): \(error.reason)")
+            failure = AviaryError(.denied, code: "certificate", error.reason)
+            failure.isTemporary = true
         case .failure(let error)
         where error.stage == .connecting || error.stage == .sent && request.isRepeatable:
             failure = AviaryError(.unavailable, error.reason)
             failure.isTemporary = true
-            failure.hasReachedNode = error.stage == .sent
-            if error.stage == .sent { failure.outcome = .unknown }
+            if error.stage == .sent { (failure.outcome, failure.contact) = (.unknown, .silence) }
         case .failure(let error) where request.isRepeatable:
             failure = AviaryError(.unavailable, "\(endpoint): \(error.reason)")
             failure.outcome = .unknown
@@ -276,9 +317,4 @@ public final class EnsembleClient: Sendable {
         }
         throw failure
     }
-}
-
-/// Sleeps. Returns false if the task is cancelled first.
-package func pause(_ duration: Duration) async -> Bool {
-    (try? await Task.sleep(for: duration)) != nil
 }

@@ -26,6 +26,21 @@ package struct Registrar: Sendable {
         }
     }
 
+    /// Like `register`, but waits for the end of an outage, and reports it once.
+    func registerPatiently() async throws(AviaryError) -> Registration {
+        var (backoff, hasWarned) = (Backoff(), false)
+        repeat {
+            do {
+                return try await register()
+            } catch  where error.kind == .unavailable || error.code == "session-expired" {
+                if !Task.isCancelled, !exchange(&hasWarned, with: true) {
+                    client.report("no node is available; still trying")
+                }
+            }
+        } while await pause(backoff.next())
+        throw .cancelled
+    }
+
     /// Keeps the znode until the task is cancelled, and then removes it.
     package func keep(_ first: Registration? = nil) -> Task<Void, Never> {
         Task {
@@ -62,7 +77,7 @@ package struct Registrar: Sendable {
     private func registerAgain() async -> Registration? {
         repeat {
             do {
-                return try await register()
+                return try await registerPatiently()
             } catch {
                 if !Task.isCancelled { client.report("\(error)") }
             }

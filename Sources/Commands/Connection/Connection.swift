@@ -1,6 +1,7 @@
 import AviaryKit
 import Foundation
 import TLS
+import Text
 
 /// Where the nodes are, and who the user is: as flags, variables or a context state it.
 package struct Connection: Codable, Equatable, Sendable {
@@ -86,14 +87,21 @@ extension Connection {
                 \(TimeText.local(1_000 * Int64(end))). `aviary certificates FOLDER --renew` makes a new one.
                 """)
         }
+        let secret = try token.map(readToken)
         return EnsembleClient(
-            nodes, credentials: try headers(), transport: SocketTransport(tls: tls),
+            nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
+            transport: SocketTransport(tls: tls),
             timeout: timeout, wording: CommandWording(), report: note)
     }
 
-    private func headers() throws(AviaryError) -> [String: String] {
+    private func tokenFile(_ secret: String?) -> TokenFile? {
+        guard let token, let secret, token.hasPrefix("@"), token != "@-" else { return nil }
+        return TokenFile(String(token.dropFirst()), first: secret) { SavedText.value(in: $0) }
+    }
+
+    private func headers(_ secret: String?) throws(AviaryError) -> [String: String] {
         var headers: [String: String] = [:]
-        if let token { headers["Authorization"] = "Bearer " + (try readToken(token)) }
+        if let secret { headers["Authorization"] = "Bearer " + secret }
         if let user { headers["Aviary-Auth"] = "digest " + user }
         guard headers.allSatisfy({ $0.value.utf8.allSatisfy { $0 >= 0x20 } }) else {
             throw AviaryError(.usage, "a token or a user must be one line")

@@ -1,0 +1,45 @@
+import Foundation
+import Synchronization
+
+/// A token that may be replaced while the program runs. A pipe is read only once.
+package final class TokenFile: Sendable {
+    private let path: String
+    private let decode: @Sendable ([UInt8]) -> String
+    private let last: Mutex<String>
+
+    /// For a file that the caller has read once, with the result `first`.
+    package init(_ path: String, first: String, decode: @escaping @Sendable ([UInt8]) -> String) {
+        (self.path, self.decode) = (URL(fileURLWithPath: path).path, decode)
+        last = Mutex(first)
+    }
+
+    convenience init(_ path: String) throws(AviaryError) {
+        let content: Data
+        do {
+            content =
+                try FileHandle(forReadingFrom: URL(fileURLWithPath: path)).readToEnd() ?? Data()
+        } catch {
+            throw AviaryError(
+                .usage, "the token file \(path) cannot be read: \(error.localizedDescription)")
+        }
+        self.init(path, first: Self.text(Array(content)), decode: Self.text)
+    }
+
+    /// While a file is being replaced, it can be missing or empty. The last token then stays.
+    var token: String {
+        last.withLock { last in
+            var status = stat()
+            if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
+                let content = FileManager.default.contents(atPath: path),
+                case let token = decode(Array(content)), !token.isEmpty
+            {
+                last = token
+            }
+            return last
+        }
+    }
+
+    private static func text(_ bytes: [UInt8]) -> String {
+        withoutBlanks(String(decoding: bytes, as: UTF8.self))
+    }
+}

@@ -1,0 +1,40 @@
+import AviaryClient
+
+/// Makes one call for Tests/Integration/client_contract/test_contract.py, and prints its result.
+@main struct ContractDriver {
+    static func main() async throws {
+        let arguments = CommandLine.arguments
+        guard arguments.count >= 3 else {
+            return print("usage: ContractDriver CALL PATH [SECONDS]")
+        }
+        let seconds = arguments.dropFirst(3).first.flatMap { Int($0) }
+        let client =
+            try seconds.map { try EnsembleClient(timeout: .seconds($0)) } ?? EnsembleClient()
+        do {
+            print(try await call(arguments[1], arguments[2], client))
+        } catch let error as AviaryError {
+            let kind = "\(error.kind)"
+            print(error.kind == .unavailable ? kind : error.code ?? kind, error.outcome.rawValue)
+        }
+    }
+
+    private static func call(_ name: String, _ path: String, _ client: EnsembleClient) async throws
+        -> String
+    {
+        switch name {
+        case "get": if try await client.get(path)?.text != "value" { return "wrong-value" }
+        case "create": try await client.create(path + "/job", sequential: true)
+        case "live": for try await _ in client.live(path) { break }
+        case "lock": try await client.withLock(path) { _ in }
+        case "lock-within-1s": try await client.withLock(path, wait: .seconds(1)) { _ in }
+        case "register": try await client.withRegistration(path + "/server") {}
+        case "hold":
+            try await client.withLock(path) { _ in
+                try await client.set(path + "-held")
+                try await Task.sleep(for: .seconds(600))
+            }
+        default: return "unknown-call"
+        }
+        return "ok"
+    }
+}
