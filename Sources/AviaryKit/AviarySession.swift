@@ -34,8 +34,15 @@ public final class AviarySession: Sendable {
             "timeout": timeout.text
         ]).ending(at: deadline)
         let sentAt = ContinuousClock.now
-        let opened: Opened = try await (isPatient ? client.persist(request) : client.send(request))
-            .decoded()
+        let opened: Opened
+        do {
+            opened = try await (isPatient ? client.persist(request) : client.send(request))
+                .decoded()
+        } catch var error {
+            // A session whose token has not arrived can own nothing.
+            error.outcome = .notApplied
+            throw error
+        }
         (self.client, id, token) = (client, opened.id, opened.token)
         self.timeout = .milliseconds(opened.timeoutMs)
         state = Mutex(State(renewedAt: sentAt))
