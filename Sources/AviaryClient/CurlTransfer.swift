@@ -3,7 +3,7 @@ import CCurl
 import Foundation
 import Synchronization
 
-/// One request. Only the thread that calls `run` uses the variables.
+/// One request. Only the transport's thread uses the variables.
 final class CurlTransfer: @unchecked Sendable {
     typealias Files = (cacert: String?, certificate: String?)
 
@@ -12,9 +12,10 @@ final class CurlTransfer: @unchecked Sendable {
     private let endpoint: Endpoint
     private let files: Files
     private let patience: Duration
-    private let handle: UnsafeMutableRawPointer? = curl_easy_init()
+    let handle: UnsafeMutableRawPointer? = curl_easy_init()
     private var fields: UnsafeMutablePointer<curl_slist>?
     private var answer: Answer = Answer()
+    private(set) var hasStarted: Bool = false
     private var wasSent: Bool = false
     private var heardAt: ContinuousClock.Instant = .now
 
@@ -24,13 +25,31 @@ final class CurlTransfer: @unchecked Sendable {
         )
     }
 
-    func run(on multi: UnsafeMutableRawPointer?) -> Result<Answer, TransportFailure> {
+    var isShort: Bool { request.patience == nil }
+
+    var timeLeft: Duration { heardAt + patience - .now }
+
+    /// Why the transfer must end without an answer.
+    var interruption: CURLcode? {
+        if isCancelled.load(ordering: .relaxed) { return CURLE_ABORTED_BY_CALLBACK }
+        return timeLeft > .zero ? nil : CURLE_OPERATION_TIMEDOUT
+    }
+
+    /// Returns nil, or why the transfer cannot start.
+    func start(on multi: UnsafeMutableRawPointer?) -> CURLcode? {
+        if let failure = configure().first(where: { $0 != CURLE_OK }) { return failure }
+        hasStarted = curl_multi_add_handle(multi, handle) == CURLM_OK
+        return hasStarted ? nil : CURLE_FAILED_INIT
+    }
+
+    func finish(_ code: CURLcode, on multi: UnsafeMutableRawPointer?) -> Result<
+        Answer, TransportFailure
+    > {
         defer {
-            curl_multi_remove_handle(multi, handle)
+            if hasStarted { curl_multi_remove_handle(multi, handle) }
             curl_easy_cleanup(handle)
             curl_slist_free_all(fields)
         }
-        let code = configure().first { $0 != CURLE_OK } ?? perform(on: multi)
         answer.status = aviary_curl_get_number(handle, CURLINFO_RESPONSE_CODE)
         if code == CURLE_OK { return .success(answer) }
         let reason =
@@ -44,20 +63,6 @@ final class CurlTransfer: @unchecked Sendable {
             refusals.contains(code)
                 ? .init(stage: .refusedCertificate, reason: reason + "; check cacert")
                 : .init(stage: .connecting, reason: reason))
-    }
-
-    private func perform(on multi: UnsafeMutableRawPointer?) -> CURLcode {
-        var count: Int32 = 0
-        guard curl_multi_add_handle(multi, handle) == CURLM_OK else { return CURLE_FAILED_INIT }
-        while !isCancelled.load(ordering: .relaxed), curl_multi_perform(multi, &count) == CURLM_OK {
-            if let message = curl_multi_info_read(multi, &count) {
-                return aviary_curl_result(message)
-            }
-            let left = (heardAt + patience - .now) / .milliseconds(1)
-            guard left > 0 else { return CURLE_OPERATION_TIMEDOUT }
-            curl_multi_poll(multi, nil, 0, Int32(min(left + 1, 60_000)), nil)
-        }
-        return CURLE_ABORTED_BY_CALLBACK
     }
 
     private func configure() -> [CURLcode] {
@@ -82,6 +87,9 @@ final class CurlTransfer: @unchecked Sendable {
             (CURLOPT_POSTFIELDSIZE, request.body.count),
         ]
         var codes = numbers.map { aviary_curl_set_number(handle, $0, $1) }
+        // CURLOPT_QUICK_EXIT, which libcurl has since 7.87. Without it, ending a transfer waits for its
+        // DNS lookup, and holds up all others.
+        aviary_curl_set_number(handle, CURLoption(322), 1)
         for case (let option, let text?) in texts {
             codes.append(aviary_curl_set_pointer(handle, option, text))
         }
