@@ -3,7 +3,7 @@ import Testing
 @testable import AviaryKit
 
 @Suite struct ForeignAnswerTests {
-    static let statuses = [200, 204, 302, 304, 307]
+    static let statuses = [200, 204, 302, 304, 307, 401, 404]
     let write = AviaryRequest(.PUT, "/v1/znodes/k")
 
     @Test(arguments: statuses) func `the next address is asked`(status: Int) async throws {

@@ -29,6 +29,7 @@ final class Script: AviaryTransport {
         if request.target.hasPrefix("/v1/") {
             log.withLock { $0.append("\(request.method) \(endpoint.host)") }
         }
+        if request.headers["Prefer"] != nil { _ = await pause(.milliseconds(5)) }
         return reply(request, endpoint.host)
     }
 }
@@ -38,6 +39,25 @@ extension Script.Reply {
 
     static func node(_ body: String = "{}") -> Self {
         .success(AviaryAnswer(status: 200, headers: [("aviary-node", "1")], body: Array(body.utf8)))
+    }
+
+    static let down = failure(TransportFailure(stage: .connecting, reason: "refused"))
+    static let stranger = failure(
+        TransportFailure(stage: .refusedCertificate, reason: "unknown CA"))
+    static let electing = problem(503, "electing")
+
+    static func problem(_ status: Int, _ code: String, outcome: String = "not-applied") -> Self {
+        let body = #"{"code":"\#(code)","outcome":"\#(outcome)","retryable":\#(status == 503)}"#
+        return .success(
+            AviaryAnswer(status: status, headers: [("Aviary-Node", "1")], body: Array(body.utf8)))
+    }
+
+    /// `zxid` has one digit, and is also the tag.
+    static func state(_ body: String, zxid: Int = 1) -> Self {
+        let headers = [
+            ("Aviary-Node", "1"), ("ETag", "\(zxid)"), ("Aviary-Zxid", "000000010000000\(zxid)"),
+        ]
+        return .success(AviaryAnswer(status: 200, headers: headers, body: Array(body.utf8)))
     }
 
     static func page(_ status: Int) -> Self {

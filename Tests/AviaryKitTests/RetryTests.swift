@@ -1,0 +1,57 @@
+import Foundation
+import Testing
+
+@testable import AviaryKit
+
+@Suite struct RetryTests {
+    static let read = Request(.GET, "/v1/znodes/k")
+    static let write = Request(.PUT, "/v1/znodes/k")
+
+    @Test(arguments: [
+        (0.0, [100, 200, 400, 800, 1600, 2000]), (1.0, [50, 100, 200, 400, 800, 1000]),
+    ])
+    func `pauses grow`(chance: Double, milliseconds: [Int]) {
+        var backoff = Backoff()
+        for each in milliseconds { #expect(backoff.next(chance: chance) == .milliseconds(each)) }
+    }
+
+    @Test(
+        arguments: [
+            (read, 0, 10, 2), (read, 1, 8, 6), (read, 1, 1, 1), (write.once(), 1, 1, 2),
+            (write, 0, nil, 15), (read.waiting(), 0, nil, 13), (read.slow(), 0, nil, 3_600),
+        ] as [(Request, Int, Int?, Int)])
+    func `an attempt fits the time left`(request: Request, round: Int, left: Int?, patience: Int) {
+        let time = AttemptTime(
+            request, round: round, left: left.map { .seconds($0) }, timeout: .seconds(10))
+        #expect(time.patience == .seconds(patience))
+        #expect(time.nodeTimeout ?? .zero < time.patience)
+        #expect(request.hasOwnPace == (left == nil))
+    }
+
+    @Test func `a proxy is named once`() async throws {
+        let client = Script { _, _ in .page(502) }.client()
+        let error = try await #require(throws: AviaryError.self) {
+            try await client.send(Self.read, within: .zero)
+        }
+        #expect(client.endpoints.allSatisfy { "\(error)".ranges(of: "\($0)").count == 1 })
+    }
+
+    @Test func `a cancelled contender throws CancellationError`() async {
+        let task = Task { try await Script { _, _ in .electing }.client().withLock("/l") { _ in } }
+        task.cancel()
+        await #expect(throws: CancellationError.self) { try await task.value }
+    }
+
+    @Test func `a token file is read again`() async throws {
+        let file = NSTemporaryDirectory() + UUID().uuidString
+        defer { unlink(file) }
+        try "one\n".write(toFile: file, atomically: true, encoding: .utf8)
+        let echo = Script { request, _ in .node(request.headers["Authorization"] ?? "") }
+        let client = try EnsembleClient(echo.client().endpoints, token: "@" + file, transport: echo)
+        { _ in }
+        for (content, token) in [("", "one"), ("two\r\n", "two")] {
+            try content.write(toFile: file, atomically: true, encoding: .utf8)
+            #expect(try await client.send(Self.read).body == Array("Bearer \(token)".utf8))
+        }
+    }
+}
