@@ -56,6 +56,19 @@ public struct AviaryRequest: Sendable {
         self.init(method, "/v1/" + resource + escaped, query: query)
     }
 
+    init(document path: String, _ values: DocumentValue.Form, isLocal: Bool = false)
+        throws(AviaryError)
+    {
+        try self.init(
+            .GET, "documents", at: path,
+            ["consistency": isLocal ? nil : "linearizable", "values": values.rawValue])
+    }
+
+    /// Without a tag, the node answers at once.
+    func awaitingChange(of tag: String?) -> Self {
+        tag == nil ? self : with(header: "If-None-Match", tag).waiting()
+    }
+
     /// The idempotency key of a write.
     var key: String? { headers["Idempotency-Key"] }
 

@@ -50,6 +50,15 @@ public struct AviaryAnswer: Sendable {
 
     public var tag: String? { header("ETag") }
 
+    static let tagOfMissing: String = #""0""#
+
+    func requiredTag() throws(AviaryError) -> String {
+        guard let tag else {
+            throw AviaryError(.other, "a proxy has removed the ETag of the document")
+        }
+        return tag
+    }
+
     /// The last transaction of the state that was read, or the transaction of a write.
     public var zxid: String? { header("Aviary-Zxid") }
 

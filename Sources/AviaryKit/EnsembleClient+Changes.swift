@@ -1,22 +1,39 @@
-// Both sequences wait for the end of an outage, and end when their task is cancelled.
+// These sequences wait for the end of an outage, and end when their task is cancelled.
 extension EnsembleClient {
     /// A document now and after each change, and nil while it does not exist. It never goes back.
     public func live<Value: Decodable & Sendable>(
         _ path: String, as type: Value.Type = DocumentValue.self, values: DocumentValue.Form = .text
     ) -> AviaryChanges<Value?> {
         AviaryChanges { tag throws(AviaryError) in
-            let request = try Request(
-                .GET, "documents", at: path,
-                ["consistency": "linearizable", "values": values.rawValue])
-            let poll = tag == nil ? request : request.with(header: "If-None-Match", tag).waiting()
+            let poll = try Request(document: path, values).awaitingChange(of: tag)
             guard let answer = try await self.read(poll, isPatient: true) else {
-                return (tag == #""0""# ? [] : [nil], #""0""#)
+                return (tag == Answer.tagOfMissing ? [] : [nil], Answer.tagOfMissing)
             }
             if answer.status == 304 { return ([], tag) }
-            guard answer.tag != nil else {
-                throw AviaryError(.other, "a proxy has removed the ETag of the document")
+            let next = try answer.requiredTag()
+            do throws(AviaryError) {
+                return ([try JSONTree(answer.body).decoded(as: Value.self, values)], next)
+            } catch {
+                self.report("\(path): \(error); waiting for the next change")
+                return ([], next)
             }
-            return ([try answer.decoded(as: Value.self)], answer.tag)
+        }
+    }
+
+    public func leaders(_ path: String) -> AviaryChanges<String?> {
+        // The position is the leader's token, and empty if there is no leader.
+        AviaryChanges { known throws(AviaryError) in
+            let request = try Request(.GET, "elections", at: path, ["consistency": "linearizable"])
+            var tag: String?
+            while true {
+                let answer = try await self.read(request.awaitingChange(of: tag), isPatient: true)
+                if answer?.status == 304 { continue }
+                let leader = try answer?.decoded(as: DocumentValue.self)["leader"]
+                let token = leader?["token"]?.text ?? ""
+                if token != known { return ([leader?["text"]?.text], token) }
+                if answer == nil, tag == Answer.tagOfMissing { _ = await pause(.seconds(1)) }
+                tag = try answer?.requiredTag() ?? Answer.tagOfMissing
+            }
         }
     }
 

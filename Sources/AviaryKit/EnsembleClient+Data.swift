@@ -86,11 +86,14 @@ extension EnsembleClient {
         _ path: String, as type: Value.Type = DocumentValue.self,
         values: DocumentValue.Form = .text, local: Bool = false
     ) async throws(AviaryError) -> (value: Value, tag: String, zxid: String?)? {
-        let request = try Request(
-            .GET, "documents", at: path,
-            ["consistency": consistency(local), "values": values.rawValue])
-        guard let answer = try await read(request) else { return nil }
-        return (try answer.decoded(as: type), answer.tag ?? "", answer.zxid)
+        guard let answer = try await read(Request(document: path, values, isLocal: local)) else {
+            return nil
+        }
+        let tree = try JSONTree(answer.body)
+        try tree.requireDistinctNames()
+        let value = try tree.decoded(
+            as: type, values, numbers: values == .exact ? .refused : .asText)
+        return (value, answer.tag ?? "", answer.zxid)
     }
 
     /// Replaces a subtree. To delete znodes, it needs `ifMatch`.
@@ -131,7 +134,7 @@ extension EnsembleClient {
 
     private func consistency(_ isLocal: Bool) -> String? { isLocal ? nil : "linearizable" }
 
-    private func write(_ request: Request, _ tag: String?, _ fence: String?)
+    func write(_ request: Request, _ tag: String?, _ fence: String?)
         async throws(AviaryError) -> ZnodeWrite
     {
         struct Written: Decodable { let path: String? }

@@ -58,6 +58,8 @@ public struct ZnodeOperation: Encodable, Sendable {
         _ kind: Kind, _ path: String, _ text: String? = nil, bytes: [UInt8]? = nil,
         ifMatch: String? = nil, acl: [ACLEntry]? = nil
     ) {
+        // Only an existing znode has a tag.
+        let kind = kind == .put && ifMatch != nil ? .set : kind
         (op, self.path, self.ifMatch, self.acl) = (kind, path, ifMatch, acl)
         base64 = bytes.map { Data($0) } ?? text.map { Data($0.utf8) }
         parents = kind == .create || kind == .put ? true : nil

@@ -1,0 +1,57 @@
+import Testing
+
+@testable import AviaryKit
+
+@Suite(.timeLimit(.minutes(1))) struct DocumentTests {
+    static let numbers = ["1.10", "1.0", "-0", "18446744073709551615", "12e345"]
+
+    @Test(arguments: numbers) func `a number keeps its text or is refused`(number: String)
+        async throws
+    {
+        let client = Script { _, _ in .state(#"{"a":\#(number),"b":1.5}"#) }.client()
+        #expect(
+            try await client.getDocument("/d", values: .json)?.value
+                == .object(["a": .text(number), "b": .number(1.5)]))
+        await #expect(throws: AviaryError.self) {
+            try await client.getDocument("/d", values: .exact)
+        }
+    }
+
+    @Test(arguments: numbers) func `an update keeps untouched numbers`(number: String) async throws
+    {
+        let json = #"{"a":\#(number),"b":[\#(number),"\"\n",null]}"#
+        let script = Script { request, _ in
+            if request.method == .PUT { #expect(request.body == Array(json.utf8)) }
+            return .state(request.method == .PUT ? "{}" : json)
+        }
+        try await script.client().updateDocument("/d", values: .exact) { $0 ?? .null }
+        #expect(script.sent == ["GET a", "PUT a"])
+    }
+
+    @Test func `equivalent names are refused`() async {
+        let client = Script { _, _ in .state("{\"caf\u{e9}\":1,\"cafe\u{301}\":2}") }.client()
+        let error = await #expect(throws: AviaryError.self) { try await client.getDocument("/d") }
+        #expect(error?.code == "inexact-document")
+    }
+
+    @Test func `live skips a bad state, and the type of a field decides`() async throws {
+        struct Settings: Decodable, Equatable {
+            let port: Int
+            let version: String
+            let weights: [Double?]?
+        }
+        var states = Script { request, _ in
+            .state(
+                request.headers["If-None-Match"] == nil
+                    ? #"{"port":"x"}"# : #"{"port":80,"version":2.10,"weights":[1,null]}"#)
+        }.client().live("/d", as: Settings.self, values: .json)
+        #expect(try await states.next() == Settings(port: 80, version: "2.10", weights: [1, nil]))
+    }
+
+    @Test(arguments: [
+        "", "{", "[1,]", #"{"a" 1}"#, #""\"#, "nan", "1 2", String(repeating: "[", count: 999),
+    ])
+    func `damaged JSON is refused`(text: String) {
+        #expect(throws: AviaryError.self) { try JSONTree(Array(text.utf8)) }
+    }
+}
