@@ -8,8 +8,6 @@ extension EnsembleClient {
     }
 
     /// Holds a lock while `body` runs. If the lock is lost, or could expire soon, `body` is cancelled.
-    ///
-    /// - Throws: `lockBusy` after `wait`, and `lockLost`.
     public func withLock<Value: Sendable>(
         _ path: String, wait: Duration? = nil, shared: Bool = false, value: String = "",
         sessionTimeout: Duration = .seconds(20),
@@ -42,11 +40,25 @@ extension EnsembleClient {
         acl: [ACLEntry]? = nil,
         _ body: @Sendable () async throws -> Value
     ) async throws -> Value {
+        try await withRegistration(path, value, sessionTimeout: sessionTimeout, acl: acl) { _ in
+            try await body()
+        }
+    }
+
+    /// Like the other `withRegistration`, and lets `body` change the value.
+    public func withRegistration<Value: Sendable>(
+        _ path: String, _ value: String = "", sessionTimeout: Duration = .seconds(20),
+        acl: [ACLEntry]? = nil,
+        _ body: @Sendable (AviaryRegistration) async throws -> Value
+    ) async throws -> Value {
         let registrar = try Registrar(
             self, path, Array(value.utf8), sessionTimeout: sessionTimeout, acl: acl)
         let keeping = registrar.keep(
             try await cancellable { try await registrar.registerPatiently() })
-        return try await run(body) {
+        return try await run {
+            try await body(registrar.znode)
+        } finally: {
+            registrar.znode.end()
             keeping.cancel()
             await keeping.value
         }

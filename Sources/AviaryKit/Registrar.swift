@@ -4,7 +4,7 @@ package struct Registrar: Sendable {
 
     private let client: EnsembleClient
     private let path: String
-    private let request: Request
+    let znode: AviaryRegistration
     private let sessionTimeout: Duration
 
     package init(
@@ -12,14 +12,13 @@ package struct Registrar: Sendable {
         acl: [ACLEntry]?
     ) throws(AviaryError) {
         (self.client, self.path, self.sessionTimeout) = (client, path, sessionTimeout)
-        request = try Request(.PUT, "znodes", at: path, ["mode": "ephemeral", "parents": "true"])
-            .with(value: value, acl: acl).repeatable()
+        znode = try AviaryRegistration(client, path, value, acl: acl)
     }
 
     package func register() async throws(AviaryError) -> Registration {
         let session = try await AviarySession(client, timeout: sessionTimeout)
         do {
-            return (session, try await client.send(session.own(request)).zxid)
+            return (session, try await znode.publish(in: session))
         } catch {
             await session.close()
             throw error
@@ -59,12 +58,11 @@ package struct Registrar: Sendable {
     /// Creates the znode again whenever it is missing, until the task is cancelled. If another
     /// process has taken it over, it stays with that process.
     private func restore(_ first: Registration) async {
-        let request = first.session.own(request).with(header: "If-None-Match", "*")
         var zxid = first.zxid
         repeat {
             guard await client.isDeleted(path, after: zxid) else { continue }
             do {
-                zxid = try await client.send(request).zxid
+                zxid = try await znode.publish(in: first.session, ifMissing: true)
                 client.report("\(path) was deleted; it is registered again")
             } catch {
                 let isExpected = [.conflict, .lockLost].contains(error.kind) || Task.isCancelled
