@@ -6,14 +6,16 @@ extension EnsembleClient {
     ///
     /// - Parameters:
     ///   - nodes: By default those in AVIARY_ENDPOINTS.
-    ///   - token: By default AVIARY_TOKEN.
+    ///   - token: By default AVIARY_TOKEN. `@FILE` names a token file.
+    ///   - tokenFile: Replaces `token`, and is read again when it changes.
     ///   - cacert: The file of the nodes' authority; by default AVIARY_CACERT.
     ///   - certificate: A file with the client's certificate and key.
-    ///   - timeout: For how long a request looks for a node.
+    ///   - timeout: The limit of a call. A write may take 3 s more.
     ///   - onTrouble: Hears of outages that are waited out. By default, they go to standard error.
-    /// - Throws: If an address or the token is malformed.
+    /// - Throws: `usage` if an address is malformed, or the token file cannot be read.
     public convenience init(
-        nodes: [String]? = nil, token: String? = nil, cacert: String? = nil,
+        nodes: [String]? = nil, token: String? = nil, tokenFile: String? = nil,
+        cacert: String? = nil,
         certificate: String? = nil,
         timeout: Duration = .seconds(10), onTrouble: (@Sendable (String) -> Void)? = nil
     ) throws(AviaryError) {
@@ -22,7 +24,7 @@ extension EnsembleClient {
         let list = nodes?.joined(separator: ",") ?? environment["AVIARY_ENDPOINTS"] ?? "127.0.0.1"
         try self.init(
             Endpoint.list(list, prefersTLS: cacert != nil || certificate != nil),
-            token: token ?? environment["AVIARY_TOKEN"],
+            token: tokenFile.map { "@" + $0 } ?? token ?? environment["AVIARY_TOKEN"],
             transport: CurlTransport(cacert: cacert, certificate: certificate), timeout: timeout,
             onTrouble: onTrouble ?? { FileHandle.standardError.write(Data("Aviary: \($0)\n".utf8)) }
         )

@@ -22,6 +22,8 @@ public struct AviaryError: Error, CustomStringConvertible {
     var isTemporary: Bool = false
     var contact: Contact = .nothing
 
+    var refusesCredentials: Bool { kind == .denied && code != "certificate" }
+
     /// What an attempt has found at an address.
     enum Contact: Comparable { case nothing, silence, page, node }
 

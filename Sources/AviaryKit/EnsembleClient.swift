@@ -16,7 +16,7 @@ public final class EnsembleClient: Sendable {
     /// The clock for the age of keys. It goes on while the process is stopped or the machine sleeps.
     private let now: @Sendable () -> ContinuousClock.Instant
     /// For how long a request is tried again.
-    private var timeout: Duration { statedTimeout ?? .seconds(10) }
+    var timeout: Duration { statedTimeout ?? .seconds(10) }
     /// Nil for a command without `--timeout`.
     private let statedTimeout: Duration?
     /// The index of the endpoint that is asked first: the last one that has worked.

@@ -33,7 +33,9 @@ import AviaryClient
                 try await client.set(path + "-held")
                 try await Task.sleep(for: .seconds(600))
             }
-        default: return "unknown-call"
+        default:
+            let seen = try await Recipes(client: client, path: path).run(name)
+            return seen.map { $0 ?? "nil" }.joined(separator: " ")
         }
         return "ok"
     }

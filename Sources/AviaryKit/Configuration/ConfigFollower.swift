@@ -1,0 +1,186 @@
+import Synchronization
+
+/// The background work of a configuration object.
+///
+/// - Source: docs/reference/clients.md, "Configuration objects".
+struct ConfigFollower<Value: Sendable>: Sendable {
+    private typealias State = ConfigCache.State
+
+    let shared: AviaryConfig<Value>.Shared
+    private let client: EnsembleClient
+    private let path: String
+    private let fallback: Value
+    private let reads: (confirmed: Request, local: Request)
+    private let cache: ConfigCache?
+    private let decode: @Sendable (JSONTree) throws -> Value
+    /// Where the value comes from; nil for the default.
+    private var shown: State?
+    private var tag: String?
+    private var hasSeenQuorum: Bool = false
+    /// What was reported since the last good state.
+    private var troubles: Set<String> = []
+
+    init(
+        _ client: EnsembleClient, _ path: String, _ fallback: Value, _ values: DocumentValue.Form,
+        cache: String?,
+        decode: @escaping @Sendable (JSONTree) throws -> Value
+    ) throws(AviaryError) {
+        reads = try (
+            Request(document: path, values), Request(document: path, values, isLocal: true)
+        )
+        (self.client, self.path, self.fallback, self.decode) = (client, path, fallback, decode)
+        self.cache = cache.map {
+            ConfigCache(
+                file: $0, endpoints: client.endpoints.map(\.description), path: path, values: values
+            )
+        }
+        shared = .init(fallback)
+    }
+
+    mutating func loadCache() {
+        var cached: State?
+        useCache("used") { cached = try $0.load() }
+        if let cached { _ = show(cached, isCurrent: false) }
+    }
+
+    mutating func run() async {
+        var (backoff, hasFailed) = (Backoff(), false)
+        while !Task.isCancelled {
+            do {
+                // The short limit lets the program learn of an outage soon.
+                let limit = tag == nil ? min(client.timeout, .seconds(2)) : .zero
+                try await poll(within: hasFailed ? nil : limit)
+                (backoff, hasFailed) = (Backoff(), false)
+            } catch {
+                if Task.isCancelled { return }
+                (tag, hasFailed) = (nil, true)
+                await handle(error)
+                _ = await pause(backoff.next())
+            }
+        }
+    }
+
+    private var isLoaded: Bool { shared.state.withLock { $0.isLoaded } }
+
+    private mutating func poll(within limit: Duration?) async throws(AviaryError) {
+        let answer: Answer
+        do {
+            answer = try await client.send(reads.confirmed.awaitingChange(of: tag), within: limit)
+        } catch  where error.code == "no-node" {
+            if !hasSeenQuorum { useCache("deleted") { try $0.discard() } }
+            (tag, hasSeenQuorum) = (Answer.tagOfMissing, true)
+            shared.state.withLock { ($0.isCurrent, $0.failure) = (false, nil) }
+            return report("\(path) does not exist; waiting for it")
+        }
+        hasSeenQuorum = true
+        if answer.status == 304 { return }
+        tag = try answer.requiredTag()
+        let state = try await state(of: answer, from: client)
+        if show(state, isCurrent: true) {
+            troubles = []
+            useCache("written") { try $0.save(state) }
+        }
+        finishLoading()
+    }
+
+    private mutating func handle(_ error: AviaryError) async {
+        shared.state.withLock { $0.isCurrent = false }
+        if error.kind == .unavailable {
+            report("no node is available; still trying")
+            if !isLoaded, !hasSeenQuorum { await startStale() }
+            return
+        }
+        report("\(error)")
+        if error.refusesCredentials {
+            useCache("deleted") { try $0.discard() }
+            if !isLoaded, shown.take() != nil { publish(fallback, isCurrent: false) }
+        }
+        shared.state.withLock { $0.failure = error }
+    }
+
+    private mutating func startStale() async {
+        var newest: State?
+        for result in await localStates() {
+            switch result {
+            case .success(let state): if state.zxid > newest?.zxid ?? "" { newest = state }
+            case .failure(let error): if error.refusesCredentials { return await handle(error) }
+            }
+        }
+        if let newest, shown?.supersedes(newest) != true, show(newest, isCurrent: false) {
+            useCache("written") { try $0.save(newest) }
+        }
+        finishLoading()
+    }
+
+    private func localStates() async -> [Result<State, AviaryError>] {
+        await withTaskGroup(of: Result<State, AviaryError>.self) { group in
+            for node in client.endpoints.map({ client.only($0) }) {
+                group.addTask {
+                    do throws(AviaryError) {
+                        return .success(
+                            try await state(of: node.send(reads.local, within: .zero), from: node))
+                    } catch { return .failure(error) }
+                }
+            }
+            return await group.reduce(into: []) { $0.append($1) }
+        }
+    }
+
+    private func state(of answer: Answer, from nodes: EnsembleClient) async throws(AviaryError)
+        -> State
+    {
+        State(
+            document: try JSONTree(answer.body), zxid: answer.zxid ?? "",
+            ensemble: await ensemble(of: nodes))
+    }
+
+    private func ensemble(of nodes: EnsembleClient) async -> String? {
+        guard cache != nil else { return nil }
+        do {
+            let answer = try await nodes.send(Request(.GET, "/v1/node"), within: .zero)
+            return try JSONTree(answer.body).members?["ensemble"]?.string
+        } catch {
+            // A token for a few folders may not read this. The endpoints then identify the ensemble.
+            return nil
+        }
+    }
+
+    /// False if the decoder refuses the state.
+    private mutating func show(_ state: State, isCurrent: Bool) -> Bool {
+        do {
+            if shown?.document.json.utf8.elementsEqual(state.document.json.utf8) == true {
+                shared.state.withLock { $0.isCurrent = isCurrent }
+            } else {
+                publish(try decode(state.document), isCurrent: isCurrent)
+            }
+            shown = state
+            return true
+        } catch {
+            shared.state.withLock { $0.isCurrent = false }
+            report("\(path): \(error); keeping the last value")
+            return false
+        }
+    }
+
+    private func publish(_ value: Value, isCurrent: Bool) {
+        let callbacks = shared.state.withLock { state in
+            (state.value, state.isCurrent) = (value, isCurrent)
+            return state.callbacks
+        }
+        for callback in callbacks { callback.call(value) }
+    }
+
+    private func finishLoading() { shared.state.withLock { $0.isLoaded = shown != nil } }
+
+    /// Trouble with the cache never stops a program.
+    private mutating func useCache(_ verb: String, _ action: (ConfigCache) throws -> Void) {
+        guard let cache else { return }
+        do { try action(cache) } catch {
+            report("the cache \(cache.file) is not \(verb): \(error)")
+        }
+    }
+
+    private mutating func report(_ text: String) {
+        if troubles.insert(text).inserted { client.report(text) }
+    }
+}
