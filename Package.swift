@@ -130,7 +130,8 @@ let package = Package(
         .target(name: "AviaryKit", swiftSettings: strict),
         // The same with a transport. The executable has its own.
         .target(
-            name: "AviaryClient", dependencies: ["AviaryKit", "CCurl"], swiftSettings: strict),
+            name: "AviaryClient", dependencies: ["AviaryKit", "CCurl"], exclude: ["README.md"],
+            swiftSettings: strict),
         .systemLibrary(name: "CCurl", providers: [.apt(["libcurl4-openssl-dev"])]),
 
         // MARK: The program.

@@ -11,6 +11,7 @@ public struct ACLEntry: Encodable, Equatable, Sendable {
     public let id: String
     public let perms: [Permission]
 
+    /// Gives `perms` to the identity `id` of this scheme.
     public init(scheme: String, id: String = "", perms: [Permission] = Permission.allCases) {
         (self.scheme, self.id, self.perms) = (scheme, id, perms)
     }

@@ -72,18 +72,21 @@ public struct AviaryRequest: Sendable {
     /// The idempotency key of a write.
     var key: String? { headers["Idempotency-Key"] }
 
+    /// Returns a copy with this header field. A nil value changes nothing.
     public func with(header name: String, _ value: String?) -> Self {
         var request = self
         if let value { request.headers[name] = value }
         return request
     }
 
+    /// Returns a copy with this body.
     public func with(body: [UInt8]) -> Self {
         var request = self
         request.body = body
         return request
     }
 
+    /// Returns a copy with the value as its JSON body. Throws `usage` if it cannot be encoded.
     public func with(encoded value: some Encodable) throws(AviaryError) -> Self {
         with(body: try Self.json(value))
     }

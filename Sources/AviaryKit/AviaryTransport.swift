@@ -26,6 +26,7 @@ public struct TransportFailure: Error {
     public let stage: Stage
     public let reason: String
 
+    /// `reason` appears in error messages, after the address.
     public init(stage: Stage, reason: String) { (self.stage, self.reason) = (stage, reason) }
 }
 
@@ -36,11 +37,13 @@ public struct AviaryAnswer: Sendable {
     /// The node that has answered.
     public internal(set) var endpoint: AviaryEndpoint?
 
+    /// For a transport, which passes on all header fields.
     public init(status: Int = 0, headers: [(name: String, value: String)] = [], body: [UInt8] = [])
     {
         (self.status, self.headers, self.body) = (status, headers, body)
     }
 
+    /// The first field of this name, in any case; nil if there is none.
     public func header(_ name: String) -> String? {
         headers.first { $0.name.lowercased() == name.lowercased() }?.value
     }
@@ -62,6 +65,7 @@ public struct AviaryAnswer: Sendable {
     /// The last transaction of the state that was read, or the transaction of a write.
     public var zxid: String? { header("Aviary-Zxid") }
 
+    /// The JSON body as this type. Throws `other` if it does not fit.
     public func decoded<Value: Decodable>(as type: Value.Type = Value.self) throws(AviaryError)
         -> Value
     {

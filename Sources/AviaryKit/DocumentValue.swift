@@ -15,6 +15,7 @@ public enum DocumentValue: Codable, Equatable, Sendable {
     /// read, every value comes back with its type.
     public enum Form: String, Sendable { case text, json, exact }
 
+    /// The member of this name; nil if it is missing, or if this is no object.
     public subscript(name: String) -> DocumentValue? {
         if case .object(let members) = self { members[name] } else { nil }
     }

@@ -1,6 +1,13 @@
 // These sequences wait for the end of an outage, and end when their task is cancelled.
 extension EnsembleClient {
     /// A document now and after each change, and nil while it does not exist. It never goes back.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - type: The type to decode.
+    ///   - values: The form of the leaves.
+    /// - Returns: A sequence that throws refusals. It reports and skips a state that does not fit
+    ///   `type`.
     public func live<Value: Decodable & Sendable>(
         _ path: String, as type: Value.Type = DocumentValue.self, values: DocumentValue.Form = .text
     ) -> AviaryChanges<Value?> {
@@ -20,6 +27,11 @@ extension EnsembleClient {
         }
     }
 
+    /// Follows the leader of an election.
+    ///
+    /// - Parameter path: The znode's path.
+    /// - Returns: The value of the present leader and of each new one; nil while there is none. The
+    ///   sequence throws refusals.
     public func leaders(_ path: String) -> AviaryChanges<String?> {
         // The position is the leader's token, and empty if there is no leader.
         AviaryChanges { known throws(AviaryError) in
@@ -39,6 +51,12 @@ extension EnsembleClient {
 
     /// Every change after the zxid `since`, or after the loop has begun, once and in order. Fails with
     /// `cursor-expired` if the history no longer has the next one.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - since: The zxid of the last change that you know.
+    ///   - scope: Which znodes count.
+    /// - Returns: A sequence of the changes.
     public func events(_ path: String, since: String? = nil, scope: ZnodeEvent.Scope = .subtree)
         -> AviaryChanges<ZnodeEvent>
     {
@@ -73,6 +91,7 @@ public struct AviaryChanges<Element: Sendable>: AsyncSequence, AsyncIteratorProt
 
     public func makeAsyncIterator() -> Self { self }
 
+    /// Waits for an element, and throws a node's refusal. Nil if the task is cancelled.
     public mutating func next() async throws -> Element? {
         while waiting.isEmpty, !Task.isCancelled {
             do {

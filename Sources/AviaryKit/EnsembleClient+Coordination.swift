@@ -1,5 +1,11 @@
 extension EnsembleClient {
     /// Keeps a session while `body` runs.
+    ///
+    /// - Parameters:
+    ///   - timeout: After this time without a renewal, the session expires.
+    ///   - body: The work.
+    /// - Returns: The result of `body`.
+    /// - Throws: The error of `body`, `unavailable`, or a refusal such as `denied`.
     public func withSession<Value: Sendable>(
         timeout: Duration = .seconds(20), _ body: @Sendable (AviarySession) async throws -> Value
     ) async throws -> Value {
@@ -8,6 +14,17 @@ extension EnsembleClient {
     }
 
     /// Holds a lock while `body` runs. If the lock is lost, or could expire soon, `body` is cancelled.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - wait: The longest wait, also in an outage. Nil waits for ever.
+    ///   - shared: Admits other shared holders.
+    ///   - value: What other clients read.
+    ///   - sessionTimeout: After this time without a renewal, the session expires.
+    ///   - body: The work.
+    /// - Returns: The result of `body`.
+    /// - Throws: `lockBusy` or `unavailable` after `wait`, `lockLost`, a refusal,
+    ///   `CancellationError`, or the error of `body`.
     public func withLock<Value: Sendable>(
         _ path: String, wait: Duration? = nil, shared: Bool = false, value: String = "",
         sessionTimeout: Duration = .seconds(20),
@@ -20,6 +37,14 @@ extension EnsembleClient {
     }
 
     /// Like `withLock`, for an election.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - value: What other clients read.
+    ///   - sessionTimeout: After this time without a renewal, the session expires.
+    ///   - body: The work.
+    /// - Returns: The result of `body`.
+    /// - Throws: `lockLost`, a refusal, `CancellationError`, or the error of `body`.
     public func withLeadership<Value: Sendable>(
         _ path: String, value: String, sessionTimeout: Duration = .seconds(20),
         _ body: @escaping @Sendable (AviaryLock) async throws -> Value
@@ -29,12 +54,25 @@ extension EnsembleClient {
     }
 
     /// The value of an election's leader.
+    ///
+    /// - Parameter path: The znode's path.
+    /// - Returns: Nil if there is no leader.
+    /// - Throws: `unavailable`, or a refusal such as `denied`.
     public func leader(of path: String) async throws(AviaryError) -> String? {
         try await read(Request(.GET, "elections", at: path, ["consistency": "linearizable"]))?
             .decoded(as: DocumentValue.self)["leader"]?["text"]?.text
     }
 
     /// Keeps an ephemeral znode while `body` runs, and creates it again after an expiry.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - value: What other clients read.
+    ///   - sessionTimeout: After this time without a renewal, the session expires.
+    ///   - acl: The ACL of new znodes.
+    ///   - body: The work.
+    /// - Returns: The result of `body`.
+    /// - Throws: A refusal, `CancellationError`, or the error of `body`. An outage is waited out.
     public func withRegistration<Value: Sendable>(
         _ path: String, _ value: String = "", sessionTimeout: Duration = .seconds(20),
         acl: [ACLEntry]? = nil,
@@ -46,6 +84,15 @@ extension EnsembleClient {
     }
 
     /// Like the other `withRegistration`, and lets `body` change the value.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - value: What other clients read.
+    ///   - sessionTimeout: After this time without a renewal, the session expires.
+    ///   - acl: The ACL of new znodes.
+    ///   - body: The work.
+    /// - Returns: The result of `body`.
+    /// - Throws: A refusal, `CancellationError`, or the error of `body`. An outage is waited out.
     public func withRegistration<Value: Sendable>(
         _ path: String, _ value: String = "", sessionTimeout: Duration = .seconds(20),
         acl: [ACLEntry]? = nil,

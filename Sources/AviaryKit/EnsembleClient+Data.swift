@@ -1,13 +1,25 @@
 // A read with `local` needs no quorum, but may be a moment old. A write with `fence` is applied only
 // while that lock is held.
 extension EnsembleClient {
-    /// Nil if the znode does not exist.
+    /// Reads a znode.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - local: Needs no quorum, but the result may be a moment old.
+    /// - Returns: Nil if it does not exist.
+    /// - Throws: `unavailable`, or a refusal such as `denied`.
     public func get(_ path: String, local: Bool = false) async throws(AviaryError) -> Znode? {
         try await read(Request(.GET, "znodes", at: path, ["consistency": consistency(local)]))?
             .decoded(as: Znode.self)
     }
 
-    /// All names, sorted; none if the znode does not exist.
+    /// Lists the children of a znode.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - local: Needs no quorum, but the result may be a moment old.
+    /// - Returns: All names, sorted; none if the znode does not exist.
+    /// - Throws: `unavailable`, or a refusal such as `denied`.
     public func children(of path: String, local: Bool = false) async throws(AviaryError) -> [String]
     {
         struct Page: Decodable {
@@ -28,6 +40,17 @@ extension EnsembleClient {
     }
 
     /// Creates or replaces a znode, and creates its parents. With a session, it is ephemeral.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - text: The value.
+    ///   - bytes: A binary value, instead of `text`.
+    ///   - ifMatch: The tag of the state that you have read, or `*` for any.
+    ///   - fence: Writes only while this lock is held.
+    ///   - session: Makes the znode an ephemeral of this session.
+    ///   - acl: The ACL of new znodes.
+    /// - Returns: The zxid and the path.
+    /// - Throws: `precondition-failed`, or another error with the write's `outcome`.
     @discardableResult
     public func set(
         _ path: String, _ text: String = "", bytes: [UInt8]? = nil, ifMatch: String? = nil,
@@ -43,6 +66,17 @@ extension EnsembleClient {
     }
 
     /// Like `set`, but fails with `node-exists`. `sequential` appends a number to the name.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - text: The value.
+    ///   - bytes: A binary value, instead of `text`.
+    ///   - sequential: Appends a rising number to the name.
+    ///   - fence: Writes only while this lock is held.
+    ///   - session: Makes the znode an ephemeral of this session.
+    ///   - acl: The ACL of new znodes.
+    /// - Returns: The zxid and the new path.
+    /// - Throws: `node-exists`, or another error with the write's `outcome`.
     @discardableResult
     public func create(
         _ path: String, _ text: String = "", bytes: [UInt8]? = nil, sequential: Bool = false,
@@ -63,6 +97,15 @@ extension EnsembleClient {
         return try await write(session?.own(request) ?? request, nil, fence)
     }
 
+    /// Deletes a znode.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - recursive: Also deletes all descendants.
+    ///   - ifMatch: The tag of the state that you have read, or `*` for any.
+    ///   - fence: Writes only while this lock is held.
+    /// - Returns: The zxid of the write.
+    /// - Throws: `no-node`, `not-empty`, or another error with the write's `outcome`.
     @discardableResult
     public func delete(
         _ path: String, recursive: Bool = false, ifMatch: String? = nil, fence: String? = nil
@@ -72,6 +115,12 @@ extension EnsembleClient {
     }
 
     /// Applies all operations, or none.
+    ///
+    /// - Parameters:
+    ///   - operations: The steps, in order.
+    ///   - fence: Writes only while this lock is held.
+    /// - Returns: The zxid of the write.
+    /// - Throws: The problem of the failed step, or another error with the write's `outcome`.
     @discardableResult
     public func transaction(_ operations: [ZnodeOperation], fence: String? = nil)
         async throws(AviaryError) -> ZnodeWrite
@@ -81,7 +130,16 @@ extension EnsembleClient {
         )
     }
 
-    /// A subtree as one value; nil if it does not exist.
+    /// Reads a subtree as one value.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - type: The type to decode.
+    ///   - values: The form of the leaves.
+    ///   - local: Needs no quorum, but the result may be a moment old.
+    /// - Returns: The value with its tag and zxid; nil if it does not exist.
+    /// - Throws: `inexact-document` if writing it back would change a name or a number; `other` if
+    ///   it does not fit `type`; `unavailable`, or a refusal such as `denied`.
     public func getDocument<Value: Decodable>(
         _ path: String, as type: Value.Type = DocumentValue.self,
         values: DocumentValue.Form = .text, local: Bool = false
@@ -97,6 +155,16 @@ extension EnsembleClient {
     }
 
     /// Replaces a subtree. To delete znodes, it needs `ifMatch`.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - value: What other clients read.
+    ///   - ifMatch: The tag of the state that you have read, or `*` for any.
+    ///   - fence: Writes only while this lock is held.
+    ///   - acl: The ACL of new znodes.
+    ///   - values: The form of the leaves.
+    /// - Returns: The zxid of the write.
+    /// - Throws: `precondition-failed`, or another error with the write's `outcome`.
     @discardableResult
     public func putDocument(
         _ path: String, _ value: some Encodable, ifMatch: String? = nil, fence: String? = nil,
@@ -110,6 +178,16 @@ extension EnsembleClient {
     }
 
     /// Merges changes into a subtree; null deletes.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - changes: The members to change.
+    ///   - ifMatch: The tag of the state that you have read, or `*` for any.
+    ///   - fence: Writes only while this lock is held.
+    ///   - acl: The ACL of new znodes.
+    ///   - values: The form of the leaves.
+    /// - Returns: The zxid of the write.
+    /// - Throws: `precondition-failed`, or another error with the write's `outcome`.
     @discardableResult
     public func patchDocument(
         _ path: String, _ changes: some Encodable, ifMatch: String? = nil, fence: String? = nil,

@@ -1,4 +1,13 @@
 extension EnsembleClient {
+    /// Follows a document in the background.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - fallback: The value until a document is loaded.
+    ///   - values: The form of the leaves.
+    ///   - cache: A file for the last good state, for a start without any node.
+    /// - Returns: An object whose value never waits for the network.
+    /// - Throws: `bad-path`.
     public func config<Value: Decodable & Sendable>(
         _ path: String, default fallback: Value, values: DocumentValue.Form = .text,
         cache: String? = nil
@@ -7,6 +16,16 @@ extension EnsembleClient {
         }
     }
 
+    /// Follows a document in the background.
+    ///
+    /// - Parameters:
+    ///   - path: The znode's path.
+    ///   - fallback: The value until a document is loaded.
+    ///   - values: The form of the leaves.
+    ///   - cache: A file for the last good state, for a start without any node.
+    ///   - decode: Checks or converts a document. If it throws, the last good value stays.
+    /// - Returns: An object whose value never waits for the network.
+    /// - Throws: `bad-path`.
     public func config<Document: Decodable & Sendable, Value: Sendable>(
         _ path: String, default fallback: Value, values: DocumentValue.Form = .text,
         cache: String? = nil,
