@@ -35,6 +35,7 @@ QUICK := -m 'not long and not timing and not old_binary and not applications and
 CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
 	$(WORKERS) 2 $(QUICK) Tests/Integration/{contract,compatibility} \
 	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
+CLIENT_CONTRACT := Tests/Integration/client_contract/test_contract.py
 # A job that only computes runs at a low priority, beside one that mostly waits.
 TOGETHER = $(MAKE) --no-print-directory --jobs 2
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
@@ -88,7 +89,7 @@ test: lint build ## Level 1: lint, unit tests, the HTTP contract, compatibility,
 	@scripts/install-dependencies basic
 	$(TOGETHER) --output-sync unit-computing unit-waiting
 	$(UNIT) --filter '$(TIMED_TESTS)'
-	$(CONTRACT)
+	$(CONTRACT) $(CLIENT_CONTRACT)
 
 # All tests of one process share a few threads, and delay each other.
 .PHONY: unit-computing unit-waiting
@@ -119,7 +120,7 @@ more-debug-seeds:
 	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
 more-processes: more-builds more-libraries
-	@$(INTEGRATION) $(WORKERS) 4 $(QUICK) Tests/Integration
+	@$(INTEGRATION) $(WORKERS) 4 $(QUICK) --ignore $(CLIENT_CONTRACT) Tests/Integration
 
 .PHONY: test-all
 test-all: test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
