@@ -2,19 +2,25 @@
 
 from ._blocking import Aviary
 from ._client import AsyncAviary
+from ._config import AsyncConfig, Config
 from ._coordination import Lock
+from ._registration import AsyncRegistration, Registration
 from ._session import Session
 from ._values import ACLEntry, AviaryError, Document, Event, Operation, Stat, Written, Znode
 
 __all__ = [
     "ACLEntry",
     "AsyncAviary",
+    "AsyncConfig",
+    "AsyncRegistration",
     "Aviary",
     "AviaryError",
+    "Config",
     "Document",
     "Event",
     "Lock",
     "Operation",
+    "Registration",
     "Session",
     "Stat",
     "Written",

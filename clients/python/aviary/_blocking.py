@@ -1,13 +1,21 @@
 """The blocking client. It runs the one for asyncio in a thread, so both follow the same rules."""
 
+import asyncio
+import os
+import threading
+import time
 from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator, Sequence
-from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, contextmanager, suppress
 from functools import wraps
 from typing import Any, Concatenate, ParamSpec, Self, TypeVar, Unpack
 
-from ._client import AsyncAviary
+from ._client import AsyncAviary, Values
+from ._config import Config
 from ._connection import Options
-from ._loop import Loop
+from ._coordination import Lock
+from ._registration import AsyncRegistration, Registration
+from ._tasks import cancel
+from ._values import ACLEntry, ClosedError, Written, Znode
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -29,14 +37,32 @@ def _iterate(
     @wraps(method)
     def iterate(self: "Aviary", /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
         items = method(self._client, *args, **kwargs)
-
-        async def next_item() -> T:
-            return await anext(items)
-
-        while True:
-            yield self._loop.run(next_item())
+        with suppress(StopAsyncIteration, ClosedError):
+            while True:
+                locks = [lock for lock, owner in self._locks.copy().items() if owner == _caller()]
+                yield self._loop.run(_next(items, locks))
 
     return iterate
+
+
+def _caller() -> tuple[int, int]:
+    return os.getpid(), threading.get_ident()
+
+
+async def _next(items: AsyncGenerator[T, None], locks: list[Lock]) -> T:
+    """Waits for the next item while all locks are held."""
+    if not locks:
+        return await anext(items)
+    task = asyncio.ensure_future(anext(items))
+    try:
+        while not task.done():
+            for lock in locks:
+                if not lock.held:
+                    raise lock._error()
+            await asyncio.wait([task], timeout=0.1)
+        return task.result()
+    finally:
+        await cancel([task])
 
 
 def _enter(
@@ -44,17 +70,19 @@ def _enter(
 ) -> Callable[Concatenate["Aviary", P], AbstractContextManager[T]]:
     @wraps(method)
     def enter(self: "Aviary", /, *args: P.args, **kwargs: P.kwargs) -> AbstractContextManager[T]:
-        return self._loop.enter(method(self._client, *args, **kwargs))
+        return self._block(method(self._client, *args, **kwargs))
 
     return enter
 
 
 class Aviary:
-    """Has the methods of `AsyncAviary`. Threads may share it, but forked processes may not."""
+    """Has the methods of `AsyncAviary`. Threads, greenlets and forked processes may share it."""
 
     def __init__(self, nodes: Sequence[str] | str | None = None, **options: Unpack[Options]):
         self._client = AsyncAviary(nodes, **options)
-        self._loop = Loop()
+        self._loop = self._client._loop
+        # The process and thread in the block of each lock.
+        self._locks: dict[Lock, tuple[int, int]] = {}
 
     def __enter__(self) -> Self:
         return self
@@ -63,7 +91,93 @@ class Aviary:
         self.close()
 
     def close(self) -> None:
-        self._loop.close(self._client.close())
+        """Ends all calls, subscriptions and sessions. Blocks with a lock end with `lock-lost`."""
+        with suppress(ClosedError):
+            try:
+                self._loop.run(self._client._sender.close())
+            finally:
+                self._loop.stop()
+            while self._loop.has_thread:
+                time.sleep(0.005)
+
+    def config(
+        self,
+        path: str,
+        default: Any = None,
+        *,
+        values: Values = "text",
+        decode: Callable[[dict[str, Any]], Any] | None = None,
+        cache: str | os.PathLike[str] | None = None,
+    ) -> Config[Any]:
+        """Returns an object that follows the document `path`, also in forked processes.
+
+        Its value is `default` until there is a document. `decode` turns each document into the
+        value, or refuses it with an exception. The file `cache` keeps the last good document for
+        the next start. Fails only with `bad-path` or `closed`.
+        """
+        return Config(
+            self._client._follower(path, default, values, decode, cache), self._loop, self
+        )
+
+    def update(
+        self,
+        path: str,
+        function: Callable[[Znode | None], str | bytes],
+        *,
+        fence: str | None = None,
+    ) -> Written:
+        """Like `AsyncAviary.update`. The function runs in your thread, and may use the client."""
+        turn = 0
+        while True:
+            old = self.get(path)
+            if written := self._swap(path, old, function(old), None, fence, turn):
+                return written
+            turn += 1
+
+    def update_document(
+        self,
+        path: str,
+        function: Callable[[dict[str, Any] | None], dict[str, Any]],
+        *,
+        values: Values = "text",
+        fence: str | None = None,
+    ) -> Written:
+        """Like `update`. The function turns the document's value, or None, into a new one."""
+        turn = 0
+        while True:
+            old = self.get_document(path, values=values)
+            new = function(old.value if old else None)
+            if written := self._swap(path, old, new, values, fence, turn):
+                return written
+            turn += 1
+
+    def register(
+        self,
+        path: str,
+        value: str | bytes = "",
+        *,
+        session_timeout: float = 20,
+        acl: list[ACLEntry] | None = None,
+    ) -> AbstractContextManager[Registration]:
+        """Like `AsyncAviary.register`."""
+        return self._block(
+            self._client.register(path, value, session_timeout=session_timeout, acl=acl)
+        )
+
+    @contextmanager
+    def _block(self, context: AbstractAsyncContextManager[Any]) -> Iterator[Any]:
+        with self._loop.enter(context) as value:
+            if isinstance(value, Lock):
+                self._locks[value] = _caller()
+                try:
+                    with value._reporting_loss():
+                        yield value
+                finally:
+                    del self._locks[value]
+            elif isinstance(value, AsyncRegistration):
+                yield Registration(value, self._loop)
+            else:
+                yield value
 
     request = _call(AsyncAviary.request)
     get = _call(AsyncAviary.get)
@@ -77,8 +191,9 @@ class Aviary:
     patch_document = _call(AsyncAviary.patch_document)
     leader = _call(AsyncAviary.leader)
     live = _iterate(AsyncAviary.live)
+    leaders = _iterate(AsyncAviary.leaders)
     events = _iterate(AsyncAviary.events)
     session = _enter(AsyncAviary.session)
     lock = _enter(AsyncAviary.lock)
     elect = _enter(AsyncAviary.elect)
-    register = _enter(AsyncAviary.register)
+    _swap = _call(AsyncAviary._swap)

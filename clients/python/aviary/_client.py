@@ -1,16 +1,31 @@
 """The client for asyncio."""
 
+import asyncio
 import json
-from collections.abc import AsyncGenerator, Mapping, Sequence
+import os
+import warnings
+import weakref
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
+from inspect import isawaitable
+from pathlib import Path
 from typing import Any, Literal, Self, TypedDict, Unpack
 
 import httpx
 
+from ._cache import Cache
+from ._config import AsyncConfig
 from ._connection import Connection, Options, Request, escape
-from ._coordination import Lock, hold, register
+from ._coordination import Lock, hold
+from ._follower import Follower
+from ._json import loads
+from ._loop import Loop
+from ._registration import AsyncRegistration
 from ._sender import Sender
 from ._session import Session, opened
+from ._subscriptions import changes, states
+from ._tasks import finish
+from ._time import pause
 from ._values import (
     ACLEntry,
     AviaryError,
@@ -20,8 +35,10 @@ from ._values import (
     Written,
     Znode,
     bytes_of,
+    check_value,
     enveloped,
     expecting,
+    with_parents,
 )
 
 # With "json", numbers, booleans and arrays are not strings. With "exact" on the write and the read,
@@ -43,7 +60,9 @@ class Writing(TypedDict, total=False):
 class AsyncAviary:
     """Talks to `nodes`, by default those in AVIARY_ENDPOINTS.
 
-    A read with `local` needs no quorum, but may be a moment old.
+    A read with `local` needs no quorum, but may be a moment old. A write takes the
+    options of `Writing`. Each call can raise `AviaryError`, with a node's problem code or with
+    `unavailable`, `certificate` or `closed`. Several event loops may share a client.
     """
 
     def __init__(self, nodes: Sequence[str] | str | None = None, **options: Unpack[Options]):
@@ -51,6 +70,8 @@ class AsyncAviary:
             raise TypeError(f"unknown arguments: {sorted(unknown)}")
         self._connection = Connection(nodes, options)
         self._sender = Sender(self._connection, options.get("timeout", 10))
+        self._loop = Loop()
+        weakref.finalize(self, self._loop.stop).atexit = False
 
     async def __aenter__(self) -> Self:
         return self
@@ -59,23 +80,33 @@ class AsyncAviary:
         await self.close()
 
     async def close(self) -> None:
-        await self._connection.close()
+        """Ends all calls, subscriptions and sessions. Blocks with a lock end with `lock-lost`."""
+        try:
+            await finish(self._sender.close())
+        finally:
+            self._loop.stop()
+        while self._loop.has_thread:
+            await asyncio.sleep(0.005)
 
     async def request(
         self, method: str, target: str, body: Any = None, headers: Mapping[str, str] | None = None
     ) -> httpx.Response:
-        """Any request of the HTTP interface, such as GET `/v1/cluster`."""
+        """Sends any request, such as GET `/v1/cluster`, and returns the answer.
+
+        `body` is text, bytes or a value for JSON. A write is not repeated if it may have arrived,
+        unless `headers` has an `Idempotency-Key`. A status from 400 is an `AviaryError`.
+        """
         return await self._sender.send(Request(method, target, {}, headers or {}, body))
 
     async def get(self, path: str, *, local: bool = False) -> Znode | None:
-        """None if the znode does not exist."""
+        """Returns the znode `path`, or None if it does not exist. `local` needs no quorum."""
         if answer := await self._read("znodes", path, local):
             found = answer.json()
             return Znode(path, bytes_of(found), found["stat"], answer.headers.get("ETag", ""))
         return None
 
     async def children(self, path: str, *, local: bool = False) -> list[str]:
-        """All names, sorted; none if the znode does not exist."""
+        """Returns the sorted names below `path`; none if it is missing. `local` needs no quorum."""
         names: list[str] = []
         cursor = None
         while answer := await self._read("children", path, local, limit=10_000, cursor=cursor):
@@ -86,9 +117,11 @@ class AsyncAviary:
         return names
 
     async def set(self, path: str, value: str | bytes, **how: Unpack[Writing]) -> Written:
-        """Creates or replaces a znode, and creates its parents."""
-        if not isinstance(value, str | bytes):
-            raise TypeError(f"a value is str or bytes, not {type(value).__name__}")
+        """Gives `path` this `value`, and creates it and its parents if necessary.
+
+        Returns the zxid and path. Fails with `precondition-failed`, `fence-lost` or `too-large`.
+        """
+        check_value(value)
         query = {"parents": not how.get("if_match"), "mode": how.get("session") and "ephemeral"}
         return await self._write("PUT", "znodes" + escape(path), value, how, **query)
 
@@ -101,6 +134,9 @@ class AsyncAviary:
         **how: Unpack[Writing],
     ) -> Written:
         """Like `set`, but fails with `node-exists`. `sequential` appends a number to the name."""
+        if not isinstance(value, str | bytes):
+            text = f"a value should be str or bytes, not {type(value).__name__}"
+            warnings.warn(text, RuntimeWarning, stacklevel=2)
         parent, name = escape(path).rpartition("/")[0], path.rpartition("/")[2]
         query = {"name": name, "sequential": sequential, "mode": how.get("session") and "ephemeral"}
         return await self._write("POST", "znodes" + parent, value, how, parents=True, **query)
@@ -108,52 +144,110 @@ class AsyncAviary:
     async def delete(
         self, path: str, *, recursive: bool = False, **how: Unpack[Writing]
     ) -> Written:
+        """Deletes `path`. Fails with `no-node`, or with `not-empty` unless it is `recursive`."""
         return await self._write("DELETE", "znodes" + escape(path), None, how, recursive=recursive)
 
     async def transaction(self, operations: Sequence[Operation], **how: Unpack[Writing]) -> Written:
-        """Applies all operations, or none."""
+        """Applies all `operations` and returns their `results`, or fails and applies none.
+
+        `create` and `put` create parents, unless their `parents` is false.
+        """
+        operations = [with_parents(each) for each in operations]
         return await self._write("POST", "transactions", {"operations": operations}, how)
 
     async def get_document(
         self, path: str, *, values: Values = "text", local: bool = False
     ) -> Document | None:
-        """A subtree as one object; None if it does not exist."""
+        """Returns the subtree `path` as one object, or None if it does not exist.
+
+        `values` selects the types, and `local` needs no quorum. Fails with `document-too-large`.
+        """
         answer = await self._read("documents", path, local, values=values)
         if not answer:
             return None
         return Document(
-            answer.json(), answer.headers.get("ETag", ""), answer.headers["Aviary-Zxid"]
+            loads(answer.content), answer.headers.get("ETag", ""), answer.headers["Aviary-Zxid"]
         )
 
     async def put_document(
         self, path: str, value: dict[str, Any], *, values: Values = "text", **how: Unpack[Writing]
     ) -> Written:
-        """Replaces a subtree. To delete znodes, it needs `if_match`."""
+        """Replaces the subtree `path` with `value`. To delete znodes, it needs `if_match`.
+
+        `values="exact"` stores the types too. The result and errors are those of `set`.
+        """
         return await self._write("PUT", "documents" + escape(path), value, how, values=values)
 
     async def patch_document(
         self, path: str, changes: dict[str, Any], *, values: Values = "text", **how: Unpack[Writing]
     ) -> Written:
-        """Merges changes into a subtree; None deletes."""
+        """Like `put_document`, but merges `changes` into the subtree; None deletes."""
         return await self._write("PATCH", "documents" + escape(path), changes, how, values=values)
+
+    async def update(
+        self,
+        path: str,
+        function: Callable[[Znode | None], str | bytes | Awaitable[str | bytes]],
+        *,
+        fence: str | None = None,
+    ) -> Written:
+        """Sets `path` to `function(znode)`, and begins again if another client was faster.
+
+        The function gets None for a missing znode. If it raises an error, nothing is written.
+        """
+        turn = 0
+        while True:
+            old = await self.get(path)
+            result = function(old)
+            new = await result if isawaitable(result) else result
+            if written := await self._swap(path, old, new, None, fence, turn):
+                return written
+            turn += 1
+
+    async def update_document(
+        self,
+        path: str,
+        function: Callable[[dict[str, Any] | None], dict[str, Any] | Awaitable[dict[str, Any]]],
+        *,
+        values: Values = "text",
+        fence: str | None = None,
+    ) -> Written:
+        """Like `update`. The function turns the document's value, or None, into a new one."""
+        turn = 0
+        while True:
+            old = await self.get_document(path, values=values)
+            result = function(old.value if old else None)
+            new = await result if isawaitable(result) else result
+            if written := await self._swap(path, old, new, values, fence, turn):
+                return written
+            turn += 1
+
+    def config(
+        self,
+        path: str,
+        default: Any = None,
+        *,
+        values: Values = "text",
+        decode: Callable[[dict[str, Any]], Any] | None = None,
+        cache: str | os.PathLike[str] | None = None,
+    ) -> AsyncConfig[Any]:
+        """Returns an object that follows the document `path`. It needs no running event loop.
+
+        Its value is `default` until there is a document. `decode` turns each document into the
+        value, or refuses it with an exception. The file `cache` keeps the last good document for
+        the next start. Fails only with `bad-path` or `closed`.
+        """
+        return AsyncConfig(self._follower(path, default, values, decode, cache), self._loop, self)
 
     async def live(
         self, path: str, *, values: Values = "text"
     ) -> AsyncGenerator[dict[str, Any] | None, None]:
-        """A document now and after each change, and None while it does not exist."""
-        target, tag = "/v1/documents" + escape(path), None
-        query = {"consistency": "linearizable", "values": values}
-        while True:
-            answer = None
-            with expecting("no-node"):
-                read = Request("GET", target, query, {"If-None-Match": tag}, wait=10 if tag else 0)
-                answer = await self._sender.persist(read)
-            if answer.status_code == 304 if answer else tag == '"0"':
-                continue
-            tag = answer.headers.get("ETag") if answer else '"0"'
-            if tag is None:
-                raise AviaryError("not-aviary", "A proxy has removed the ETag of the document.")
-            yield answer.json() if answer else None
+        """Yields the document `path` now and after each change, and None while it is missing.
+
+        It waits through an outage, ends with `close`, and fails with a refusal such as `forbidden`.
+        """
+        async for state in states(self._sender, "/v1/documents" + escape(path), values=values):
+            yield state
 
     async def events(
         self,
@@ -166,24 +260,11 @@ class AsyncAviary:
 
         Fails with `cursor-expired` if the history no longer has the next one.
         """
-        wait = 0
-        while True:
-            query = {"path": path, "scope": scope, "since": since, "include": "value"}
-            page = (
-                await self._sender.persist(Request("GET", "/v1/events", query, wait=wait))
-            ).json()
-            since, wait = page["next"], 10
-            for each in page["events"]:
-                yield Event(
-                    each["path"],
-                    bytes_of(each),
-                    each["type"],
-                    each["zxid"],
-                    each.get("stat"),
-                    "forgotten" in each,
-                )
+        async for event in changes(self._sender, path, since, scope):
+            yield event
 
     def session(self, timeout: float = 20) -> AbstractAsyncContextManager[Session]:
+        """Gives a block a session for ephemerals. It expires `timeout` after its last renewal."""
         return opened(self._sender, timeout)
 
     def lock(
@@ -195,8 +276,10 @@ class AsyncAviary:
         value: str = "",
         session_timeout: float = 20,
     ) -> AbstractAsyncContextManager[Lock]:
-        """Holds a lock during a block. Fails with `held` after `wait` seconds.
+        """Holds a lock during a block. Fails with `held` or `unavailable` after `wait` seconds.
 
+        Several clients can hold it if all are `shared`. Others can read `value`. If this program
+        dies, the lock is free after `session_timeout`.
         If the lock is lost, the block ends with `lock-lost`. With asyncio, it is cancelled.
         """
         body = {"mode": "shared" if shared else "exclusive", "queue": wait != 0, "value": value}
@@ -206,15 +289,22 @@ class AsyncAviary:
     def elect(
         self, path: str, value: str, *, session_timeout: float = 20
     ) -> AbstractAsyncContextManager[Lock]:
-        """Like `lock`, for an election."""
+        """Like `lock` without `wait`, for an election. `leader` gives `value` to other clients."""
         request = Request("POST", "/v1/elections" + escape(path), body={"value": value})
         return hold(self._sender, request, path, None, session_timeout)
 
     async def leader(self, path: str, *, local: bool = False) -> str | None:
-        """The value of an election's leader."""
+        """Returns the value of the leader of the election `path`, or None if it has none."""
         answer = await self._read("elections", path, local)
-        leader = answer.json()["leader"] if answer else None
-        return bytes_of(leader).decode() if leader else None
+        return _leader_of(answer.json() if answer else None)
+
+    async def leaders(self, path: str) -> AsyncGenerator[str | None, None]:
+        """Yields the result of `leader` now and after each change. It waits through an outage."""
+        last: object = object()
+        async for election in states(self._sender, "/v1/elections" + escape(path)):
+            if (leader := _leader_of(election)) != last:
+                last = leader
+                yield leader
 
     def register(
         self,
@@ -223,9 +313,54 @@ class AsyncAviary:
         *,
         session_timeout: float = 20,
         acl: list[ACLEntry] | None = None,
-    ) -> AbstractAsyncContextManager[None]:
-        """Keeps an ephemeral znode during a block, and creates it again after an expiry."""
-        return register(self._sender, path, value, session_timeout, acl)
+    ) -> AbstractAsyncContextManager[AsyncRegistration]:
+        """Keeps an ephemeral znode during a block, and creates it again after an expiry.
+
+        The block gets an object that can change `value`. If this program dies, `path` is deleted
+        after `session_timeout`. It waits through an outage, and fails with a refusal at its start.
+        """
+        return AsyncRegistration(self._sender, path, value, acl)._kept(session_timeout)
+
+    def _follower(
+        self,
+        path: str,
+        default: Any,
+        values: Values,
+        decode: Callable[[Any], Any] | None,
+        file: str | os.PathLike[str] | None,
+    ) -> Follower:
+        nodes = self._connection.nodes
+        cache = Cache(Path(os.path.realpath(file)), nodes, path, values) if file else None
+        return Follower(self._sender, path, values, default, decode, cache)
+
+    async def _swap(
+        self,
+        path: str,
+        old: Znode | Document | None,
+        new: Any,
+        values: Values | None,
+        fence: str | None,
+        turn: int,
+    ) -> Written | None:
+        """Replaces `old`, a document if there are `values`. Gives None after a conflict."""
+        if old and not old.tag:
+            raise AviaryError("not-aviary", "A proxy has removed the ETag of the answer.")
+        if not values:
+            check_value(new)
+        elif not isinstance(new, dict):
+            raise TypeError(f"a document is a dict, not {type(new).__name__}")
+        target = ("/v1/documents" if values else "/v1/znodes") + escape(path)
+        query: dict[str, Any] = {"values": values} if values else {"parents": not old}
+        condition = {"If-Match": old.tag} if old else {"If-None-Match": "*"}
+        request = Request("PUT", target, query, {**condition, "Aviary-Fence": fence}, new)
+        try:
+            return _written(await self._sender.once(request))
+        except AviaryError as error:
+            is_conflict = error.code in ("precondition-failed", "node-exists", "no-node")
+            if not is_conflict or error.outcome != "not-applied":
+                raise
+        await asyncio.sleep(pause(turn) / 10)
+        return None
 
     async def _read(self, kind: str, path: str, local: bool, **query: Any) -> httpx.Response | None:
         query["consistency"] = None if local else "linearizable"
@@ -239,6 +374,8 @@ class AsyncAviary:
         # A misspelt condition must not give a write without one.
         if unknown := how.keys() - Writing.__optional_keys__:
             raise TypeError(f"unknown arguments: {sorted(unknown)}")
+        if how.get("if_match", "") is None:
+            warnings.warn("if_match=None writes without a condition", RuntimeWarning, stacklevel=3)
         headers = {"If-Match": how.get("if_match"), "Aviary-Fence": how.get("fence")}
         if session := how.get("session"):
             headers |= session.headers
@@ -249,5 +386,13 @@ class AsyncAviary:
             else:
                 query["acl"] = json.dumps(acl)
         answer = await self._sender.once(Request(method, "/v1/" + target, query, headers, body))
-        found = answer.json() if answer.content else {}
-        return Written(answer.headers["Aviary-Zxid"], found.get("path"), found.get("results", []))
+        return _written(answer)
+
+
+def _written(answer: httpx.Response) -> Written:
+    found = answer.json() if answer.content else {}
+    return Written(answer.headers["Aviary-Zxid"], found.get("path"), found.get("results", []))
+
+
+def _leader_of(election: dict[str, Any] | None) -> str | None:
+    return bytes_of(election["leader"]).decode() if election and election["leader"] else None

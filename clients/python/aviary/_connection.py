@@ -1,28 +1,41 @@
 """The nodes' addresses, the credentials, and one request to one node."""
 
+import asyncio
 import os
 import re
 import ssl
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
-from pathlib import Path
+from datetime import timedelta
 from typing import Any, TypedDict
 from urllib.parse import quote
 
 import httpx
 
+from ._json import dumps
+from ._oversize import is_too_large
+from ._pools import Pools
+from ._time import Stopwatch
+from ._token import Token
 from ._values import AviaryError
+
+# Nodes keep an idempotency key for 600 s.
+_KEY_LIFETIME = 450
+_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip", "User-Agent": "aviary-client (Python)"}
 
 
 class Options(TypedDict, total=False):
     token: str | None
     """A token, or @FILE; by default AVIARY_TOKEN."""
+    token_file: str | os.PathLike[str] | None
+    """Replaces `token`. Like @FILE, it is read again for each request."""
     cacert: str | os.PathLike[str] | None
     """The file of the nodes' authority; by default AVIARY_CACERT."""
     tls: ssl.SSLContext
     """Replaces `cacert`, for example to add a client's certificate."""
-    timeout: float
-    """For how long a request looks for a node; 10 s by default."""
+    timeout: float | None
+    """For how long a request looks for a node; 10 s by default, and no limit if None."""
 
 
 @dataclass(frozen=True)
@@ -38,6 +51,14 @@ class Request:
     """For how long the node may wait for a change."""
     patience: float | None = None
     """For how long one node may be silent besides."""
+    urgent: bool = False
+    """Whether it skips the queue of short requests."""
+    key_age: Stopwatch | None = None
+    """The age of the idempotency key that it sends or cancels."""
+
+    @property
+    def is_expired(self) -> bool:
+        return bool(self.key_age and self.key_age.elapsed > _KEY_LIFETIME)
 
 
 def escape(path: str) -> str:
@@ -52,69 +73,104 @@ class Connection:
     def __init__(self, nodes: Sequence[str] | str | None, options: Options) -> None:
         nodes = nodes or os.environ.get("AVIARY_ENDPOINTS") or "127.0.0.1"
         cacert = options.get("cacert", os.environ.get("AVIARY_CACERT")) or None
-        token = _token(options.get("token", os.environ.get("AVIARY_TOKEN")) or "")
+        token = options.get("token", os.environ.get("AVIARY_TOKEN")) or ""
+        file = options.get("token_file")
+        self._token = Token(f"@{os.fspath(file)}" if file else token)
         listed = nodes.split(",") if isinstance(nodes, str) else nodes
         self.nodes = [_url(node, prefers_tls=bool(cacert) or "tls" in options) for node in listed]
         try:
             tls = options.get("tls") or ssl.create_default_context(cafile=cacert)
         except OSError as error:
             raise AviaryError("certificate", f"{cacert}: {error}") from None
-        self._http = httpx.AsyncClient(
-            headers={"Authorization": f"Bearer {token}"} if token else {},
-            verify=tls,
-            # A proxy for the internet must not get the token.
-            trust_env=False,
-            # The renewal of a session must never queue behind reads that wait.
-            limits=httpx.Limits(max_connections=None),
-        )
+        self._tls = tls
+        self.pools = Pools(tls)
 
-    async def close(self) -> None:
-        await self._http.aclose()
+    async def exchange(
+        self, node: str, request: Request, patience: float, limit: float
+    ) -> httpx.Response:
+        """The node may be silent for `patience` seconds, and take `limit` seconds in all."""
+        message, outcome = self._message(node, request, min(patience, limit)), "not-applied"
 
-    async def exchange(self, node: str, request: Request, patience: float) -> httpx.Response:
-        is_raw = isinstance(request.body, str | bytes)
-        headers = {name: value for name, value in request.headers.items() if value is not None}
-        # The node answers before the client gives up. It can then say that nothing has changed.
-        if patience <= 10:
-            headers.setdefault("Request-Timeout", f"{1000 * max(patience - 1, patience / 2):.0f}ms")
-        if request.wait:
-            headers["Prefer"] = f"wait={request.wait:.0f}"
+        async def trace(event: str, _: object) -> None:
+            nonlocal outcome
+            if event.endswith("send_request_headers.started"):
+                # The machine may have slept while it was connecting.
+                if request.is_expired:
+                    raise TimeoutError("the idempotency key is too old")
+                outcome = "unknown"
+
+        message.extensions["trace"] = trace
         try:
-            answer = await self._http.request(
-                request.method,
-                node + request.target,
-                params={k: v for k, v in request.query.items() if v is not None} or None,
-                headers=headers,
-                content=request.body if is_raw else None,
-                json=None if is_raw else request.body,
-                timeout=httpx.Timeout(patience + request.wait, connect=min(patience, 3)),
-            )
+            async with asyncio.timeout(finite(limit)):
+                answer = await self._transfer(message)
         except httpx.LocalProtocolError as error:
             raise AviaryError("bad-request", str(error)) from None
-        except httpx.TransportError as error:
+        except (httpx.RequestError, OSError) as error:
             if "CERTIFICATE" in str(error):
-                raise AviaryError("certificate", f"{node}: {error}; check cacert.") from None
-            is_unsent = isinstance(error, httpx.ConnectError | httpx.ConnectTimeout)
-            outcome = "not-applied" if is_unsent else "unknown"
+                raise AviaryError("certificate", f"{error}; check cacert", retryable=True) from None
             reason = str(error) or type(error).__name__
             raise AviaryError("unavailable", reason, outcome=outcome, retryable=True) from None
-        return _checked(node, answer)
+        return _checked(answer)
 
+    def _message(self, node: str, request: Request, patience: float) -> httpx.Request:
+        headers, body = httpx.Headers(_HEADERS | self._token.headers()), request.body
+        if not isinstance(body, str | bytes | None):
+            headers["Content-Type"], body = "application/json", dumps(body)
+        # The node answers before the client gives up. It can then say that nothing has changed.
+        if patience <= 10:
+            headers["Request-Timeout"] = f"{1000 * max(patience - 1, patience / 2, 0.01):.0f}ms"
+        if request.wait:
+            headers["Prefer"] = f"wait={request.wait:.0f}"
+        headers.update({k: v for k, v in request.headers.items() if v is not None})
+        timeout = httpx.Timeout(finite(patience + request.wait), connect=min(patience, 3))
+        message = httpx.Request(
+            request.method,
+            node + request.target,
+            params={k: v for k, v in request.query.items() if v is not None} or None,
+            headers=headers,
+            content=body,
+            extensions={"timeout": timeout.as_dict()},
+        )
+        if (url := message.url).userinfo:
+            return next(httpx.BasicAuth(url.username, url.password).auth_flow(message))
+        return message
 
-def _checked(node: str, answer: httpx.Response) -> httpx.Response:
-    status = answer.status_code
-    if status == 307:
-        raise AviaryError("unavailable", "another node has this history", retryable=True)
-    if "Aviary-Node" in answer.headers and status < 400:
+    async def _transfer(self, message: httpx.Request) -> httpx.Response:
+        pool, watch = await self.pools.current(), Stopwatch()
+        try:
+            answer = await pool.transport.handle_async_request(message)
+        except (httpx.ReadError, httpx.WriteError, httpx.RemoteProtocolError):
+            if await is_too_large(message, self._tls):
+                detail = f"A body of {len(message.content)} bytes is too large."
+                raise AviaryError("too-large", detail, status=413) from None
+            raise
+        try:
+            await answer.aread()
+        finally:
+            await answer.aclose()
+        answer.request, answer.elapsed = message, timedelta(seconds=watch.elapsed)
         return answer
-    if "problem+json" in answer.headers.get("Content-Type", "") and b'"code"' in answer.content:
-        problem = answer.json()
-        raise AviaryError(problem["code"], problem["detail"], **problem)
-    if status >= 500:
-        # A proxy does not know what the node has done.
-        raise AviaryError("unavailable", f"a proxy has answered {status}", outcome="unknown")
-    detail = f"{node} has answered {status}. Is it an Aviary node?"
-    raise AviaryError("not-aviary", detail, retryable=status == 429)
+
+
+def finite(seconds: float) -> float | None:
+    return None if seconds == float("inf") else seconds
+
+
+def _checked(answer: httpx.Response) -> httpx.Response:
+    status = answer.status_code
+    if "Aviary-Node" in answer.headers:
+        if status == 307:
+            raise AviaryError("unavailable", "another node has this history", retryable=True)
+        if status < 400:
+            return answer
+        with suppress(ValueError, KeyError, TypeError):
+            problem = answer.json()
+            raise AviaryError(problem["code"], problem["detail"], **problem)
+        if status < 500:
+            raise AviaryError("not-aviary", f"The answer {status} has no problem code.")
+    # A proxy may have passed the request on, whatever it answers.
+    detail = f"the answer {status} is not from an Aviary node"
+    raise AviaryError("unavailable", detail, outcome="unknown", status=status)
 
 
 def _url(text: str, prefers_tls: bool) -> str:
@@ -127,14 +183,3 @@ def _url(text: str, prefers_tls: bool) -> str:
     is_plain = re.match(r"(localhost|127(\.\d+){3}|\[::1\])(:|$)", address) and not prefers_tls
     port = "" if re.search(r":\d+$", address) else ":7181"
     return f"{'http' if is_plain else 'https'}://{address}{port}"
-
-
-def _token(text: str) -> str:
-    if text.startswith("@"):
-        saved = Path(text[1:]).read_bytes()
-        is_wide = saved.startswith((b"\xff\xfe", b"\xfe\xff"))
-        text = saved.decode("utf-16" if is_wide else "utf-8", errors="replace")
-    text = text.removeprefix("\ufeff").strip()
-    if not (text.isascii() and text.isprintable()):
-        raise AviaryError("unauthenticated", "A token is one line of ASCII.")
-    return text

@@ -1,17 +1,23 @@
-"""Locks, elections and registrations. Each has a session of its own."""
+"""Locks and elections. Each has a session of its own."""
 
 import asyncio
-import itertools
+import math
 import threading
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Iterator
+from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
 from dataclasses import replace
 from typing import Any
 
-from ._connection import Request, escape
-from ._sender import Sender, log
-from ._session import Session, beside, opened
-from ._values import ACLEntry, AviaryError, enveloped, expecting
+from ._connection import Request, escape, finite
+from ._sender import ALLOWANCE, Sender
+from ._session import Session, opened
+from ._tasks import beside
+from ._threads import Event
+from ._time import Stopwatch, pause
+from ._values import AviaryError, expecting
+
+# The part of the allowance that is kept for leaving the queue.
+_LEAVING = 0.5
 
 
 class Lock:
@@ -23,7 +29,7 @@ class Lock:
         """Lets a write succeed only while the lock is held."""
         self.zxid: str = entry["zxid"]
         """Is higher for each new holder."""
-        self.lost = threading.Event()
+        self.lost: threading.Event = Event()
         """Is set when the lock is lost, or could expire soon."""
         self._session = session
         self._reason = ""
@@ -31,6 +37,8 @@ class Lock:
     @property
     def held(self) -> bool:
         """True only if no other client can have got the lock by an expiry."""
+        if self._session._sender.lifetime.is_over:
+            self._lose("the client was closed.")
         if self._session.remaining < self._session.timeout / 6:
             ended = self._session.ended
             self._lose(ended.detail if ended else "no leader has renewed its session in time.")
@@ -38,39 +46,83 @@ class Lock:
 
     def _lose(self, reason: str) -> None:
         self._reason = self._reason or reason
-        self.lost.set()
+        # This ends the renewals.
+        self._session.ended = self._session.ended or AviaryError("session-expired", reason)
+        if not self.lost.is_set():
+            self.lost.set()
+
+    def _error(self) -> AviaryError:
+        detail = f"{self.path} is no longer held: {self._reason}"
+        return AviaryError("lock-lost", detail, outcome="unknown")
+
+    @contextmanager
+    def _reporting_loss(self) -> Iterator[None]:
+        """Ends a block with `lock-lost` if the lock is lost, with its own error as the cause."""
+        try:
+            yield
+        except Exception as error:
+            if isinstance(error, AviaryError):
+                if error.code == "lock-lost":
+                    raise
+                if error.code == "fence-lost" and error._fence == self.fence:
+                    self._lose("a node has refused its fence.")
+            if self.held:
+                raise
+            raise self._error() from error
+        if not self.held:
+            raise self._error()
+
+
+class _Wait:
+    """The seconds that a contender has left."""
+
+    def __init__(self, seconds: float | None) -> None:
+        self._seconds, self._watch = math.inf if seconds is None else max(seconds, 0), Stopwatch()
+
+    @property
+    def in_queue(self) -> float:
+        return self._seconds - self._watch.elapsed
+
+    @property
+    def for_answer(self) -> float:
+        return self.in_queue + ALLOWANCE - _LEAVING
 
 
 @asynccontextmanager
 async def hold(
     sender: Sender, request: Request, path: str, wait: float | None, session_timeout: float
 ) -> AsyncIterator[Lock]:
-    deadline = asyncio.get_running_loop().time() + wait if wait else None
-    for turn in itertools.count():
-        async with opened(sender, session_timeout, patient=turn > 0 and wait is None) as session:
+    left = _Wait(wait)
+    while True:
+        async with AsyncExitStack() as stack:
+            session = None
             try:
-                entry = await _acquire(sender, request, session, deadline, patient=wait is None)
+                opening = opened(sender, session_timeout, left.for_answer)
+                session = await stack.enter_async_context(opening)
+                entry = await _acquire(sender, request, session, left)
             except AviaryError as error:
-                if error.code == "session-expired":
-                    continue
-                raise
-            lock = Lock(path, entry, session)
-            async with _guard(sender, lock, f"{path}/{entry['token']}"):
-                yield lock
-            return
+                if session:
+                    session._closing_timeout = min(max(left.for_answer, 0) + _LEAVING, ALLOWANCE)
+                if error.code not in ("session-expired", "zxid-diverged"):
+                    # An entry ends with its session.
+                    error.outcome = "not-applied"
+                    raise
+            else:
+                lock = Lock(path, entry, session)
+                async with _guard(sender, lock, f"{path}/{entry['token']}"):
+                    yield lock
+                return
+        await asyncio.sleep(pause(0))
 
 
-async def _acquire(
-    sender: Sender, request: Request, session: Session, deadline: float | None, patient: bool
-) -> Any:
+async def _acquire(sender: Sender, request: Request, session: Session, left: _Wait) -> Any:
     request = replace(request, headers=session.headers, repeatable=True)
-    send = sender.persist if patient else sender.send
-    while (answer := await send(request)).status_code == 202:
+    while (answer := await sender.send(request, left.for_answer)).status_code == 202:
         # Asking for the lock again would be a write.
         after = {"Aviary-Min-Zxid": answer.json()["zxid"]}
         read = Request("GET", f"{request.target}/{answer.json()['token']}", {}, after, wait=10)
         try:
-            async with asyncio.timeout_at(deadline):
+            async with asyncio.timeout(finite(left.in_queue)):
                 with expecting("no-node"):
                     while "position" in (await sender.persist(read)).json():
                         pass
@@ -80,6 +132,8 @@ async def _acquire(
     while session.remaining < session.timeout / 2:
         if session.ended:
             raise session.ended
+        if left.for_answer <= 0:
+            raise AviaryError("unavailable", "No leader has renewed the session in time.")
         await asyncio.sleep(0.1)
     return answer.json()
 
@@ -91,7 +145,7 @@ async def _guard(sender: Sender, lock: Lock, znode: str) -> AsyncIterator[None]:
 
     async def watch_entry() -> None:
         try:
-            while await _exists(sender, znode, lock.zxid):
+            while await exists(sender, znode, lock.zxid):
                 pass
             lock._lose("its entry was deleted.")
         except AviaryError as error:
@@ -104,67 +158,21 @@ async def _guard(sender: Sender, lock: Lock, znode: str) -> AsyncIterator[None]:
 
     try:
         async with scope, beside(watch_entry(), watch_clock()):
-            yield
-        if lock.held:
-            return
+            with lock._reporting_loss():
+                yield
+        return
     except TimeoutError:
         if not scope.expired():
             raise
     finally:
         lock._lose("it was released.")
-    raise AviaryError(
-        "lock-lost", f"{lock.path} is no longer held: {lock._reason}", outcome="unknown"
-    )
+    raise lock._error()
 
 
-async def _exists(sender: Sender, path: str, zxid: str) -> bool:
+async def exists(sender: Sender, path: str, zxid: str) -> bool:
     """Waits a while for the deletion of a znode that has existed at this zxid."""
     target, after = "/v1/znodes" + escape(path), {"Aviary-Min-Zxid": zxid}
     with expecting("no-node"):
         await sender.persist(Request("GET", target, {"until": "deleted"}, after, wait=10))
         return True
     return False
-
-
-@asynccontextmanager
-async def register(
-    sender: Sender,
-    path: str,
-    value: str | bytes,
-    session_timeout: float,
-    acl: list[ACLEntry] | None,
-) -> AsyncIterator[None]:
-    target, query = "/v1/znodes" + escape(path), {"mode": "ephemeral", "parents": True}
-    first: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-
-    async def put(headers: dict[str, str]) -> str:
-        kind, body = enveloped(value, acl)
-        request = Request("PUT", target, query, headers | kind, body, repeatable=True)
-        answer = await sender.send(request)
-        return answer.headers["Aviary-Zxid"]
-
-    async def keep_during(session: Session) -> None:
-        zxid = await put(session.headers)
-        if not first.done():
-            first.set_result(None)
-        while not session.ended:
-            if not await _exists(sender, path, zxid):
-                # If another program has taken the znode over, it stays with that one.
-                with expecting("precondition-failed", "unavailable"):
-                    zxid = await put({**session.headers, "If-None-Match": "*"})
-                await asyncio.sleep(1)
-
-    async def keep() -> None:
-        while True:
-            try:
-                async with opened(sender, session_timeout) as session:
-                    await keep_during(session)
-            except Exception as error:
-                if not first.done():
-                    return first.set_exception(error)
-                log.warning("Registering %s again: %s", path, error)
-            await asyncio.sleep(1)
-
-    async with beside(keep()):
-        await first
-        yield

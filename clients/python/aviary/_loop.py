@@ -1,65 +1,100 @@
-"""An event loop in a thread, for callers that block."""
+"""An event loop in a thread, for configuration objects and for callers that block."""
 
+import _socket
 import asyncio
 import os
 import sys
-import threading
-from collections.abc import Coroutine, Iterator
-from concurrent.futures import Future
-from contextlib import AbstractAsyncContextManager, contextmanager
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from typing import Any, TypeVar
 
-from ._session import cancel
+from ._selector import Selector
+from ._tasks import cancel, post
+from ._threads import Waiter, in_thread, new_lock, spawn
+from ._values import ClosedError
 
 T = TypeVar("T")
 
+# asyncio refers to tasks only weakly. A forked process must never finalize those of its parent.
+_tasks: set[asyncio.Task[Any]] = set()
+
+
+def start_task(work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+    task = asyncio.create_task(work)
+    _tasks.add(task)
+    task.add_done_callback(_tasks.discard)
+    return task
+
 
 class Loop:
+    """Each process gets its own thread, when it first needs one."""
+
     def __init__(self) -> None:
-        self._pid = os.getpid()
-        self._is_closing = False
+        self._loops: dict[int, asyncio.AbstractEventLoop] = {}
+        self._is_stopped = False
         # The names of a module may be gone when this is needed.
         self._is_finalizing = sys.is_finalizing
-        self._loop = asyncio.new_event_loop()
-        self._thread = threading.Thread(target=self._loop.run_forever, name="aviary", daemon=True)
-        self._thread.start()
 
     @property
-    def _is_gone(self) -> bool:
-        """The thread outlives neither a fork nor the end of the interpreter."""
-        return self._is_closing or self._is_finalizing() or os.getpid() != self._pid
+    def has_thread(self) -> bool:
+        loop = self._loops.get(os.getpid())
+        return bool(loop and not loop.is_closed())
+
+    def start(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        post(self._current(), lambda: start_task(work()))
 
     def run(self, work: Coroutine[Any, Any, T]) -> T:
-        future = self._start(work)
+        started: list[asyncio.Task[T]] = []
         try:
-            return future.result()
-        finally:
+            loop = self._current()
+        except ClosedError:
+            work.close()
+            raise
+        waiter = Waiter()
+
+        def start() -> None:
+            started.append(start_task(work))
+            started[0].add_done_callback(lambda _: waiter.wake())
+
+        try:
+            post(loop, start)
+            waiter.wait(unless=loop.is_closed)
+        except BaseException:
             # After Ctrl-C, the work must not go on.
-            future.cancel()
+            post(loop, lambda: [task.cancel() for task in started])
+            raise
+        if not started or not started[0].done() or started[0].cancelled():
+            raise ClosedError.make("unknown")
+        return started[0].result()
 
     @contextmanager
     def enter(self, context: AbstractAsyncContextManager[T]) -> Iterator[T]:
         """One task enters the context, and stays in it until the caller's block has ended."""
-        entered: Future[T] = Future()
-        leave = asyncio.Event()
+        pid, leave = os.getpid(), asyncio.Event()
+        entered: asyncio.Future[T] = self._current().create_future()
 
         async def stay() -> None:
-            try:
-                async with context as value:
-                    entered.set_result(value)
-                    try:
+            async with context as value:
+                entered.set_result(value)
+                try:
+                    await leave.wait()
+                finally:
+                    # A lost lock cancels this task. It is not released while the block runs.
+                    if not self._is_stopped:
                         await leave.wait()
-                    finally:
-                        # A lost lock cancels this task. It is not released while the block runs.
-                        if not self._is_closing:
-                            await leave.wait()
-            except BaseException as error:
-                if not entered.done():
-                    entered.set_exception(error)
-                raise
 
         async def start() -> asyncio.Task[None]:
-            return asyncio.create_task(stay())
+            task = start_task(stay())
+            # After `stop`, nothing else reads the error, and asyncio would log it.
+            task.add_done_callback(lambda _: task.cancelled() or task.exception())
+            return task
+
+        async def arrive() -> T:
+            either: list[asyncio.Future[Any]] = [task, entered]
+            await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)
+            if not entered.done():
+                task.result()
+            return entered.result()
 
         async def end() -> BaseException | None:
             leave.set()
@@ -68,32 +103,69 @@ class Loop:
             await asyncio.wait([task])
             return None if task.cancelled() else task.exception()
 
-        task = self.run(start())
+        task, error = self.run(start()), None
         try:
-            yield entered.result()
+            yield self.run(arrive())
         finally:
-            error = None if self._is_gone else self.run(end())
+            if not self._is_finalizing() and os.getpid() == pid:
+                with suppress(ClosedError):
+                    error = self.run(end())
         if error:
             raise error
 
-    def close(self, last: Coroutine[Any, Any, None]) -> None:
-        """Cancels all work, runs `last`, and ends the thread."""
-        if self._is_gone:
-            return last.close()
+    def stop(self) -> None:
+        """Lets the thread cancel all work and end. It does not wait, so a finalizer may call it."""
+        was_stopped, self._is_stopped = self._is_stopped, True
+        if not was_stopped and (loop := self._loops.get(os.getpid())):
+            post(loop, loop.stop)
 
-        async def finish() -> None:
-            self._is_closing = True
-            await cancel(asyncio.all_tasks() - {asyncio.current_task()})
-            await self._loop.shutdown_asyncgens()
-            await last
+    def _current(self) -> asyncio.AbstractEventLoop:
+        if self._is_stopped or self._is_finalizing():
+            raise ClosedError.make()
+        if (pid := os.getpid()) not in self._loops:
+            loop = _start_loop()
+            # Two threads can get here at once, and a third one can call `stop`.
+            if self._loops.setdefault(pid, loop) is not loop or self._is_stopped:
+                post(loop, loop.stop)
+        return self._loops[pid]
 
-        self.run(finish())
-        self._loop.call_soon_threadsafe(self._loop.stop)
-        self._thread.join()
-        self._loop.close()
 
-    def _start(self, work: Coroutine[Any, Any, T]) -> Future[T]:
-        if self._is_gone:
-            work.close()
-            raise RuntimeError("This client is closed, or was made before a fork. Make a new one.")
-        return asyncio.run_coroutine_threadsafe(work, self._loop)
+class _EventLoop(asyncio.SelectorEventLoop):
+    async def getaddrinfo(self, host: Any, port: Any, **hints: int) -> Any:
+        """Uses no executor, whose threads would hang at the exit if gevent patches them later."""
+        numbers = [hints.get(name, 0) for name in ("family", "type", "proto", "flags")]
+        return await in_thread(_socket.getaddrinfo, host, port, *numbers)
+
+
+def _start_loop() -> asyncio.AbstractEventLoop:
+    """The thread makes the loop itself, because a socket of gevent belongs to one thread."""
+    made: list[asyncio.AbstractEventLoop | Exception] = []
+    ready = new_lock()
+
+    def run() -> None:
+        try:
+            selector = Selector()
+            made.append(loop := _EventLoop(selector))
+        except Exception as error:
+            return made.append(error)
+        finally:
+            ready.release()
+        _serve(loop, selector)
+
+    ready.acquire()
+    spawn(run)
+    ready.acquire()
+    if isinstance(made[0], Exception):
+        raise made[0]
+    return made[0]
+
+
+def _serve(loop: asyncio.AbstractEventLoop, selector: Selector) -> None:
+    selector.begin()
+    try:
+        loop.run_forever()
+        loop.run_until_complete(cancel(asyncio.all_tasks(loop)))
+        loop.run_until_complete(loop.shutdown_asyncgens())
+    finally:
+        selector.end()
+        loop.close()

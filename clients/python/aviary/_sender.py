@@ -1,129 +1,209 @@
 """Sends requests to whichever node can serve them."""
 
 import asyncio
+import copy
 import itertools
 import logging
+import math
+import os
 import secrets
-import time
-from dataclasses import replace
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager, suppress
+from dataclasses import dataclass, field, replace
 
 import httpx
 
-from ._connection import Connection, Request
-from ._values import AviaryError, Outcome
+from ._connection import Connection, Request, finite
+from ._tasks import Lifetime
+from ._time import Stopwatch, pause
+from ._values import AviaryError, ClosedError, Outcome
 
 log = logging.getLogger("aviary")
 
-# Nodes keep an idempotency key for twice as long.
-_KEY_LIFETIME = 300
+# For how long a write is repeated at most.
+_LONGEST_WRITE = 300
+# How much longer than its limit a call may take, to learn an outcome or to leave a queue.
+ALLOWANCE = 3
 
 
-class Stopwatch:
-    """One clock stops while the machine sleeps, and the other can be set back."""
+@dataclass
+class _Call:
+    """What the attempts at one request have shown so far."""
 
-    def __init__(self) -> None:
-        self._steady, self._wall = time.monotonic(), time.time()
+    request: Request
+    limit: float
+    watch: Stopwatch = field(default_factory=Stopwatch)
+    outcome: Outcome = "not-applied"
+    failures: dict[str, AviaryError] = field(default_factory=dict)
 
     @property
-    def elapsed(self) -> float:
-        return max(time.monotonic() - self._steady, time.time() - self._wall)
+    def left(self) -> float:
+        return 0 if self.request.is_expired else self.limit - self.watch.elapsed
+
+    def error(self, code: str = "unavailable") -> AviaryError:
+        summary = "No certificate is accepted" if code == "certificate" else "No node answers"
+        if any(each.code in ("electing", "no-quorum") for each in self.failures.values()):
+            summary = "There is no leader"
+        reasons = "; ".join(f"{node}: {each.detail}" for node, each in self.failures.items())
+        detail = f"{summary} ({reasons or 'the time was over before the first attempt'})."
+        return AviaryError(code, detail, outcome=self.outcome)
 
 
 class Sender:
-    def __init__(self, connection: Connection, timeout: float) -> None:
+    def __init__(self, connection: Connection, timeout: float | None) -> None:
+        self.lifetime = Lifetime()
+        self.sessions: dict[Callable[[], Awaitable[None]], int] = {}
+        """The function that closes each open session, and the process that owns the session."""
         self._connection = connection
-        self._timeout = timeout
+        self._timeout = math.inf if timeout is None else timeout
         # The first one is asked first.
         self._nodes = list(connection.nodes)
         self._heard: dict[str, Stopwatch] = {}
 
+    def for_each_node(self) -> list["Sender"]:
+        senders = []
+        for node in self._nodes:
+            senders.append(copy.copy(self))
+            senders[-1]._nodes = [node]
+        return senders
+
+    async def close(self) -> None:
+        self.lifetime.end()
+        own = [close for close, pid in self.sessions.copy().items() if pid == os.getpid()]
+        await asyncio.gather(*(close() for close in own))
+        await self._connection.pools.close()
+
     async def send(self, request: Request, timeout: float | None = None) -> httpx.Response:
-        """Asks the nodes in turn, each at least once."""
-        is_keyed = "Idempotency-Key" in request.headers
-        repeatable = request.repeatable or is_keyed or request.method == "GET"
-        watch, reasons = Stopwatch(), {}
-        outcome: Outcome = "not-applied"
-        summary = "No node answers"
-        for turn in itertools.count():
-            usual = 2 + 4 * min(turn, 2) if repeatable else self._timeout + 5
-            for node in list(self._nodes):
-                try:
-                    if is_keyed or not repeatable:
-                        await self._probe(node, patience=min(1 + turn, 3))
-                    if is_keyed and watch.elapsed > 1.5 * _KEY_LIFETIME:
-                        break
-                    return await self._ask(node, request, request.patience or usual)
-                except AviaryError as error:
-                    if not _is_temporary(error, repeatable):
-                        if error.outcome == "not-applied":
-                            error.outcome = outcome
-                        raise
-                    if error.outcome != "not-applied" and request.method != "GET":
-                        outcome = "unknown"
-                    if error.code in ("electing", "no-quorum"):
-                        summary = "There is no leader"
-                    reasons[node] = f"{node}: {error.detail}"
-                    self._leave(node)
-            await asyncio.sleep(0.2)
-            if watch.elapsed >= (self._timeout if timeout is None else timeout):
-                break
-        detail = f"{summary} ({'; '.join(reasons.values())})."
-        raise AviaryError("unavailable", detail, outcome=outcome)
+        """Asks the nodes in turn for `timeout` seconds, or each one once if that is 0."""
+        try:
+            async with self.lifetime.during():
+                return await self.deliver(request, self._timeout if timeout is None else timeout)
+        except AviaryError as error:
+            error._fence = request.headers.get("Aviary-Fence")
+            if isinstance(error, ClosedError) and request.method == "GET":
+                error.outcome = "not-applied"
+            raise
 
     async def persist(self, request: Request) -> httpx.Response:
         """Like `send`, but waits for the end of an outage."""
-        has_warned = False
-        while True:
-            try:
-                return await self.send(request)
-            except AviaryError as error:
-                if error.code != "unavailable":
-                    raise
-                if not has_warned:
-                    log.warning("Aviary keeps trying: %s", error.detail)
+        return await self.send(request, math.inf)
+
+    async def deliver(self, request: Request, timeout: float) -> httpx.Response:
+        """Like `send`, but goes on while the client closes."""
+        if "Idempotency-Key" in request.headers and not request.key_age:
+            request = replace(request, key_age=Stopwatch())
+        call, has_warned = _Call(request, timeout or math.inf), False
+        for turn in itertools.count():
+            async with self._slot(call):
+                if answer := await self._round(call, turn):
+                    return answer
+            refused = {node for node, each in call.failures.items() if each.code == "certificate"}
+            if refused == set(self._nodes):
+                raise call.error("certificate")
+            if timeout == 0:
+                break
+            is_long = call.watch.elapsed >= min(self._timeout, 10)
+            if timeout == math.inf and is_long and not has_warned:
+                log.warning("Aviary keeps trying: %s", call.error().detail)
                 has_warned = True
+            # A long pause must leave time for a last round.
+            await asyncio.sleep(min(pause(turn), call.left - 0.5 if call.left > 1 else call.left))
+            if call.left <= 0.01:
+                break
+        raise call.error()
 
     async def once(self, request: Request) -> httpx.Response:
         """Sends a write with an idempotency key, and finds out its outcome if that is possible."""
-        key, watch = secrets.token_hex(16), Stopwatch()
-        request = replace(request, headers={**request.headers, "Idempotency-Key": key})
-        timeout = min(self._timeout, _KEY_LIFETIME)
+        key, age = secrets.token_hex(16), Stopwatch()
+        request = replace(request, headers={**request.headers, "Idempotency-Key": key}, key_age=age)
+        timeout = min(self._timeout, _LONGEST_WRITE)
         try:
             return await self.send(request, timeout)
         except AviaryError as error:
-            if error.outcome == "unknown" and watch.elapsed < 1.5 * _KEY_LIFETIME:
-                error.outcome = await self._cancel(key)
+            # The last attempt may have used a second of the allowance.
+            end = max(min(timeout, age.elapsed), age.elapsed - 1) + ALLOWANCE
+            if error.outcome == "unknown":
+                error.outcome = await self._cancel(key, age, end - age.elapsed)
             if error.outcome == "unknown":
                 error.detail += f" The write may or may not have happened; see /v1/outcomes/{key}."
-            if error.outcome != "applied":
-                raise
-        try:
-            return await self.send(request, timeout)
-        except AviaryError as error:
-            error.outcome = "applied"
+            if error.outcome == "applied":
+                with suppress(AviaryError, TimeoutError):
+                    async with asyncio.timeout(end - age.elapsed):
+                        return await self.send(request, ALLOWANCE)
             raise
 
-    async def _cancel(self, key: str) -> Outcome:
+    async def _cancel(self, key: str, age: Stopwatch, timeout: float) -> Outcome:
         """Makes sure that no copy of a write is applied later."""
-        request = Request("DELETE", f"/v1/outcomes/{key}", repeatable=True)
+        target = f"/v1/outcomes/{key}"
+        request = Request("DELETE", target, repeatable=True, urgent=True, key_age=age)
         try:
-            await self.send(request, min(self._timeout, 5))
+            await self.send(request, timeout)
         except AviaryError as error:
             return "applied" if error.code == "already-committed" else "unknown"
-        return "not-applied"
+        return "unknown" if request.is_expired else "not-applied"
+
+    @asynccontextmanager
+    async def _slot(self, call: _Call) -> AsyncIterator[None]:
+        if call.request.wait or call.request.urgent:
+            yield
+            return
+        slots = (await self._connection.pools.current()).slots
+        try:
+            async with asyncio.timeout(finite(call.left)):
+                await slots.acquire()
+        except TimeoutError:
+            raise call.error() from None
+        try:
+            yield
+        finally:
+            slots.release()
+
+    async def _round(self, call: _Call, turn: int) -> httpx.Response | None:
+        request = call.request
+        is_keyed = "Idempotency-Key" in request.headers
+        repeatable = request.repeatable or is_keyed or request.method == "GET"
+        is_write = is_keyed or not repeatable
+        patience = request.patience or (2 + 4 * min(turn, 2) if repeatable else self._timeout + 5)
+        for node in self._nodes:
+            try:
+                if is_write and call.left > 0:
+                    await self._probe(node, min(1 + turn, 3, call.left))
+                if (left := call.left) <= 0:
+                    break
+                # Cutting a write short would make its outcome unknown.
+                return await self._ask(node, request, patience, max(left, 1) if is_write else left)
+            except AviaryError as error:
+                is_temporary = _is_temporary(error, repeatable)
+                if is_temporary or error.code == "unavailable":
+                    self._leave(node)
+                if not is_temporary:
+                    if error.outcome == "not-applied":
+                        error.outcome = call.outcome
+                    raise
+                if error.outcome != "not-applied" and request.method != "GET":
+                    call.outcome = "unknown"
+                # An attempt that the deadline has cut short says less than the one before.
+                if call.left > 0 or node not in call.failures:
+                    call.failures[node] = error
+        return None
 
     async def _probe(self, node: str, patience: float) -> None:
         """The outcome of a write to a node that hangs is unknown. So check a silent node first."""
-        if len(self._nodes) == 1 or node in self._heard and self._heard[node].elapsed < 1:
+        heard = self._heard.get(node)
+        if len(self._nodes) == 1 or heard and heard.elapsed < 1:
             return
         try:
-            await self._ask(node, Request("GET", "/readyz"), patience)
+            await self._ask(node, Request("GET", "/readyz"), patience, patience)
         except AviaryError as error:
-            if _is_temporary(error, repeatable=True):
+            # A proxy may pass on only /v1, so its page says nothing about the write.
+            is_page = error.code == "unavailable" and error.problem.get("status", 500) < 500
+            if _is_temporary(error, repeatable=True) and not is_page:
                 raise AviaryError(error.code, error.detail, retryable=True) from None
 
-    async def _ask(self, node: str, request: Request, patience: float) -> httpx.Response:
-        answer = await self._connection.exchange(node, request, patience)
+    async def _ask(
+        self, node: str, request: Request, patience: float, limit: float
+    ) -> httpx.Response:
+        answer = await self._connection.exchange(node, request, patience, limit)
         self._heard[node] = Stopwatch()
         # A node without a leader learns of no changes.
         if answer.headers.get("Aviary-Role") == "looking":
@@ -132,7 +212,8 @@ class Sender:
 
     def _leave(self, node: str) -> None:
         self._heard.pop(node, None)
-        self._nodes.sort(key=lambda each: each == node)
+        # Other tasks and threads may be going through the old list.
+        self._nodes = sorted(self._nodes, key=lambda each: each == node)
 
 
 def _is_temporary(error: AviaryError, repeatable: bool) -> bool:

@@ -6,13 +6,16 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, Literal, Required, TypedDict
 
+import httpx
+
 Outcome = Literal["not-applied", "applied", "unknown"]
 
 
 class AviaryError(Exception):
     """A node's refusal, or the reason why no node has answered.
 
-    `code` is a node's problem code, or `unavailable`, `certificate`, `not-aviary` or `lock-lost`.
+    `code` is a node's problem code, or `unavailable`, `certificate`, `not-aviary`, `lock-lost`
+    or `closed`.
     `outcome` says whether the request has changed anything. `problem` is the node's whole answer.
     """
 
@@ -22,9 +25,19 @@ class AviaryError(Exception):
         self.detail = detail
         self.problem = problem
         self.outcome: Outcome = problem.get("outcome", "not-applied")
+        # The fence of the failed request.
+        self._fence: str | None = None
 
     def __str__(self) -> str:
         return f"{self.detail} ({self.code}, {self.outcome})"
+
+
+class ClosedError(AviaryError, RuntimeError):
+    """Programs for 0.3 expect a RuntimeError from a closed client."""
+
+    @staticmethod
+    def make(outcome: Outcome = "not-applied") -> "ClosedError":
+        return ClosedError("closed", "The client is closed.", outcome=outcome)
 
 
 @contextmanager
@@ -81,6 +94,24 @@ class Operation(TypedDict, total=False):
     mode: str
     ttl: str
     acl: list[ACLEntry]
+
+
+def with_parents(operation: Operation) -> Operation:
+    """Lets an operation that can create a znode create its parents, unless it says otherwise."""
+    if operation.get("op") in ("create", "put") and not operation.keys() & {"ifMatch", "version"}:
+        return {"parents": True, **operation}
+    return operation
+
+
+def check_value(value: object) -> None:
+    if not isinstance(value, str | bytes):
+        raise TypeError(f"a value is str or bytes, not {type(value).__name__}")
+
+
+def tag_of(answer: httpx.Response) -> str:
+    if "ETag" not in answer.headers:
+        raise AviaryError("not-aviary", "A proxy has removed the ETag of the answer.")
+    return answer.headers["ETag"]
 
 
 def bytes_of(value: dict[str, Any]) -> bytes:

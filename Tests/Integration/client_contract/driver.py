@@ -1,0 +1,37 @@
+"""Makes one call with the Python client. test_contract.py describes the arguments."""
+
+import sys
+
+from aviary import Aviary, AviaryError
+
+
+def make(aviary: Aviary, call: str, path: str) -> None:
+    match call:
+        case "get":
+            assert aviary.get(path).text == "value"
+        case "create":
+            aviary.create(f"{path}/job", "x", sequential=True)
+        case "live":
+            next(aviary.live(path))
+        case "lock" | "lock-within-1s":
+            with aviary.lock(path, wait=None if call == "lock" else 1):
+                pass
+        case "register":
+            with aviary.register(f"{path}/server"):
+                pass
+        case "hold":
+            with aviary.lock(path) as lock:
+                aviary.set(f"{path}-held", "x")
+                lock.lost.wait()
+        case _:
+            raise ValueError(call)
+
+
+if __name__ == "__main__":
+    options = {"timeout": float(sys.argv[3])} if sys.argv[3:] else {}
+    try:
+        with Aviary(**options) as client:
+            make(client, *sys.argv[1:3])
+        print("ok")
+    except AviaryError as error:
+        print(error.code, error.outcome)

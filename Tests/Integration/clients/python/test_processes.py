@@ -1,0 +1,128 @@
+"""Forks, gevent, event loops, and what a program leaves behind."""
+
+import pytest
+
+PATCH = "from gevent import monkey; monkey.patch_all(ssl={})"
+FORK = """
+{before}
+import os, time
+from aviary import Aviary, AviaryError
+client = Aviary()
+client.set(path + "/n", "1")
+config, seen = Aviary().config(path), []
+config.loaded()
+config.on_change(seen.append)
+with client.lock(path + "-lock"):
+    if not (child := os.fork()):
+        {after}
+        client.set(path + "/n", "2")
+    while dict(n="2") not in seen:
+        time.sleep(0.01)
+    if not child:
+        client.close()
+        os._exit(0)
+    assert os.waitpid(child, 0)[1] == 0
+    assert client.children(path + "-lock")
+try:
+    with client.lock(path + "-lock") as lock:
+        client.delete(path + "-lock", recursive=True)
+        lock.lost.wait()
+except AviaryError as error:
+    assert (error.code, error.__cause__) == ("lock-lost", None), error.__cause__
+"""
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [("", ""), (PATCH.format(True), ""), ("", PATCH.format(False))],
+    ids=["threads", "gevent", "gevent in the child"],
+)
+def test_both_sides_of_a_fork_follow(run, before, after):
+    run(FORK.format(before=before, after=after))
+
+
+def test_greenlets_wait_for_each_other(run):
+    run(
+        PATCH.format(True)
+        + """
+import gevent
+from aviary import Aviary, AviaryError
+client = Aviary()
+def work():
+    with client.lock(path):
+        gevent.sleep(0.05)
+gevent.joinall([gevent.spawn(work) for _ in range(5)], raise_error=True)
+try:
+    with client.lock(path) as lock:
+        gevent.spawn_later(0.2, client.delete, path, recursive=True)
+        lock.lost.wait()
+except AviaryError as error:
+    assert (error.code, error.__cause__) == ("lock-lost", None), error.__cause__
+client.close()
+"""
+    )
+
+
+def test_several_event_loops(run):
+    run("""
+import asyncio
+from aviary import AsyncAviary
+client = AsyncAviary()
+asyncio.run(client.set(path, ""))
+config = client.config(path)
+async def main(name):
+    await config.loaded()
+    changes = asyncio.Queue()
+    config.on_change(changes.put)
+    await client.update(f"{path}/{name}", lambda _: asyncio.sleep(0, "x"))
+    while name not in await changes.get():
+        pass
+for name in "abcd":
+    asyncio.run(main(name))
+asyncio.run(client.close())
+""")
+
+
+def test_an_event_loop_from_before_a_fork_is_refused(run):
+    run("""
+import asyncio, os
+from aviary import AsyncAviary
+client, loop = AsyncAviary(), asyncio.new_event_loop()
+loop.run_until_complete(client.get("/"))
+if not os.fork():
+    try:
+        loop.run_until_complete(client.get("/"))
+    except RuntimeError:
+        asyncio.run(client.set(path, "child"))
+    os._exit(0)
+os.wait()
+assert loop.run_until_complete(client.get(path)).text == "child"
+""")
+
+
+def test_forgotten_clients_leave_nothing(run):
+    run("""
+import asyncio, gc, os, time
+from aviary import AsyncAviary, Aviary
+def used():
+    return [len(os.listdir(f"/proc/self/{each}")) for each in ("fd", "task")]
+before = used()
+async def read():
+    await AsyncAviary().get("/")
+    gc.collect()
+for _ in range(5):
+    Aviary().get("/")
+    asyncio.run(read())
+while used() != before:
+    gc.collect()
+    time.sleep(0.05)
+""")
+
+
+def test_open_blocks_are_silent_at_the_exit(run):
+    run("""
+from aviary import Aviary
+blocks = [Aviary().register(path), Aviary().lock(path + "-lock")]
+for block in blocks:
+    block.__enter__()
+""")

@@ -1,0 +1,96 @@
+"""The last good state of a document in a file. See "The cache file" in docs/guides/programs.md."""
+
+import os
+import re
+import tempfile
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from ._json import dumps, loads
+from ._sender import log
+
+
+@dataclass(frozen=True)
+class State:
+    text: str
+    """The document as JSON."""
+    zxid: str
+    ensemble: str | None
+
+
+def best_first(cached: State | None, local: Sequence[State]) -> list[State]:
+    """Orders the states for a start without a quorum. Zxids of two ensembles have no order."""
+    states = list(local)
+    if cached and (
+        not cached.ensemble or all(each.ensemble in (None, cached.ensemble) for each in local)
+    ):
+        states.append(cached)
+    return sorted(states, key=lambda each: each.zxid, reverse=True)
+
+
+@dataclass(frozen=True)
+class Cache:
+    """Trouble with the file gives only a warning."""
+
+    file: Path
+    nodes: Sequence[str]
+    path: str
+    values: str
+
+    def load(self) -> State | None:
+        try:
+            self._check_kind()
+            saved = loads(self.file.read_bytes())
+            if (saved["path"], saved["values"]) != (self.path, self.values):
+                raise ValueError("it is for another path or other values")
+            if not set(str(saved["endpoints"]).split(",")) & set(self.nodes):
+                raise ValueError("it comes from other nodes")
+            document, zxid = saved["document"], saved["zxid"]
+            if not isinstance(document, dict) or not re.fullmatch("[0-9a-f]{16}", zxid):
+                raise ValueError("it is damaged")
+            return State(dumps(document), zxid, saved["ensemble"])
+        except FileNotFoundError:
+            return None
+        except (OSError, ValueError, KeyError, TypeError, RecursionError) as error:
+            log.warning("The cache %s is not used: %s", self.file, error)
+            return None
+
+    def save(self, state: State) -> None:
+        saved = {
+            "ensemble": state.ensemble,
+            "endpoints": ",".join(self.nodes),
+            "path": self.path,
+            "values": self.values,
+            "zxid": state.zxid,
+            "document": loads(state.text),
+        }
+        try:
+            self._check_kind()
+            descriptor, new = tempfile.mkstemp(dir=self.file.parent, prefix=f".{self.file.name}.")
+            try:
+                with open(descriptor, "wb") as output:
+                    output.write(dumps(saved).encode() + b"\n")
+                    output.flush()
+                    os.fsync(descriptor)
+                os.replace(new, self.file)
+            finally:
+                Path(new).unlink(missing_ok=True)
+        except (OSError, ValueError) as error:
+            log.warning("The cache %s is not written: %s", self.file, error)
+
+    def discard(self) -> None:
+        """Deletes the file if it is the cache of this document."""
+        try:
+            if self.load():
+                self.file.unlink(missing_ok=True)
+        except OSError as error:
+            log.warning("The cache %s is not deleted: %s", self.file, error)
+
+    def _check_kind(self) -> None:
+        if self.file.is_file():
+            with self.file.open("rb") as content:
+                if content.read(11) not in (b"", b'{"ensemble"'):
+                    raise ValueError("the file is not a cache")
+        elif self.file.exists():
+            raise ValueError("it is not a regular file")

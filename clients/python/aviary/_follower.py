@@ -1,0 +1,174 @@
+"""Keeps the last good value of a document. See docs/reference/clients.md."""
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any
+
+import httpx
+
+from ._cache import Cache, State, best_first
+from ._connection import Request, escape
+from ._json import dumps, loads
+from ._sender import Sender, log
+from ._tasks import Lifetime
+from ._threads import in_thread
+from ._time import pause
+from ._values import AviaryError, ClosedError, expecting, tag_of
+
+_REFUSALS = ("unauthenticated", "forbidden")
+# For how long a start waits for a quorum before it accepts a stale state.
+_PATIENCE = 2
+
+
+class Follower:
+    """One task changes the attributes, and any thread may read them."""
+
+    def __init__(
+        self,
+        sender: Sender,
+        path: str,
+        values: str,
+        default: Any,
+        decode: Callable[[Any], Any] | None,
+        cache: Cache | None,
+    ) -> None:
+        self.path, self.value = path, default
+        self.is_current = self.is_loaded = False
+        self.failure: AviaryError | None = None
+        """Why waiting for the first value is useless for now."""
+        self.callbacks: dict[object, Callable[[Any], object]] = {}
+        self.lifetime = Lifetime()
+        self._sender, self._default, self._decode, self._cache = sender, default, decode, cache
+        self._local = Request("GET", "/v1/documents" + escape(path), {"values": values})
+        self._read = replace(self._local, query={"values": values, "consistency": "linearizable"})
+        self._text: str | None = None
+        self._warning = ""
+        self._has_heard_quorum = False
+        self._cached = cache.load() if cache else None
+        if self._cached and not self._take(self._cached):
+            self._cached = None
+
+    @property
+    def is_closed(self) -> bool:
+        return self.lifetime.is_over or self._sender.lifetime.is_over
+
+    async def run(self) -> None:
+        tag, failures = None, 0
+        with suppress(ClosedError):
+            async with self.lifetime.during():
+                while not self.is_closed:
+                    try:
+                        tag, failures = await self._step(tag), 0
+                    except AviaryError as error:
+                        self.is_current = False
+                        if not self.is_closed:
+                            await in_thread(self._fail, error)
+                        await asyncio.sleep(pause(failures))
+                        tag, failures = None, failures + 1
+
+    async def _step(self, tag: str | None) -> str:
+        """Waits a while for a state with another tag, and returns the newest tag."""
+        with expecting("no-node"):
+            answer = await self._ask(tag)
+            self._has_heard_quorum, self.failure = True, None
+            if answer.headers.get("Aviary-Role") == "looking":
+                raise AviaryError("unavailable", "There is no leader.")
+            if tag and answer.status_code == 304:
+                return tag
+            await in_thread(self._confirm, await self._state(self._sender, answer))
+            return tag_of(answer)
+        self._has_heard_quorum, self.failure, self.is_current = True, None, False
+        self._warn("It does not exist.")
+        if not self.is_loaded:
+            await in_thread(self._forget)
+        return '"0"'
+
+    async def _ask(self, tag: str | None) -> httpx.Response:
+        if tag:
+            waiting = replace(self._read, headers={"If-None-Match": tag}, wait=10)
+            return await self._sender.send(waiting, timeout=0)
+        if self.is_loaded or self._has_heard_quorum:
+            return await self._sender.send(self._read, timeout=float("inf"))
+        with expecting("unavailable"):
+            return await self._sender.send(self._read, _PATIENCE)
+        states = await asyncio.gather(*map(self._local_state, self._sender.for_each_node()))
+        await in_thread(self._start_stale, [each for each in states if each])
+        return await self._sender.send(self._read)
+
+    async def _local_state(self, node: Sender) -> State | None:
+        try:
+            return await self._state(node, await node.send(self._local, timeout=0))
+        except AviaryError as error:
+            if error.code in _REFUSALS:
+                raise
+            return None
+
+    async def _state(self, sender: Sender, answer: httpx.Response) -> State:
+        name = None
+        if self._cache:
+            # A token for a few folders may not read this. The nodes then identify the ensemble.
+            with suppress(AviaryError):
+                name = (await sender.send(Request("GET", "/v1/node"), 2)).json().get("ensemble")
+        try:
+            return State(dumps(loads(answer.content)), answer.headers["Aviary-Zxid"], name)
+        except (ValueError, KeyError, RecursionError) as error:
+            raise AviaryError("not-aviary", f"The answer cannot be read: {error!r}") from None
+
+    # The following methods run the program's code or use the disk, so they run outside the loop.
+
+    def _start_stale(self, local: list[State]) -> None:
+        for state in best_first(self._cached, local):
+            if self._take(state, is_loaded=True):
+                return self._warn(f"No quorum answers. Starting with the state at {state.zxid}.")
+
+    def _confirm(self, state: State) -> None:
+        if self._take(state, is_loaded=True, is_current=True):
+            self._warning = ""
+
+    def _take(self, state: State, is_loaded: bool = False, is_current: bool = False) -> bool:
+        """Returns whether the decoder accepts the state."""
+        value, is_new = self.value, state.text != self._text
+        if is_new:
+            try:
+                value = self._decode(loads(state.text)) if self._decode else loads(state.text)
+            except Exception as error:
+                self.is_current = False
+                self._warn(f"The decoder refuses it: {error!r}")
+                return False
+        if self._cache and is_loaded:
+            self._cache.save(state)
+        self.value, self._text = value, state.text
+        self.is_current, self.is_loaded = is_current, is_loaded
+        if is_new:
+            self._announce()
+        return True
+
+    def _fail(self, error: AviaryError) -> None:
+        if error.code in _REFUSALS:
+            self._forget()
+        self.failure = None if error.code == "unavailable" else error
+        self._warn(error.detail, topic=error.code)
+
+    def _forget(self) -> None:
+        """Deletes the cache, and withdraws a value that has come only from there."""
+        if self._cache and (self._text is not None or not self.failure):
+            self._cache.discard()
+        self._cached = None
+        if not self.is_loaded and self._text is not None:
+            self.value, self._text = self._default, None
+            self._announce()
+
+    def _announce(self) -> None:
+        for callback in self.callbacks.copy().values():
+            try:
+                if not self.is_closed:
+                    callback(self.value)
+            except (Exception, SystemExit):
+                log.exception("A callback for %s has failed", self.path)
+
+    def _warn(self, text: str, topic: str = "") -> None:
+        if self._warning != (topic or text):
+            log.warning("The configuration %s is not current. %s", self.path, text)
+        self._warning = topic or text

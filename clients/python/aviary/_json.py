@@ -1,0 +1,53 @@
+"""JSON whose numbers keep their text from a read to a write."""
+
+import json
+from typing import Any, Self
+
+
+class Number(float):
+    """A number that Python would write in another way, such as `1.10` or `12e345`."""
+
+    text: str
+
+    def __new__(cls, text: str | float) -> Self:
+        number = super().__new__(cls, text)
+        number.text = str(text)
+        return number
+
+    def __repr__(self) -> str:
+        return self.text
+
+
+def loads(text: str | bytes) -> Any:
+    return json.loads(text, parse_float=_fraction, parse_int=_integer)
+
+
+def dumps(value: Any) -> str:
+    if isinstance(value, Number):
+        return value.text
+    if isinstance(value, dict):
+        return "{" + ",".join(f"{_name(key)}:{dumps(each)}" for key, each in value.items()) + "}"
+    if isinstance(value, list | tuple):
+        return "[" + ",".join(map(dumps, value)) + "]"
+    return _encode(value)
+
+
+_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False).encode
+
+
+def _name(key: Any) -> str:
+    if not isinstance(key, str | int | float | None):
+        raise TypeError(f"a name is str, not {type(key).__name__}")
+    return _encode(key if isinstance(key, str) else _encode(key))
+
+
+def _fraction(text: str) -> float:
+    return float(text) if repr(float(text)) == text else Number(text)
+
+
+def _integer(text: str) -> float:
+    try:
+        return Number(text) if text == "-0" else int(text)
+    except ValueError:
+        # Python limits the digits of an integer.
+        return Number(text)

@@ -1,0 +1,35 @@
+"""The token, which can be in a file that changes."""
+
+import os
+from contextlib import suppress
+from pathlib import Path
+
+from ._values import AviaryError
+
+
+class Token:
+    def __init__(self, source: str) -> None:
+        """`source` is a token, or @FILE."""
+        self._file = Path(source[1:]).absolute() if source.startswith("@") else None
+        self._text = _read(self._file) if self._file else _checked(source)
+
+    def headers(self) -> dict[str, str]:
+        # A pipe can be read only once.
+        if self._file and os.path.isfile(self._file):
+            # The file can be missing or empty while it is replaced.
+            with suppress(OSError, AviaryError):
+                self._text = _read(self._file) or self._text
+        return {"Authorization": f"Bearer {self._text}"} if self._text else {}
+
+
+def _read(file: Path) -> str:
+    saved = file.read_bytes()
+    is_wide = saved.startswith((b"\xff\xfe", b"\xfe\xff"))
+    return _checked(saved.decode("utf-16" if is_wide else "utf-8", errors="replace"))
+
+
+def _checked(text: str) -> str:
+    text = text.removeprefix("\ufeff").strip()
+    if not (text.isascii() and text.isprintable()):
+        raise AviaryError("unauthenticated", "A token is one line of ASCII.")
+    return text
