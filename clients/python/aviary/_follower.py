@@ -67,6 +67,11 @@ class Follower:
                             await in_thread(self._fail, error)
                         await asyncio.sleep(pause(failures))
                         tag, failures = None, failures + 1
+                    except Exception as error:
+                        # Nothing would start this task again.
+                        self.is_current, tag = False, None
+                        await asyncio.sleep(2)
+                        self._warn(repr(error))
 
     async def _step(self, tag: str | None) -> str:
         """Waits a while for a state with another tag, and returns the newest tag."""

@@ -1,15 +1,22 @@
 """Open connections. They belong to one event loop of one process."""
 
 import asyncio
+import importlib
 import os
 import ssl
 from collections.abc import AsyncGenerator
+from contextlib import suppress
 
 import httpx
 
 from ._loop import start_task
 from ._tasks import post
 from ._values import ClosedError
+
+# httpx would import these in the loop's thread. That fails if gevent patches threads meanwhile.
+for _module in ("httpcore", "anyio._backends._asyncio", "anyio.streams.tls"):
+    with suppress(ImportError):
+        importlib.import_module(_module)
 
 
 class Pool:
