@@ -126,6 +126,12 @@ static const unsigned char client_js[] = {
 static const unsigned char client_bell_js[] = {
 #embed "../../clients/javascript/client/bell.js"
 };
+static const unsigned char client_cache_js[] = {
+#embed "../../clients/javascript/client/cache.js"
+};
+static const unsigned char client_config_js[] = {
+#embed "../../clients/javascript/client/config.js"
+};
 static const unsigned char client_coordination_js[] = {
 #embed "../../clients/javascript/client/coordination.js"
 };
@@ -135,14 +141,38 @@ static const unsigned char client_error_js[] = {
 static const unsigned char client_exchange_js[] = {
 #embed "../../clients/javascript/client/exchange.js"
 };
+static const unsigned char client_json_js[] = {
+#embed "../../clients/javascript/client/json.js"
+};
+static const unsigned char client_options_js[] = {
+#embed "../../clients/javascript/client/options.js"
+};
+static const unsigned char client_platform_js[] = {
+#embed "../../clients/javascript/client/platform.js"
+};
+static const unsigned char client_registration_js[] = {
+#embed "../../clients/javascript/client/registration.js"
+};
+static const unsigned char client_retries_js[] = {
+#embed "../../clients/javascript/client/retries.js"
+};
 static const unsigned char client_sender_js[] = {
 #embed "../../clients/javascript/client/sender.js"
 };
 static const unsigned char client_session_js[] = {
 #embed "../../clients/javascript/client/session.js"
 };
+static const unsigned char client_slots_js[] = {
+#embed "../../clients/javascript/client/slots.js"
+};
+static const unsigned char client_subscriptions_js[] = {
+#embed "../../clients/javascript/client/subscriptions.js"
+};
 static const unsigned char client_time_js[] = {
 #embed "../../clients/javascript/client/time.js"
+};
+static const unsigned char client_token_js[] = {
+#embed "../../clients/javascript/client/token.js"
 };
 // From Debian's libjs-codemirror.
 static const unsigned char codemirror_js[] = {
@@ -204,12 +234,22 @@ static const struct {
     {"disks.md", disks_md, sizeof disks_md},
     {"/client.js", client_js, sizeof client_js},
     {"/client/bell.js", client_bell_js, sizeof client_bell_js},
+    {"/client/cache.js", client_cache_js, sizeof client_cache_js},
+    {"/client/config.js", client_config_js, sizeof client_config_js},
     {"/client/coordination.js", client_coordination_js, sizeof client_coordination_js},
     {"/client/error.js", client_error_js, sizeof client_error_js},
     {"/client/exchange.js", client_exchange_js, sizeof client_exchange_js},
+    {"/client/json.js", client_json_js, sizeof client_json_js},
+    {"/client/options.js", client_options_js, sizeof client_options_js},
+    {"/client/platform.js", client_platform_js, sizeof client_platform_js},
+    {"/client/registration.js", client_registration_js, sizeof client_registration_js},
+    {"/client/retries.js", client_retries_js, sizeof client_retries_js},
     {"/client/sender.js", client_sender_js, sizeof client_sender_js},
     {"/client/session.js", client_session_js, sizeof client_session_js},
+    {"/client/slots.js", client_slots_js, sizeof client_slots_js},
+    {"/client/subscriptions.js", client_subscriptions_js, sizeof client_subscriptions_js},
     {"/client/time.js", client_time_js, sizeof client_time_js},
+    {"/client/token.js", client_token_js, sizeof client_token_js},
     {"codemirror.js", codemirror_js, sizeof codemirror_js},
     {"codemirror.css", codemirror_css, sizeof codemirror_css},
     {"codemirror-json.js", codemirror_json_js, sizeof codemirror_json_js},

@@ -1,14 +1,20 @@
 // A client for Aviary, for browsers and Node. Durations are milliseconds.
 
 import { Bell } from './client/bell.js'
-import { hold, register } from './client/coordination.js'
+import { Config } from './client/config.js'
+import { hold } from './client/coordination.js'
 import { AviaryError, expecting } from './client/error.js'
-import { enveloped, escapePath } from './client/exchange.js'
+import { enveloped, escapePath, isRaw, requireValue } from './client/exchange.js'
+import { Documents, LongNumber } from './client/json.js'
+import { warnOfLostConditions, warnOfUnknown } from './client/options.js'
+import { register } from './client/registration.js'
+import { pauseAfter } from './client/retries.js'
 import { Sender } from './client/sender.js'
 import { Session } from './client/session.js'
-import { sleep } from './client/time.js'
+import { events, leaders, states, subscription } from './client/subscriptions.js'
+import { onAbort, sleep } from './client/time.js'
 
-export { AviaryError, sleep }
+export { AviaryError, LongNumber, sleep }
 
 /**
  * @typedef {{ czxid: string, mzxid: string, pzxid: string, ctime: number, mtime: number, version: number,
@@ -34,17 +40,46 @@ export { AviaryError, sleep }
 /** @typedef {import('./client/coordination.js').Options} Holding */
 /** @typedef {import('./client/exchange.js').Request} Request */
 
+/**
+ * A client of one ensemble. Besides the errors that it names, each call can fail with an `AviaryError` whose code is
+ * `unavailable`, `unauthenticated`, `forbidden`, `certificate`, `origin`, `bad-path` or `closed`, or with the reason of its signal.
+ */
 export class Aviary {
-  /** @param {import('./client/sender.js').Options} [options] */
+  /**
+   * Sends nothing yet.
+   * @param {import('./client/sender.js').Options | string | string[]} [options] Or only the nodes.
+   * @throws {TypeError | AviaryError} For a malformed address or token.
+   */
   constructor(options = {}) {
-    this.sender = new Sender(options)
+    this.sender = new Sender(typeof options === 'string' || Array.isArray(options) ? { nodes: options } : options)
     this.bell = new Bell(this.sender)
+    /** @private */
+    this.documents = new Documents()
   }
+
+  /**
+   * Ends all requests, subscriptions, registrations and sessions. Locks are lost.
+   * @returns {Promise<void>} Within 3 s, and without an error.
+   */
+  close() { return this.sender.close() }
+
+  /**
+   * Follows a document in the background, and keeps its last good value.
+   * @template [T=any]
+   * @param {string} path
+   * @param {import('./client/config.js').Options<T>} options `default` is the value until there is a document. `decode`
+   *   makes the value, and throws to refuse a document. `cache` names a file for a start without nodes.
+   * @returns {Config<T>} At once.
+   * @throws {AviaryError} Only `bad-path`.
+   */
+  config(path, options = {}) { return new Config(this, path, options) }
 
   /**
    * Any request of the HTTP interface, such as `/v1/cluster`.
    * @param {string} target
    * @param {Request} [request]
+   * @returns The node's answer.
+   * @throws {AviaryError} The node's problem.
    */
   request(target, request) { return this.sender.send(target, request) }
 
@@ -66,6 +101,7 @@ export class Aviary {
    * All names, sorted; none if the znode does not exist.
    * @param {string} path
    * @param {Reading} [options]
+   * @returns {Promise<string[]>}
    */
   async children(path, options) {
     /** @type {string[]} */
@@ -83,9 +119,11 @@ export class Aviary {
    * @param {string} path
    * @param {string | Uint8Array} value
    * @param {Writing} [options]
+   * @returns {Promise<Written>}
+   * @throws {AviaryError} `precondition-failed`, `fence-lost` or `too-large`.
    */
   async set(path, value, options = {}) {
-    if (value == null) throw new TypeError("The value is missing. An empty one is ''.")
+    requireValue(value)
     return this.write('PUT', 'znodes' + escapePath(path), value, options, { parents: !options.ifMatch, mode: options.session && 'ephemeral' })
   }
 
@@ -94,13 +132,21 @@ export class Aviary {
    * @param {string} path
    * @param {string | Uint8Array} value
    * @param {Writing & { sequential?: boolean }} [options]
+   * @returns {Promise<Written>} Its `path` has the final name.
+   * @throws {AviaryError} `node-exists`, `fence-lost` or `too-large`.
    */
   async create(path, value = '', options = {}) {
     const query = { name: path.split('/').pop(), parents: true, sequential: options.sequential, mode: options.session && 'ephemeral' }
     return this.write('POST', 'znodes' + escapePath(path).replace(/\/[^/]*$/, ''), value, options, query)
   }
 
-  /** @param {string} path @param {Writing & { recursive?: boolean }} [options] */
+  /**
+   * Deletes a znode, or with `recursive` a subtree.
+   * @param {string} path
+   * @param {Writing & { recursive?: boolean }} [options]
+   * @returns {Promise<Written>}
+   * @throws {AviaryError} `no-node`, `not-empty`, `precondition-failed` or `fence-lost`.
+   */
   async delete(path, options = {}) {
     return this.write('DELETE', 'znodes' + escapePath(path), undefined, options, { recursive: options.recursive })
   }
@@ -109,8 +155,13 @@ export class Aviary {
    * Applies all operations, or none.
    * @param {Operation[]} operations
    * @param {Writing} [options]
+   * @returns {Promise<Written>} With one of `results` for each operation.
+   * @throws {AviaryError} The problem of the operation that has failed.
    */
-  transaction(operations, options) { return this.write('POST', 'transactions', { operations }, options) }
+  transaction(operations, options) {
+    const withParents = operations.map(each => ['create', 'put'].includes(each.op) ? { parents: true, ...each } : each)
+    return this.write('POST', 'transactions', { operations: withParents }, options)
+  }
 
   /**
    * A subtree as one object; null if it does not exist.
@@ -119,8 +170,9 @@ export class Aviary {
    * @returns {Promise<{ value: any, tag: string, zxid: string } | null>}
    */
   async getDocument(path, options) {
-    const answer = await this.read('documents', path, options, { values: options?.values })
-    return answer && { value: answer.json, tag: answer.tag, zxid: answer.zxid }
+    const { values, ...reading } = options ?? {}
+    const answer = await this.read('documents', path, reading, { values })
+    return answer && { value: this.documents.decode(path, answer.text), tag: answer.tag, zxid: answer.zxid }
   }
 
   /**
@@ -128,16 +180,55 @@ export class Aviary {
    * @param {string} path
    * @param {object} value
    * @param {Writing & Form} [options]
+   * @returns {Promise<Written>}
+   * @throws {AviaryError} `precondition-failed` or `fence-lost`; a `TypeError` for what JSON cannot hold.
    */
-  async putDocument(path, value, options) { return this.write('PUT', 'documents' + escapePath(path), value, options, { values: options?.values }) }
+  async putDocument(path, value, options) { return this.writeDocument('PUT', path, value, options) }
 
   /**
    * Merges changes into a subtree; null deletes.
    * @param {string} path
    * @param {object} changes
    * @param {Writing & Form} [options]
+   * @returns {Promise<Written>}
+   * @throws {AviaryError} `precondition-failed` or `fence-lost`; a `TypeError` for what JSON cannot hold.
    */
-  async patchDocument(path, changes, options) { return this.write('PATCH', 'documents' + escapePath(path), changes, options, { values: options?.values }) }
+  async patchDocument(path, changes, options) { return this.writeDocument('PATCH', path, changes, options) }
+
+  /**
+   * Changes a value with compare-and-set, and starts again after a conflict.
+   * @param {string} path
+   * @param {(old: Znode | null) => string | Uint8Array | Promise<string | Uint8Array>} change Gets null for a missing znode.
+   * @param {{ fence?: string, signal?: AbortSignal }} options
+   * @returns {Promise<Written>}
+   * @throws The error of `change` or of `set`.
+   */
+  update(path, change, options = {}) {
+    return untilWritten(options.signal, async () => {
+      const old = await this.get(path, { signal: options.signal })
+      const value = await change(old)
+      requireValue(value)
+      if (!old) return this.create(path, value, options).catch(conflict('node-exists'))
+      return this.set(path, value, { ...options, ifMatch: old.tag }).catch(conflict('precondition-failed', 'no-node'))
+    })
+  }
+
+  /**
+   * Like `update`, for a document. Members that the result lacks are deleted.
+   * @param {string} path
+   * @param {(document: any) => object | Promise<object>} change Gets null for a missing document.
+   * @param {Form & { fence?: string, signal?: AbortSignal }} options
+   * @returns {Promise<Written>}
+   * @throws The error of `change` or of `putDocument`.
+   */
+  updateDocument(path, change, options = {}) {
+    return untilWritten(options.signal, async () => {
+      const old = await this.getDocument(path, { values: options.values, signal: options.signal })
+      const value = await change(old && old.value)
+      if (value == null) throw new TypeError('The function must return the new document.')
+      return this.putDocument(path, value, { ...options, ifMatch: old?.tag ?? '"0"' }).catch(conflict('precondition-failed'))
+    })
+  }
 
   /**
    * A document now and after each change, and null while it does not exist. It never goes back.
@@ -145,20 +236,9 @@ export class Aviary {
    * @param {Form & { signal?: AbortSignal }} options
    * @returns {AsyncGenerator<any>}
    */
-  async * live(path, { values, signal } = {}) {
-    const changes = this.bell.changes(path, signal)
-    const request = { query: { consistency: 'linearizable', values }, signal }
-    try {
-      for (let tag = ''; await changes.next();) {
-        const answer = await this.sender.persist('/v1/documents' + escapePath(path), { ...request, headers: { 'If-None-Match': tag || null } })
-          .catch(expecting('no-node'))
-        if (answer ? answer.status === 304 : tag === '"0"') continue
-        tag = answer?.tag ?? '"0"'
-        yield answer && answer.json
-      }
-    } finally {
-      await changes.return(null)
-    }
+  live(path, { values, signal, ...others } = {}) {
+    warnOfUnknown(others)
+    return subscription(this, signal, end => states(this, path, values, text => this.documents.decode(path, text), end))
   }
 
   /**
@@ -168,29 +248,32 @@ export class Aviary {
    * @param {{ since?: string, scope?: 'node' | 'children' | 'subtree', signal?: AbortSignal }} options
    * @returns {AsyncGenerator<Event>}
    */
-  async * events(path, { since, scope = 'subtree', signal } = {}) {
-    for await (const zxid of this.bell.changes(path, signal)) {
-      for (let isBehind = true, tries = 0; isBehind;) {
-        const { json } = await this.sender.persist('/v1/events', { query: { path, scope, since, include: 'value' }, signal })
-        since = json.next
-        yield * json.events
-        // The stream may come from a node that is ahead of this one.
-        isBehind = json.more || json.next < zxid
-        if (isBehind && !json.more) await sleep(Math.min(1000, 20 * ++tries), signal)
-      }
-    }
+  events(path, { since, scope = 'subtree', signal, ...others } = {}) {
+    warnOfUnknown(others)
+    return subscription(this, signal, end => events(this, path, { since, scope }, end))
   }
 
-  /** @param {{ timeout?: number }} options */
-  session({ timeout } = {}) { return Session.open(this.sender, timeout) }
+  /**
+   * Opens a session, which owns ephemeral znodes and renews itself.
+   * @param {{ timeout?: number, signal?: AbortSignal }} options The session's timeout is 20 s by default. The signal closes it.
+   * @returns {Promise<Session>}
+   */
+  async session({ timeout, signal, ...others } = {}) {
+    warnOfUnknown(others)
+    const session = await Session.open(this.sender, timeout, signal)
+    onAbort(session.signal, onAbort(signal, () => session.close()))
+    return session
+  }
 
   /**
-   * Waits for a lock, does the work, and releases the lock. Fails with `lock-lost` if it was lost
-   * meanwhile. The signal ends the wait; with `queue: false`, it fails with `held` instead of waiting.
+   * Waits for a lock, does the work, and releases the lock. `wait` limits the wait, and `queue: false` asks only once.
+   * The signal ends the wait, or aborts `lock.signal`.
    * @template T
    * @param {string} path
    * @param {(lock: Lock) => T | Promise<T>} work
-   * @param {Holding & { shared?: boolean, queue?: boolean, value?: string }} options
+   * @param {Holding & { shared?: boolean, queue?: boolean, value?: string, wait?: number }} options
+   * @returns {Promise<T>} The result of the work.
+   * @throws {AviaryError} `held` after the wait, or `lock-lost` with the work's error as its `cause`.
    */
   lock(path, work, { shared, queue, value, ...options } = {}) {
     return hold(this, 'locks', path, { mode: shared ? 'shared' : 'exclusive', queue, value }, options, work)
@@ -202,7 +285,9 @@ export class Aviary {
    * @param {string} path
    * @param {string} value
    * @param {(lock: Lock) => T | Promise<T>} work
-   * @param {Holding} [options]
+   * @param {Holding & { wait?: number }} [options]
+   * @returns {Promise<T>} The result of the work.
+   * @throws {AviaryError} `held` after the wait, or `lock-lost` with the work's error as its `cause`.
    */
   elect(path, value, work, options = {}) { return hold(this, 'elections', path, { value }, options, work) }
 
@@ -215,21 +300,44 @@ export class Aviary {
   async leader(path, options) { return (await this.read('elections', path, options))?.json.leader?.text ?? null }
 
   /**
+   * The value of an election's leader, now and after each change.
+   * @param {string} path
+   * @param {{ signal?: AbortSignal }} options
+   * @returns {AsyncGenerator<string | null>} Null while there is no leader.
+   */
+  leaders(path, { signal, ...others } = {}) {
+    warnOfUnknown(others)
+    return subscription(this, signal, end => leaders(this, path, end))
+  }
+
+  /**
    * Keeps an ephemeral znode until `close()`, and creates it again after an expiry.
    * @param {string} path
    * @param {string | Uint8Array} value
    * @param {Holding & { acl?: ACL }} [options]
+   * @returns The registration, once the znode exists. It waits through an outage.
+   * @throws {AviaryError} As `set` does.
    */
   register(path, value = '', options = {}) { return register(this, path, value, options) }
 
   /** @private @param {string} resource @param {string} path @param {Reading} options */
-  read(resource, path, { local, signal } = {}, query = {}) {
+  read(resource, path, { local, signal, ...others } = {}, query = {}) {
+    warnOfUnknown(others)
     return this.request(`/v1/${resource}${escapePath(path)}`, { query: { ...query, consistency: !local && 'linearizable' }, signal })
       .catch(expecting('no-node'))
   }
 
+  /** @private @param {string} method @param {string} path @param {object} value @param {Writing & Form} options */
+  writeDocument(method, path, value, options = {}) {
+    const canDelete = method === 'PUT' && Boolean(options.ifMatch)
+    const body = isRaw(value) ? value : this.documents.encode(path, value, canDelete)
+    return this.write(method, 'documents' + escapePath(path), body, options, { values: options.values })
+  }
+
   /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */
-  async write(method, target, body, { ifMatch, fence, session, acl, signal, ...others } = {}, query = {}) {
+  async write(method, target, body, options = {}, query = {}) {
+    const { ifMatch, fence, session, acl, signal, ...others } = options
+    warnOfLostConditions(options)
     // A misspelt condition must not give a write without one.
     const unknown = Object.keys(others).find(name => !(['sequential', 'recursive', 'values'].includes(name) && name in query))
     if (unknown) throw new TypeError(`There is no option ${unknown}.`)
@@ -239,5 +347,23 @@ export class Aviary {
     const headers = { 'If-Match': ifMatch, 'Aviary-Fence': fence, ...session?.headers, ...content.headers }
     const { json, zxid } = await this.request('/v1/' + target, { method, body: content.body, query, headers, signal, once: true })
     return { ...json, zxid }
+  }
+}
+
+/**
+ * Like `expecting`, but only for a write that has certainly changed nothing.
+ * @param {string[]} codes
+ */
+const conflict = (...codes) => (/** @type {AviaryError} */ error) => {
+  if (error?.outcome !== 'not-applied') throw error
+  return expecting(...codes)(error)
+}
+
+/** @param {AbortSignal | undefined} signal @param {() => Promise<Written | null>} attempt Gives null after a conflict. */
+async function untilWritten(signal, attempt) {
+  for (let round = 0; ; round++) {
+    const written = await attempt()
+    if (written) return written
+    await sleep(pauseAfter(round) / 10, signal)
   }
 }

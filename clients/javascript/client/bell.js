@@ -1,3 +1,4 @@
+import { pauseAfter } from './retries.js'
 import { following, sleep, stopwatch } from './time.js'
 
 /**
@@ -9,12 +10,12 @@ export class Bell {
   constructor(sender) {
     /** @private */
     this.sender = sender
-    /** @private @type {Set<{ path: string, ring: (zxid: string) => void }>} */
+    /** @private @type {Set<{ path: string, isNew: boolean, ring: (zxid: string) => void }>} */
     this.listeners = new Set()
     /** @private */
     this.stream = new AbortController()
-    /** @private Whether the stream has not rung yet, and whether it must start again after that. */
-    this.start = { isPending: false, isStale: false }
+    /** @private Is aborted when the listeners change. */
+    this.selection = new AbortController()
   }
 
   /**
@@ -28,16 +29,18 @@ export class Bell {
     /** @type {string | null} */
     let due = null
     let wake = () => {}
-    const listener = { path, ring: (/** @type {string} */ zxid) => { due = zxid; wake() } }
+    const listener = { path, isNew: true, ring: (/** @type {string} */ zxid) => { due = zxid; wake() } }
     const end = following(signal)
     end.signal.throwIfAborted()
     end.signal.addEventListener('abort', () => {
       this.listeners.delete(listener)
-      this.restart()
+      if (this.listeners.size) this.selection.abort()
+      else this.stream.abort()
       wake()
     })
     this.listeners.add(listener)
-    this.restart()
+    if (this.listeners.size > 1) this.selection.abort()
+    else this.restart()
     try {
       for (;;) {
         if (due === null && !end.signal.aborted) await new Promise(resolve => wake = () => resolve(null))
@@ -53,9 +56,6 @@ export class Bell {
 
   /** Opens the stream anew, at the node that the sender prefers now. */
   restart() {
-    // If each new subscription aborted the start, a busy program would never hear a ring.
-    if (this.start.isPending && this.listeners.size) return void (this.start.isStale = true)
-    this.start = { isPending: this.listeners.size > 0, isStale: false }
     this.stream.abort()
     this.stream = new AbortController()
     if (this.listeners.size) this.listen(this.stream.signal)
@@ -66,40 +66,66 @@ export class Bell {
     for (const { path, ring } of this.listeners) {
       if (!changed || path === '/' || `${changed}/`.startsWith(path + '/')) ring(zxid)
     }
-    this.start.isPending = false
-    if (this.start.isStale) this.restart()
   }
+
+  /** @private */
+  paths() { return [...new Set([...this.listeners].map(each => each.path))] }
 
   /** @private @param {AbortSignal} signal */
   async listen(signal) {
-    const query = { path: [...new Set([...this.listeners].map(each => each.path))], scope: 'subtree', since: '', wait: '' }
-    const onLine = (/** @type {any} */ line) => {
-      query.since = line.cursor ?? line.next
-      if (line.path) this.ring(line.zxid, line.path)
-    }
-    const request = { query, signal, onLine, timeout: 0, headers: { Accept: 'application/x-ndjson' } }
     // Subscriptions often begin together.
     await sleep(10, signal)
-    while (!signal.aborted) {
+    for (let failures = 0; !signal.aborted;) {
       try {
-        const { json } = await this.sender.send('/v1/events', { query: { path: query.path }, signal, timeout: 0 })
+        let cursor = (await this.sender.send('/v1/events', { query: { path: this.paths() }, signal, timeout: 0, patience: 2000 })).json.next
         signal.throwIfAborted()
-        query.since = json.next
-        this.ring(json.next.slice(0, 16))
         // Each minute all are woken, so that the history never drops the cursor of a quiet one.
-        for (const age = stopwatch(); age() < 60_000;) {
-          const pause = sleep(1000, signal)
-          await withConnection(mayStream => {
-            query.wait = mayStream ? '10s' : ''
-            return this.sender.send('/v1/events', { ...request, patience: mayStream ? 13_000 : 3000 })
-          })
-          await pause
-        }
+        for (const listener of this.listeners) listener.isNew = true
+        for (const age = stopwatch(); age() < 60_000; failures = 0) cursor = await this.follow(cursor, signal)
       } catch {
         // Each subscription meets the cause with its own request, and reports it.
         if (!signal.aborted) this.ring('')
-        await sleep(1000, signal)
+        await sleep(pauseAfter(3 + failures++), signal)
       }
+    }
+  }
+
+  /**
+   * Rings for the changes after a cursor, until the answer ends or the listeners change.
+   * @private
+   * @param {string} since
+   * @param {AbortSignal} signal
+   * @returns The next cursor.
+   */
+  async follow(since, signal) {
+    signal.throwIfAborted()
+    const wasInterrupted = this.selection.signal.aborted
+    this.selection = new AbortController()
+    const [end, age] = [following(signal, this.selection.signal), stopwatch()]
+    const query = { path: this.paths(), scope: 'subtree', since, wait: '' }
+    for (const listener of this.listeners) {
+      if (listener.isNew) listener.ring(since.slice(0, 16))
+      listener.isNew = false
+    }
+    const onLine = (/** @type {any} */ line) => {
+      query.since = line.cursor ?? line.next ?? query.since
+      if (line.path) this.ring(line.zxid, line.path)
+    }
+    // A node without a leader learns of no changes. The subscriptions then ask the others, or notice the outage.
+    const onHeaders = (/** @type {Headers} */ headers) => headers.get('Aviary-Role') === 'looking' && this.ring('')
+    const request = { query, signal, onLine, onHeaders, timeout: 0, patience: 3000, headers: { Accept: 'application/x-ndjson' } }
+    try {
+      // If each new listener aborted this request too, a busy program would never hear a ring.
+      if (wasInterrupted) await this.sender.send('/v1/events', request)
+      await withConnection(mayStream => {
+        query.wait = mayStream ? '10s' : ''
+        return this.sender.send('/v1/events', { ...request, signal: end.signal, patience: mayStream ? 13_000 : 3000 })
+      }).catch(error => { if (!end.signal.aborted) throw error })
+      // In a hidden tab, Chrome delays a timer that another timer has set. So this one starts after the answer.
+      await sleep(Math.max(0, 1000 - age()), end.signal)
+      return query.since
+    } finally {
+      end.abort()
     }
   }
 }

@@ -1,34 +1,35 @@
-// Locks, elections and registrations. Each has a session of its own.
+// Locks and elections. Each has a session of its own.
 
 import { AviaryError, expecting } from './error.js'
-import { enveloped, escapePath } from './exchange.js'
+import { escapePath } from './exchange.js'
+import { warnOfUnknown } from './options.js'
+import { allowance, pauseAfter } from './retries.js'
 import { Session } from './session.js'
-import { following, sleep } from './time.js'
+import { abortAfter, following, onAbort, sleep, stopwatch } from './time.js'
 
 /** @typedef {{ sender: import('./sender.js').Sender, bell: import('./bell.js').Bell }} Client */
 /** @typedef {{ sessionTimeout?: number, signal?: AbortSignal }} Options */
 /**
  * @typedef {object} Lock
  * @property {boolean} held True only if no other client can have got the lock by an expiry.
- * @property {AbortSignal} signal Is aborted when the lock is lost, or could expire soon.
+ * @property {AbortSignal} signal Is aborted when the lock is lost or could expire soon, and when the call is cancelled.
  * @property {string} fence Lets a write succeed only while the lock is held.
  * @property {string} zxid Is higher for each new holder.
  */
 
 const current = { consistency: 'linearizable' }
+/** The part of the allowance that is for leaving the queue. */
+const timeToLeave = 1000
 
 /**
- * Waits until a resource is gone, or its answer is as wanted.
+ * Waits until a znode is gone.
  * @param {Client} client
- * @param {string} target
- * @param {string} path The subtree on which it depends.
- * @param {AbortSignal} signal
- * @param {(json: any) => boolean} isWanted
+ * @param {string} path
+ * @param {AbortSignal} signal Abort it in the end.
  */
-async function until({ sender, bell }, target, path, signal, isWanted = () => false) {
+export async function untilGone({ sender, bell }, path, signal) {
   for (const changes = bell.changes(path, signal); await changes.next();) {
-    const answer = await sender.persist(target, { query: current, signal }).catch(expecting('no-node'))
-    if (!answer || isWanted(answer.json)) return void await changes.return(null)
+    if (!await sender.persist('/v1/znodes' + escapePath(path), { query: current, signal }).catch(expecting('no-node'))) return
   }
 }
 
@@ -37,47 +38,63 @@ async function until({ sender, bell }, target, path, signal, isWanted = () => fa
  * @param {Client} client
  * @param {'locks' | 'elections'} kind
  * @param {string} path
- * @param {object} body
- * @param {Options} options
+ * @param {{ mode?: string, queue?: boolean, value?: string }} body
+ * @param {Options & { wait?: number }} options
  * @param {(lock: Lock) => T | Promise<T>} work
  * @returns {Promise<T>}
  */
-export async function hold(client, kind, path, body, options, work) {
+export async function hold(client, kind, path, body, { sessionTimeout, signal, wait, ...others }, work) {
+  warnOfUnknown(others)
+  const { sender } = client
   const target = `/v1/${kind}${escapePath(path)}`
-  for (let isAgain = false; ; isAgain = true) {
-    const session = await Session.open(client.sender, options.sessionTimeout, options.signal, isAgain)
-    const waiting = following(options.signal, session.signal)
-    try {
-      const entry = await acquire(client, target, path, body, session, waiting.signal).catch(expecting('session-expired'))
-      if (entry) return await guard(client, path, entry, session, work)
-    } finally {
-      waiting.abort()
-      await session.close()
+  const limit = wait ?? (body.queue === false ? sender.timeout : Infinity)
+  const [patience, elapsed] = [following(signal, sender.closed), stopwatch()]
+  abortAfter(patience, limit + allowance - timeToLeave, new AviaryError('unavailable', `No leader has answered in time for ${path}.`))
+  const onQueued = () => abortAfter(patience, limit - elapsed(), new AviaryError('held', `${path} is held by another client.`))
+  try {
+    for (;;) {
+      const session = await Session.open(sender, sessionTimeout, patience.signal, true)
+      const waiting = following(patience.signal, session.signal)
+      let entry
+      try {
+        entry = await acquire(client, { target, path, body, onQueued }, session, waiting.signal).catch(expecting('session-expired', 'zxid-diverged'))
+        if (entry) return await guard(client, path, entry, session, signal, work)
+      } finally {
+        waiting.abort()
+        await session.close({ timeout: entry ? allowance : Math.min(allowance, Math.max(timeToLeave, limit + allowance - elapsed())) })
+      }
     }
+  } finally {
+    patience.abort()
   }
 }
 
 /**
  * @param {Client} client
- * @param {string} target
- * @param {string} path
- * @param {object} body
+ * @param {{ target: string, path: string, body: object, onQueued: () => void }} contest
  * @param {Session} session
  * @param {AbortSignal} signal
  */
-async function acquire(client, target, path, body, session, signal) {
+async function acquire({ sender, bell }, { target, path, body, onQueued }, session, signal) {
   for (;;) {
-    const { status, json: entry } = await client.sender.persist(target, { method: 'POST', repeatable: true, body, headers: session.headers, signal })
+    const { status, zxid, json: entry } = await sender.persist(target, { method: 'POST', repeatable: true, body, headers: session.headers, signal })
     if (status === 201) {
       // This program may have been paused since the node has answered.
-      while (session.remaining < session.timeout / 2) {
+      for (let round = 0; session.remaining < session.timeout / 2; round++) {
+        await sleep(pauseAfter(round), signal)
         signal.throwIfAborted()
-        await session.renew()
       }
       return entry
     }
-    // Asking for the lock again would be a write.
-    await until(client, target, path, signal, state => !(state.queue ?? state.candidates).some((/** @type {any} */ each) => each.token === entry.token))
+    onQueued()
+    // Asking for the lock again would be a write, and the whole queue can be long.
+    let seen = zxid
+    for await (const changed of bell.changes(path, signal)) {
+      if (changed > seen) seen = changed
+      const answer = await sender.persist(`/v1/locks${escapePath(`${path}/${entry.token}`)}`, { headers: { 'Aviary-Min-Zxid': seen }, signal })
+        .catch(error => { if (error?.status !== 404) throw error })
+      if (answer?.json.position == null) break
+    }
   }
 }
 
@@ -87,70 +104,37 @@ async function acquire(client, target, path, body, session, signal) {
  * @param {string} path
  * @param {{ token: string, zxid: string }} entry
  * @param {Session} session
+ * @param {AbortSignal | undefined} cancelled Tells the work to stop. The lock is kept until it has.
  * @param {(lock: Lock) => T | Promise<T>} work
  */
-async function guard(client, path, { token, zxid }, session, work) {
+async function guard(client, path, { token, zxid }, session, cancelled, work) {
   const lost = new AbortController()
-  const { signal } = lost
-  const lose = (/** @type {string} */ reason) => lost.abort(new AviaryError('lock-lost', `${path} is no longer held: ${reason}`, { outcome: 'unknown' }))
+  const { signal } = following(lost.signal, cancelled)
+  const lose = (/** @type {string} */ reason) => {
+    lost.abort(new AviaryError('lock-lost', `${path} is no longer held: ${reason}`, { outcome: 'unknown' }))
+    session.abandon()
+  }
   const check = () => {
     if (session.remaining < session.timeout / 6) lose(session.signal.reason?.message ?? 'no leader has renewed its session in time.')
-    return !signal.aborted
+    return !lost.signal.aborted
   }
   const timer = setInterval(check, 100)
+  onAbort(lost.signal, () => clearInterval(timer))
+  onAbort(session.signal, check)
   const znode = `${path}/${token}`
-  until(client, '/v1/znodes' + escapePath(znode), znode, signal).then(() => lose('its entry was deleted.'), error => lose(error.message))
+  untilGone(client, znode, lost.signal).then(() => lose('its entry was deleted.'), error => lose(error.message))
   try {
-    const result = await work({ get held() { return check() }, signal, zxid, fence: `${escapePath(path)};${token}` })
-    if (!check()) throw signal.reason
+    const result = await work({ get held() { return check() && !signal.aborted }, signal, zxid, fence: `${escapePath(path)};${token}` })
+    if (!check()) throw lost.signal.reason
     return result
-  } finally {
-    clearInterval(timer)
-    lose('it was released.')
-  }
-}
-
-/** @param {Client} client @param {string} path @param {unknown} value @param {Options & { acl?: import('./exchange.js').ACL }} options */
-export async function register(client, path, value, options) {
-  const { body, headers: kind } = enveloped(value, options.acl)
-  const { sender } = client
-  const target = '/v1/znodes' + escapePath(path)
-  const end = following(options.signal)
-  const put = (/** @type {Session} */ { headers, signal }, condition = {}) => sender.send(target, {
-    method: 'PUT', repeatable: true, body, signal, query: { mode: 'ephemeral', parents: true }, headers: { ...headers, ...kind, ...condition },
-  })
-
-  async function enter() {
-    const session = await Session.open(sender, options.sessionTimeout, end.signal)
-    await put(session).catch(error => session.close().then(() => { throw error }))
-    return session
-  }
-
-  /** @param {Session} session */
-  async function keep(session) {
-    for (; !end.signal.aborted; await sleep(1000, end.signal)) {
-      const waiting = following(end.signal, session.signal)
-      try {
-        if (session.signal.aborted) {
-          session = await enter()
-        } else {
-          await until(client, target, path, waiting.signal)
-          // If another program has taken the znode over, it stays with that one.
-          await put(session, { 'If-None-Match': '*' }).catch(expecting('precondition-failed'))
-        }
-      } catch (error) {
-        if (!end.signal.aborted) sender.onTrouble(/** @type {AviaryError} */ (error))
-      }
-      waiting.abort()
+  } catch (error) {
+    if (error instanceof AviaryError && error.code === 'fence-lost') {
+      // The refusal can arrive before the news of the deletion. But the fence may also be another lock's.
+      await client.sender.send('/v1/znodes' + escapePath(znode), { query: current, signal: lost.signal }).catch(failure => lose(failure.message))
     }
-    await session.close()
-  }
-
-  const keeping = keep(await enter())
-  return {
-    close() {
-      end.abort()
-      return keeping
-    },
+    if (check() || error === lost.signal.reason) throw error
+    throw Object.assign(new AviaryError('lock-lost', lost.signal.reason.message, { outcome: 'unknown' }), { cause: error })
+  } finally {
+    lose('it was released.')
   }
 }

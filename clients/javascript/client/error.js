@@ -4,7 +4,7 @@ export class AviaryError extends Error {
   constructor(code, message, problem = {}) {
     super(message)
     this.name = 'AviaryError'
-    /** A node's problem code, or `unavailable`, `origin`, `certificate`, `not-aviary` or `lock-lost`. */
+    /** A node's problem code, or `unavailable`, `origin`, `certificate`, `not-aviary`, `closed` or `lock-lost`. */
     this.code = code
     /** @type {'not-applied' | 'applied' | 'unknown'} Whether the request has changed anything. */
     this.outcome = problem.outcome ?? 'not-applied'

@@ -1,6 +1,7 @@
 // One request to one node.
 
 import { AviaryError } from './error.js'
+import { stringify } from './json.js'
 import { following } from './time.js'
 
 /**
@@ -12,10 +13,18 @@ import { following } from './time.js'
  * @property {AbortSignal} [signal]
  * @property {boolean} [once] Gives a write an idempotency key, so that it can be repeated.
  * @property {boolean} [repeatable] Whether a second copy does no harm. By default, only for GET.
- * @property {number} [timeout] Replaces the client's.
- * @property {number} [patience] For how many milliseconds one node may be silent.
+ * @property {number} [timeout] Replaces the client's. With 0, each address is asked once.
+ * @property {number} [patience] For how many milliseconds one node may be silent. With it, an attempt may outlast the timeout.
  * @property {(line: any) => void} [onLine] Gets each line of NDJSON as it arrives.
  * @property {RequestCredentials} [credentials]
+ */
+/**
+ * @typedef {object} Internals What only the client itself adds to a request.
+ * @property {string[]} [nodes] Replaces the client's.
+ * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
+ * @property {() => void} [onAttempt] Is called before each copy is sent.
+ * @property {(headers: Headers) => void} [onHeaders]
+ * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
  */
 /**
  * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string }} Answer
@@ -34,14 +43,15 @@ export function escapePath(path) {
 }
 
 /**
- * JSON would turn NaN into null, and a promise or a map into {}. In a document, both delete.
- * @param {string} name
- * @param {unknown} value
+ * Whether a body is sent as it is.
+ * @param {unknown} body
  */
-function lossless(name, value) {
-  const kind = Object.prototype.toString.call(value).slice(8, -1)
-  if (/^(Object|Array|String|Boolean|Null|Undefined)$/.test(kind) || Number.isFinite(value)) return value
-  throw new TypeError(`${name || 'The value'} cannot be stored as JSON: ${String(value)}`)
+export const isRaw = body => body == null || typeof body === 'string' || ArrayBuffer.isView(body) || body instanceof ArrayBuffer || body instanceof Blob
+
+/** @param {unknown} value */
+export function requireValue(value) {
+  if (value == null) throw new TypeError("The value is missing. An empty one is ''.")
+  return value
 }
 
 /** @typedef {{ scheme: string, id: string, perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[] }[]} ACL */
@@ -58,7 +68,7 @@ export function enveloped(value, acl) {
   return { body: { ...data, acl }, headers: { 'Content-Type': 'application/vnd.aviary.znode+json' } }
 }
 
-/** @param {string} node @param {string} target @param {Request} request @returns {Promise<Answer>} */
+/** @param {string} node @param {string} target @param {Request & Internals} request @returns {Promise<Answer>} */
 export async function exchange(node, target, request) {
   const { method, body, credentials, onLine } = request
   const [query, headers] = [new URLSearchParams(), new Headers()]
@@ -66,8 +76,7 @@ export async function exchange(node, target, request) {
     for (const value of [values].flat()) if (value || value === 0) query.append(name, `${value}`)
   }
   for (const [name, value] of Object.entries(request.headers ?? {})) if (value != null) headers.set(name, value)
-  const isRaw = body == null || typeof body === 'string' || ArrayBuffer.isView(body) || body instanceof ArrayBuffer || body instanceof Blob
-  const content = isRaw ? /** @type {BodyInit} */ (body) : JSON.stringify(body, lossless)
+  const content = isRaw(body) ? /** @type {BodyInit} */ (body) : stringify(body)
   const end = following(request.signal)
   const giveUp = () => end.abort(new Error('no answer in time'))
   let timer = setTimeout(giveUp, request.patience)
@@ -76,7 +85,8 @@ export async function exchange(node, target, request) {
     // `fetch` would follow a redirect without the token. The sender asks the next node instead.
     response = await fetch(`${node}${target}?${query}`.replace(/\?$/, ''),
       { method, headers, body: content, credentials, signal: end.signal, cache: 'no-store', redirect: 'manual' })
-    const [reader, decoder] = [response.body?.getReader(), new TextDecoder()]
+    request.onHeaders?.(response.headers)
+    const [reader, decoder] = [response.headers.has('Aviary-Node') && response.body?.getReader(), new TextDecoder()]
     for (let piece; reader && !(piece = await reader.read()).done;) {
       clearTimeout(timer)
       timer = setTimeout(giveUp, request.patience)
@@ -101,12 +111,13 @@ export async function exchange(node, target, request) {
 
 /** @param {string} node @param {Response} response @param {string} text @returns {Answer} */
 function answerOf(node, { status, headers, ok, type }, text) {
-  if (status === 307 || type === 'opaqueredirect') throw new AviaryError('unavailable', 'Only another node has this part of the history, or a proxy redirects.', { status: 307, retryable: true })
-  if (!headers.has('Aviary-Node') && !headers.get('Content-Type')?.includes('problem+json')) {
+  if (!headers.has('Aviary-Node')) {
     // A proxy does not know what the node has done.
+    if (type === 'opaqueredirect') throw new AviaryError('unavailable', 'Only another node has this part of the history, or a proxy redirects.', { status: 307, outcome: 'unknown' })
     if (status >= 500) throw new AviaryError('unavailable', `a proxy has answered ${status}`, { outcome: 'unknown' })
-    throw new AviaryError('not-aviary', `${node} has answered ${status}. Is it an Aviary node?`, { status, retryable: status === 429 })
+    throw new AviaryError('not-aviary', `${node} has answered ${status}. Is it an Aviary node?`, { status, outcome: 'unknown' })
   }
+  if (status === 307) throw new AviaryError('unavailable', 'Only another node has this part of the history.', { status, retryable: true })
   const json = text && /[/+]json/.test(headers.get('Content-Type') ?? '') ? JSON.parse(text) : null
   if (!ok && status !== 304) throw new AviaryError(json?.code ?? 'not-aviary', json?.detail ?? `The status is ${status}.`, { ...json, status })
   return { status, headers, text, json, tag: headers.get('ETag') ?? '', zxid: headers.get('Aviary-Zxid') ?? '' }

@@ -1,22 +1,41 @@
 import { AviaryError, expecting } from './error.js'
 import { exchange } from './exchange.js'
-import { sleep, stopwatch } from './time.js'
+import { warnOfUnknown } from './options.js'
+import { environment } from './platform.js'
+import { allowance, isTemporary, isWorthTrying, longestWrite, oldestKey, patienceIn, pauseAfter } from './retries.js'
+import { Slots } from './slots.js'
+import { abortAfter, following, sleep, stopwatch } from './time.js'
+import { readToken, tokenIn } from './token.js'
 
-/** @typedef {import('./exchange.js').Request} Request */
+/** @typedef {import('./exchange.js').Request & import('./exchange.js').Internals} Request */
 /** @typedef {import('./exchange.js').Answer} Answer */
 /**
  * @typedef {object} Options
  * @property {string[] | string} [nodes] By default AVIARY_ENDPOINTS, or the node that has served this module.
- * @property {string | null} [token] By default AVIARY_TOKEN.
- * @property {number} [timeout] For how many milliseconds a request looks for a node; 10,000 by default.
+ * @property {string[] | string} [endpoints] Another name for `nodes`.
+ * @property {string | null} [token] By default AVIARY_TOKEN, which may be `@FILE`.
+ * @property {string} [tokenFile] A file with the token. A change takes effect with the next request.
+ * @property {number} [timeout] How many milliseconds a call may take; 10,000 by default.
  * @property {(error: AviaryError) => void} [onTrouble] Hears of outages that are waited out; `console.warn` by default.
  * @property {RequestCredentials} [credentials] `same-origin` lets a browser send its certificate.
  */
 
-/** @type {Record<string, string | undefined>} */
-const environment = /** @type {any} */ (globalThis).process?.env ?? {}
-/** Nodes keep an idempotency key for twice as long. */
-const keyLifetime = 300_000
+/**
+ * @typedef {object} Progress What the attempts of one call have shown.
+ * @property {number} round
+ * @property {() => number} remaining
+ * @property {() => boolean} hasTime
+ * @property {boolean} isDoubtful Whether a copy may have changed something.
+ * @property {Map<string, AviaryError>} failures The last one of each address.
+ */
+
+/** @param {Progress} progress */
+function outage({ failures, isDoubtful }) {
+  const refusal = [...failures.values()].filter(error => error.status).pop()
+  const summary = !refusal ? 'No node answers.' : ['electing', 'no-quorum'].includes(refusal.code) ? 'There is no leader.' : refusal.message
+  const reasons = [...failures].map(([node, error]) => `${node}: ${error.message}`).join('; ') || 'too many requests are waiting'
+  return new AviaryError('unavailable', `${summary} (${reasons})`, { outcome: isDoubtful ? 'unknown' : 'not-applied', summary })
+}
 
 /**
  * Without a scheme, only loopback is used without TLS.
@@ -32,53 +51,76 @@ function urlOf(text) {
 /** Sends requests to whichever node can serve them. */
 export class Sender {
   /** @param {Options} options */
-  constructor({ nodes, token, timeout = 10_000, onTrouble, credentials = 'omit' }) {
-    const home = import.meta.url.match(/^(http.*)\/client\/sender\.js$/)?.[1] ?? '127.0.0.1'
+  constructor({ endpoints, nodes = endpoints, token, tokenFile, timeout = 10_000, onTrouble, credentials = 'omit', ...others }) {
+    warnOfUnknown(others)
+    const home = import.meta.url?.match(/^(http.*)\/client\/sender\.js$/)?.[1] ?? '127.0.0.1'
     this.nodes = `${nodes ?? (environment.AVIARY_ENDPOINTS || home)}`.split(',').map(urlOf)
     /** The node that is asked first. */
     this.node = this.nodes[0]
-    this.token = (token === undefined ? environment.AVIARY_TOKEN : token)?.trim() || null
-    if (/^@|[^ -~]/.test(this.token ?? '')) throw new AviaryError('unauthenticated', 'A token is one line of ASCII, and not @FILE.')
+    const variable = token === undefined ? environment.AVIARY_TOKEN?.trim() : undefined
+    /** @private */
+    this.tokenFile = tokenFile ?? variable?.match(/^@(.+)/)?.[1]
+    this.token = this.tokenFile ? null : tokenIn(token ?? variable)
     this.timeout = timeout
     this.credentials = credentials
-    this.onTrouble = onTrouble ?? (error => console.warn(`Aviary keeps trying: ${error.message}`))
+    this.onTrouble = onTrouble ?? (error => console.warn(`Aviary${error.code === 'unavailable' ? ' keeps trying' : ''}: ${error.message}`))
     /** @private @type {Map<string, () => number>} The time since each node's last good answer. */
     this.heard = new Map()
+    /** @private */
+    this.slots = new Slots(64)
+    /** @private */
+    this.end = new AbortController()
+    /** Is aborted by `close()`. */
+    this.closed = this.end.signal
+    /** @type {Set<{ close(): Promise<void> }>} What `close()` closes too. */
+    this.resources = new Set()
+  }
+
+  async close() {
+    this.end.abort(new AviaryError('closed', 'The client was closed.'))
+    await Promise.all([...this.resources].map(each => each.close()))
   }
 
   /** @param {string} target @param {Request} request @returns {Promise<Answer>} */
   async send(target, request = {}) {
-    const { signal } = request
     if (!request.once) return this.rounds(target, request)
     const key = crypto.getRandomValues(new Uint32Array(4)).join('-')
-    const timeout = Math.min(request.timeout ?? this.timeout, keyLifetime)
+    const timeout = Math.min(request.timeout ?? this.timeout, longestWrite)
     const keyed = { ...request, timeout, repeatable: true, headers: { ...request.headers, 'Idempotency-Key': key } }
     const age = stopwatch()
     try {
       return await this.rounds(target, keyed)
     } catch (error) {
-      if (!(error instanceof AviaryError) || error.outcome !== 'unknown' || signal?.aborted) throw error
-      error.outcome = age() < 1.5 * keyLifetime ? await this.cancel(key) : 'unknown'
+      if (!(error instanceof AviaryError) || error.outcome !== 'unknown' || request.signal?.aborted) throw error
+      const limit = Math.min(age() + allowance, oldestKey)
+      const remaining = () => Math.max(1, limit - age())
+      if (age() < limit) error.outcome = await this.cancel(key, remaining(), request.signal)
       if (error.outcome === 'unknown') error.message += ` The write may or may not have happened; see /v1/outcomes/${key}.`
-      if (error.outcome !== 'applied') throw error
+      if (error.outcome !== 'applied' || age() >= limit) throw error
+      return this.rounds(target, { ...keyed, timeout: remaining() }).catch(() => { throw error })
     }
-    return this.rounds(target, keyed).catch(error => { throw Object.assign(error, { outcome: 'applied' }) })
   }
 
   /**
-   * Like `send`, but waits for the end of an outage.
+   * Like `send`, but waits for the end of an outage, and reports it once.
    * @param {string} target
-   * @param {Request} request
+   * @param {Request} request It must be safe to repeat, also with a new key.
    */
   async persist(target, request) {
-    for (let isFirst = true; ; isFirst = false) {
-      try {
-        return await this.send(target, request)
-      } catch (error) {
-        if (!(error instanceof AviaryError) || error.code !== 'unavailable' || request.signal?.aborted) throw error
-        if (isFirst) this.onTrouble(error)
-        await sleep(200, request.signal)
+    const elapsed = stopwatch()
+    let isReported = false
+    const onOutage = (/** @type {AviaryError} */ error) => {
+      if (!isReported && elapsed() >= Math.min(this.timeout, 10_000)) {
+        isReported = true
+        this.onTrouble(error)
       }
+      return request.onOutage?.(error)
+    }
+    for (;;) {
+      const answer = await this.send(target, { ...request, timeout: Infinity, onOutage }).catch(expecting('unavailable'))
+      if (answer) return answer
+      await sleep(pauseAfter(Infinity), request.signal)
+      request.signal?.throwIfAborted()
     }
   }
 
@@ -86,52 +128,93 @@ export class Sender {
    * Makes sure that no copy of a write is applied later.
    * @private
    * @param {string} key
+   * @param {number} timeout
+   * @param {AbortSignal} [signal]
    * @returns {Promise<AviaryError['outcome']>}
    */
-  cancel(key) {
-    return this.rounds('/v1/outcomes/' + key, { method: 'DELETE', repeatable: true, timeout: Math.min(this.timeout, 5000) })
-      .then(() => 'not-applied', error => error.code === 'already-committed' ? 'applied' : 'unknown')
+  async cancel(key, timeout, signal) {
+    const end = following(signal, this.closed)
+    const age = stopwatch()
+    return this.rounds('/v1/outcomes/' + key, { method: 'DELETE', repeatable: true, isCleanup: true, timeout, signal: end.signal })
+      // After a pause of this program, the request may have left when the key had expired.
+      .then(() => age() < timeout + 60_000 ? 'not-applied' : 'unknown', error => error?.code === 'already-committed' ? 'applied' : 'unknown')
+      .finally(() => end.abort())
   }
 
   /**
-   * Asks the nodes in turn.
+   * Repeats rounds, with growing pauses, until the time is over.
    * @private
    * @param {string} target
    * @param {Request} request
    */
   async rounds(target, request) {
-    const { method = 'GET', repeatable = method === 'GET', timeout = this.timeout, once } = request
-    const [elapsed, reasons] = [stopwatch(), new Map()]
-    let [isDoubtful, summary, round] = [false, 'No node answers.', 0]
-    do {
-      const first = Math.max(0, this.nodes.indexOf(this.node))
-      for (const node of [...this.nodes.slice(first), ...this.nodes.slice(0, first)]) {
-        try {
-          if (once || !repeatable) await this.probe(node, round, request.signal)
-          if (once && elapsed() > 1.5 * keyLifetime) break
-          const patience = request.patience ?? (repeatable ? 2000 + 4000 * Math.min(round, 2) : timeout + 5000)
-          // The node answers before the client gives up. It can then say that nothing has changed.
-          const limit = repeatable && patience <= 10_000 ? `${Math.round(Math.max(patience - 1000, patience / 2))}ms` : null
-          const headers = { 'Request-Timeout': limit, ...request.headers }
-          return await this.ask(node, target, { ...request, patience, headers })
-        } catch (error) {
-          if (!(error instanceof AviaryError) || request.signal?.aborted) throw error
-          const isTemporary = error.outcome === 'not-applied'
-            ? error.problem.retryable && !['held', 'no-space'].includes(error.code)
-            : repeatable && (error.outcome === 'unknown' || error.code === 'node-behind')
-          if (isDoubtful && error.outcome === 'not-applied') error.outcome = 'unknown'
-          if (!isTemporary) throw error
-          isDoubtful = method !== 'GET' && error.outcome !== 'not-applied'
-          if (['electing', 'no-quorum'].includes(error.code)) summary = 'There is no leader.'
-          else if (error.status) summary = error.message
-          reasons.set(node, `${node}: ${error.message}`)
+    const { timeout = this.timeout, patience, onLine, isCleanup } = request
+    const [elapsed, limit] = [stopwatch(), timeout || longestWrite]
+    const remaining = () => limit - elapsed()
+    /** @type {Progress} */
+    const progress = { round: 0, remaining, hasTime: () => isWorthTrying(remaining(), limit), isDoubtful: false, failures: new Map() }
+    const end = following(request.signal, isCleanup ? undefined : this.closed)
+    const { signal } = end
+    const isShort = !patience && !onLine
+    if (isShort) abortAfter(end, limit)
+    const round = () => this.round(target, { ...request, signal }, progress)
+    try {
+      do {
+        const answer = await (isShort && !isCleanup ? this.slots.use(signal, round) : round())
+        if (answer) return answer
+        if (!timeout) break
+        await request.onOutage?.(outage(progress))
+        await sleep(Math.max(0, Math.min(pauseAfter(progress.round++), remaining())), signal)
+        signal.throwIfAborted()
+      } while (remaining() > 0)
+    } catch (error) {
+      if (!signal.aborted) throw error
+      request.signal?.throwIfAborted()
+      if (signal.reason === this.closed.reason) throw new AviaryError('closed', signal.reason.message, { outcome: outage(progress).outcome })
+    } finally {
+      end.abort()
+    }
+    throw outage(progress)
+  }
+
+  /**
+   * Asks each address once. Null if none can serve the request now.
+   * @private
+   * @param {string} target
+   * @param {Request} request
+   * @param {Progress} progress
+   */
+  async round(target, request, progress) {
+    const { method = 'GET', repeatable = method === 'GET', nodes = this.nodes, once, signal } = request
+    const first = Math.max(0, nodes.indexOf(this.node))
+    for (const node of [...nodes.slice(first), ...nodes.slice(0, first)]) {
+      if (this.tokenFile) this.token = await readToken(this.tokenFile, this.token)
+      signal?.throwIfAborted()
+      const wasDoubtful = progress.isDoubtful
+      try {
+        if ((once || !repeatable) && progress.hasTime()) await this.probe(node, progress.round, signal)
+        if (!progress.hasTime()) break
+        const patience = request.patience ?? Math.min(repeatable ? patienceIn(progress.round) : longestWrite, progress.remaining())
+        // The node answers before the client gives up. It can then say that nothing has changed.
+        const limit = repeatable && patience <= 10_000 ? `${Math.ceil(Math.max(patience - 1000, patience / 2))}ms` : null
+        request.onAttempt?.()
+        progress.isDoubtful = method !== 'GET'
+        return await this.ask(node, target, { ...request, patience, headers: { 'Request-Timeout': limit, ...request.headers } })
+      } catch (error) {
+        if (signal?.aborted && !progress.hasTime()) {
+          progress.failures.set(node, new AviaryError('unavailable', 'no answer in time'))
           this.leave(node)
         }
+        if (!(error instanceof AviaryError) || signal?.aborted) throw error
+        progress.failures.set(node, error)
+        const isFinal = !isTemporary(error, repeatable) || nodes.every(each => progress.failures.get(each)?.code === 'certificate')
+        if (wasDoubtful && error.outcome === 'not-applied') error.outcome = 'unknown'
+        if (isFinal) throw error
+        progress.isDoubtful = method !== 'GET' && error.outcome !== 'not-applied'
+        this.leave(node)
       }
-      round++
-      await sleep(200, request.signal)
-    } while (elapsed() < timeout)
-    throw new AviaryError('unavailable', `${summary} (${[...reasons.values()].join('; ')})`, { outcome: isDoubtful ? 'unknown' : 'not-applied', summary })
+    }
+    return null
   }
 
   /**

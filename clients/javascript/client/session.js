@@ -1,4 +1,5 @@
 import { AviaryError, expecting } from './error.js'
+import { allowance, pauseAfter } from './retries.js'
 import { sleep, stopwatch } from './time.js'
 
 /** @typedef {import('./sender.js').Sender} Sender */
@@ -22,14 +23,23 @@ export class Session {
     this.end = new AbortController()
     /** Is aborted when the session has ended. */
     this.signal = this.end.signal
-    this.keepAlive().catch(error => this.end.abort(error))
+    /** @private @type {Promise<void> | undefined} */
+    this.closing = undefined
+    sender.resources.add(this)
+    this.keepAlive().catch(error => {
+      if (this.signal.aborted || sender.closed.aborted) return
+      this.closing = Promise.resolve()
+      sender.resources.delete(this)
+      this.end.abort(error)
+    })
   }
 
   /** @param {Sender} sender @param {number} timeout @param {AbortSignal} [signal] */
   static async open(sender, timeout = 20_000, signal, isPatient = false) {
-    const age = stopwatch()
-    const request = { method: 'POST', repeatable: true, body: { timeout: `${timeout}ms` }, signal }
-    return new Session(sender, (await sender[isPatient ? 'persist' : 'send']('/v1/sessions', request)).json, age)
+    let age = stopwatch()
+    const request = { method: 'POST', repeatable: true, body: { timeout: `${timeout}ms` }, signal, onAttempt: () => { age = stopwatch() } }
+    const { json } = await sender[isPatient ? 'persist' : 'send']('/v1/sessions', request)
+    return new Session(sender, json, age)
   }
 
   /** The milliseconds for which the session certainly exists. */
@@ -47,14 +57,25 @@ export class Session {
 
   /** @private */
   async keepAlive() {
-    for (let isRenewed = true; ; isRenewed = await this.renew()) await sleep(isRenewed ? this.timeout / 6 : 0, this.signal)
+    for (let failures = 0; ; failures = await this.renew() ? 0 : failures + 1) {
+      await sleep(failures ? Math.min(pauseAfter(failures - 1), this.timeout / 12) : this.timeout / 6, this.signal)
+    }
   }
 
-  /** Deletes the session's ephemerals. If no node answers, they expire by themselves. */
-  async close() {
-    if (this.signal.aborted) return
-    this.end.abort(new AviaryError('session-expired', 'The session was closed.'))
-    await this.sender.send(`/v1/sessions/${this.id}`, { method: 'DELETE', repeatable: true, headers: this.headers, timeout: 3000 })
-      .catch(expecting('session-expired')).catch(this.sender.onTrouble)
+  /** Stops the renewals, so that the session expires. */
+  abandon() { this.end.abort(new AviaryError('session-expired', 'The session was closed.')) }
+
+  /**
+   * Deletes the session's ephemerals. If no node answers, they expire by themselves.
+   * @param {{ timeout?: number }} [options] 3 s by default.
+   * @returns {Promise<void>}
+   */
+  close(options) {
+    this.abandon()
+    const { sender, headers } = this
+    const request = { method: 'DELETE', repeatable: true, isCleanup: true, headers, timeout: options?.timeout ?? allowance }
+    this.closing = this.closing ?? sender.send(`/v1/sessions/${this.id}`, request)
+      .catch(expecting('session-expired')).catch(sender.onTrouble).then(() => { sender.resources.delete(this) })
+    return this.closing
   }
 }

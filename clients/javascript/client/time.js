@@ -1,5 +1,31 @@
 // Pauses and abort signals.
 
+/** @type {WeakMap<AbortSignal, Set<() => void>>} Node warns of a signal with many listeners, so all share one. */
+const reactions = new WeakMap()
+
+/**
+ * Calls back when the signal is aborted, or now if it has been.
+ * @param {AbortSignal | undefined} signal
+ * @param {() => void} react
+ * @returns {() => void} Forgets the callback.
+ */
+export function onAbort(signal, react) {
+  if (signal?.aborted) react()
+  if (!signal || signal.aborted) return () => {}
+  const all = reactions.get(signal) ?? new Set()
+  if (!reactions.has(signal)) signal.addEventListener('abort', () => all.forEach(each => each()), { once: true })
+  reactions.set(signal, all.add(react))
+  return () => { all.delete(react) }
+}
+
+/** @param {AbortController} controller @param {number} ms @param {unknown} [reason] */
+export function abortAfter(controller, ms, reason) {
+  // A longer timer would fire at once.
+  if (ms >= 2 ** 31) return
+  const timer = setTimeout(() => controller.abort(reason), Math.max(0, ms))
+  onAbort(controller.signal, () => clearTimeout(timer))
+}
+
 /**
  * Waits, but not beyond the abort of the signal.
  * @param {number} ms
@@ -10,11 +36,11 @@ export function sleep(ms, signal) {
   return new Promise(resolve => {
     const end = () => {
       clearTimeout(timer)
-      signal?.removeEventListener('abort', end)
+      forget()
       resolve()
     }
     const timer = setTimeout(end, signal?.aborted ? 0 : ms)
-    signal?.addEventListener('abort', end)
+    const forget = onAbort(signal?.aborted ? undefined : signal, end)
   })
 }
 
@@ -24,13 +50,7 @@ export function sleep(ms, signal) {
  */
 export function following(...signals) {
   const own = new AbortController()
-  for (const signal of signals) {
-    const abort = () => own.abort(signal?.reason)
-    if (signal?.aborted) abort()
-    if (own.signal.aborted) break
-    signal?.addEventListener('abort', abort)
-    own.signal.addEventListener('abort', () => signal?.removeEventListener('abort', abort))
-  }
+  for (const signal of signals) onAbort(own.signal, onAbort(signal, () => own.abort(signal?.reason)))
   return own
 }
 

@@ -7,12 +7,12 @@ export class Bell {
     constructor(sender: import('./sender.js').Sender);
     /** @private */
     private sender;
-    /** @private @type {Set<{ path: string, ring: (zxid: string) => void }>} */
+    /** @private @type {Set<{ path: string, isNew: boolean, ring: (zxid: string) => void }>} */
     private listeners;
     /** @private */
     private stream;
-    /** @private Whether the stream has not rung yet, and whether it must start again after that. */
-    private start;
+    /** @private Is aborted when the listeners change. */
+    private selection;
     /**
      * Yields at once, and whenever the subtree may have changed: the zxid of the change, or ''.
      * @param {string} path
@@ -21,9 +21,19 @@ export class Bell {
      */
     changes(path: string, signal?: AbortSignal | undefined): AsyncGenerator<string>;
     /** Opens the stream anew, at the node that the sender prefers now. */
-    restart(): undefined;
+    restart(): void;
     /** @private @param {string} zxid @param {string} [changed] Without it, all are woken. */
     private ring;
+    /** @private */
+    private paths;
     /** @private @param {AbortSignal} signal */
     private listen;
+    /**
+     * Rings for the changes after a cursor, until the answer ends or the listeners change.
+     * @private
+     * @param {string} since
+     * @param {AbortSignal} signal
+     * @returns The next cursor.
+     */
+    private follow;
 }

@@ -1,20 +1,27 @@
 /**
+ * Waits until a znode is gone.
+ * @param {Client} client
+ * @param {string} path
+ * @param {AbortSignal} signal Abort it in the end.
+ */
+export function untilGone({ sender, bell }: Client, path: string, signal: AbortSignal): Promise<void>;
+/**
  * @template T
  * @param {Client} client
  * @param {'locks' | 'elections'} kind
  * @param {string} path
- * @param {object} body
- * @param {Options} options
+ * @param {{ mode?: string, queue?: boolean, value?: string }} body
+ * @param {Options & { wait?: number }} options
  * @param {(lock: Lock) => T | Promise<T>} work
  * @returns {Promise<T>}
  */
-export function hold<T>(client: Client, kind: 'locks' | 'elections', path: string, body: object, options: Options, work: (lock: Lock) => T | Promise<T>): Promise<T>;
-/** @param {Client} client @param {string} path @param {unknown} value @param {Options & { acl?: import('./exchange.js').ACL }} options */
-export function register(client: Client, path: string, value: unknown, options: Options & {
-    acl?: import('./exchange.js').ACL;
-}): Promise<{
-    close(): Promise<void>;
-}>;
+export function hold<T>(client: Client, kind: 'locks' | 'elections', path: string, body: {
+    mode?: string;
+    queue?: boolean;
+    value?: string;
+}, { sessionTimeout, signal, wait, ...others }: Options & {
+    wait?: number;
+}, work: (lock: Lock) => T | Promise<T>): Promise<T>;
 export type Client = {
     sender: import('./sender.js').Sender;
     bell: import('./bell.js').Bell;
@@ -29,7 +36,7 @@ export type Lock = {
      */
     held: boolean;
     /**
-     * Is aborted when the lock is lost, or could expire soon.
+     * Is aborted when the lock is lost or could expire soon, and when the call is cancelled.
      */
     signal: AbortSignal;
     /**

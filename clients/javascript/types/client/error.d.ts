@@ -2,7 +2,7 @@
 export class AviaryError extends Error {
     /** @param {string} code @param {string} message @param {Record<string, any>} [problem] */
     constructor(code: string, message: string, problem?: Record<string, any> | undefined);
-    /** A node's problem code, or `unavailable`, `origin`, `certificate`, `not-aviary` or `lock-lost`. */
+    /** A node's problem code, or `unavailable`, `origin`, `certificate`, `not-aviary`, `closed` or `lock-lost`. */
     code: string;
     /** @type {'not-applied' | 'applied' | 'unknown'} Whether the request has changed anything. */
     outcome: 'not-applied' | 'applied' | 'unknown';

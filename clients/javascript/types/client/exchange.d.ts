@@ -7,10 +7,18 @@
  * @property {AbortSignal} [signal]
  * @property {boolean} [once] Gives a write an idempotency key, so that it can be repeated.
  * @property {boolean} [repeatable] Whether a second copy does no harm. By default, only for GET.
- * @property {number} [timeout] Replaces the client's.
- * @property {number} [patience] For how many milliseconds one node may be silent.
+ * @property {number} [timeout] Replaces the client's. With 0, each address is asked once.
+ * @property {number} [patience] For how many milliseconds one node may be silent. With it, an attempt may outlast the timeout.
  * @property {(line: any) => void} [onLine] Gets each line of NDJSON as it arrives.
  * @property {RequestCredentials} [credentials]
+ */
+/**
+ * @typedef {object} Internals What only the client itself adds to a request.
+ * @property {string[]} [nodes] Replaces the client's.
+ * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
+ * @property {() => void} [onAttempt] Is called before each copy is sent.
+ * @property {(headers: Headers) => void} [onHeaders]
+ * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
  */
 /**
  * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string }} Answer
@@ -20,6 +28,8 @@
  * @param {string} path
  */
 export function escapePath(path: string): string;
+/** @param {unknown} value */
+export function requireValue(value: unknown): {};
 /** @typedef {{ scheme: string, id: string, perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[] }[]} ACL */
 /**
  * The body and the headers of a write to `/v1/znodes`.
@@ -31,8 +41,9 @@ export function enveloped(value: unknown, acl?: ACL | undefined): {
     body: unknown;
     headers: Record<string, string>;
 };
-/** @param {string} node @param {string} target @param {Request} request @returns {Promise<Answer>} */
-export function exchange(node: string, target: string, request: Request): Promise<Answer>;
+/** @param {string} node @param {string} target @param {Request & Internals} request @returns {Promise<Answer>} */
+export function exchange(node: string, target: string, request: Request & Internals): Promise<Answer>;
+export function isRaw(body: unknown): boolean;
 export type Request = {
     method?: string | undefined;
     /**
@@ -54,11 +65,11 @@ export type Request = {
      */
     repeatable?: boolean | undefined;
     /**
-     * Replaces the client's.
+     * Replaces the client's. With 0, each address is asked once.
      */
     timeout?: number | undefined;
     /**
-     * For how many milliseconds one node may be silent.
+     * For how many milliseconds one node may be silent. With it, an attempt may outlast the timeout.
      */
     patience?: number | undefined;
     /**
@@ -66,6 +77,28 @@ export type Request = {
      */
     onLine?: ((line: any) => void) | undefined;
     credentials?: RequestCredentials | undefined;
+};
+/**
+ * What only the client itself adds to a request.
+ */
+export type Internals = {
+    /**
+     * Replaces the client's.
+     */
+    nodes?: string[] | undefined;
+    /**
+     * Skips the queue, and is sent also after `close()`.
+     */
+    isCleanup?: boolean | undefined;
+    /**
+     * Is called before each copy is sent.
+     */
+    onAttempt?: (() => void) | undefined;
+    onHeaders?: ((headers: Headers) => void) | undefined;
+    /**
+     * Is awaited after each round without an answer.
+     */
+    onOutage?: ((error: AviaryError) => unknown) | undefined;
 };
 export type Answer = {
     status: number;
@@ -80,3 +113,4 @@ export type ACL = {
     id: string;
     perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[];
 }[];
+import { AviaryError } from "./error.js";

@@ -1,38 +1,61 @@
 /** Sends requests to whichever node can serve them. */
 export class Sender {
     /** @param {Options} options */
-    constructor({ nodes, token, timeout, onTrouble, credentials }: Options);
+    constructor({ endpoints, nodes, token, tokenFile, timeout, onTrouble, credentials, ...others }: Options);
     nodes: string[];
     /** The node that is asked first. */
     node: string;
+    /** @private */
+    private tokenFile;
     token: string | null;
     timeout: number;
     credentials: RequestCredentials;
     onTrouble: (error: AviaryError) => void;
     /** @private @type {Map<string, () => number>} The time since each node's last good answer. */
     private heard;
+    /** @private */
+    private slots;
+    /** @private */
+    private end;
+    /** Is aborted by `close()`. */
+    closed: AbortSignal;
+    /** @type {Set<{ close(): Promise<void> }>} What `close()` closes too. */
+    resources: Set<{
+        close(): Promise<void>;
+    }>;
+    close(): Promise<void>;
     /** @param {string} target @param {Request} request @returns {Promise<Answer>} */
     send(target: string, request?: Request): Promise<Answer>;
     /**
-     * Like `send`, but waits for the end of an outage.
+     * Like `send`, but waits for the end of an outage, and reports it once.
      * @param {string} target
-     * @param {Request} request
+     * @param {Request} request It must be safe to repeat, also with a new key.
      */
     persist(target: string, request: Request): Promise<import("./exchange.js").Answer>;
     /**
      * Makes sure that no copy of a write is applied later.
      * @private
      * @param {string} key
+     * @param {number} timeout
+     * @param {AbortSignal} [signal]
      * @returns {Promise<AviaryError['outcome']>}
      */
     private cancel;
     /**
-     * Asks the nodes in turn.
+     * Repeats rounds, with growing pauses, until the time is over.
      * @private
      * @param {string} target
      * @param {Request} request
      */
     private rounds;
+    /**
+     * Asks each address once. Null if none can serve the request now.
+     * @private
+     * @param {string} target
+     * @param {Request} request
+     * @param {Progress} progress
+     */
+    private round;
     /**
      * The outcome of a write to a node that hangs is unknown. So a silent node is checked first.
      * @private
@@ -49,7 +72,7 @@ export class Sender {
      */
     leave(node: string): void;
 }
-export type Request = import('./exchange.js').Request;
+export type Request = import('./exchange.js').Request & import('./exchange.js').Internals;
 export type Answer = import('./exchange.js').Answer;
 export type Options = {
     /**
@@ -57,11 +80,19 @@ export type Options = {
      */
     nodes?: string | string[] | undefined;
     /**
-     * By default AVIARY_TOKEN.
+     * Another name for `nodes`.
+     */
+    endpoints?: string | string[] | undefined;
+    /**
+     * By default AVIARY_TOKEN, which may be `@FILE`.
      */
     token?: string | null | undefined;
     /**
-     * For how many milliseconds a request looks for a node; 10,000 by default.
+     * A file with the token. A change takes effect with the next request.
+     */
+    tokenFile?: string | undefined;
+    /**
+     * How many milliseconds a call may take; 10,000 by default.
      */
     timeout?: number | undefined;
     /**
@@ -72,5 +103,21 @@ export type Options = {
      * `same-origin` lets a browser send its certificate.
      */
     credentials?: RequestCredentials | undefined;
+};
+/**
+ * What the attempts of one call have shown.
+ */
+export type Progress = {
+    round: number;
+    remaining: () => number;
+    hasTime: () => boolean;
+    /**
+     * Whether a copy may have changed something.
+     */
+    isDoubtful: boolean;
+    /**
+     * The last one of each address.
+     */
+    failures: Map<string, AviaryError>;
 };
 import { AviaryError } from "./error.js";

@@ -26,13 +26,23 @@ export class Session {
     private end;
     /** Is aborted when the session has ended. */
     signal: AbortSignal;
+    /** @private @type {Promise<void> | undefined} */
+    private closing;
     /** The milliseconds for which the session certainly exists. */
     get remaining(): number;
     /** Returns false if no node could renew it. */
     renew(): Promise<boolean>;
     /** @private */
     private keepAlive;
-    /** Deletes the session's ephemerals. If no node answers, they expire by themselves. */
-    close(): Promise<void>;
+    /** Stops the renewals, so that the session expires. */
+    abandon(): void;
+    /**
+     * Deletes the session's ephemerals. If no node answers, they expire by themselves.
+     * @param {{ timeout?: number }} [options] 3 s by default.
+     * @returns {Promise<void>}
+     */
+    close(options?: {
+        timeout?: number | undefined;
+    } | undefined): Promise<void>;
 }
 export type Sender = import('./sender.js').Sender;

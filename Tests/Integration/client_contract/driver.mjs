@@ -1,0 +1,29 @@
+// Makes one call of test_contract.py with the JavaScript client.
+
+import { setTimeout } from 'node:timers/promises'
+import { Aviary } from '../../../clients/javascript/client.js'
+
+const [call, path, seconds] = process.argv.slice(2)
+const aviary = new Aviary(seconds ? { timeout: 1000 * seconds } : {})
+
+const calls = {
+  async get() {
+    if ((await aviary.get(path)).text !== 'value') throw new Error('The value is wrong.')
+  },
+  create: () => aviary.create(`${path}/job`, 'x', { sequential: true }),
+  async live() {
+    for await (const state of aviary.live(path)) return state['.']
+  },
+  lock: () => aviary.lock(path, () => {}),
+  'lock-within-1s': () => aviary.lock(path, () => {}, { wait: 1000 }),
+  register: async () => (await aviary.register(`${path}/server`, 'x')).close(),
+  hold: () => aviary.lock(path, async ({ signal }) => {
+    await aviary.set(`${path}-held`, 'x')
+    await setTimeout(600_000, null, { signal })
+  }),
+}
+
+calls[call]().then(() => console.log('ok'), error => {
+  console.error(error)
+  console.log(error.code, error.outcome)
+})

@@ -1,0 +1,199 @@
+import { Cache, newestFirst } from './cache.js'
+import { AviaryError, expecting } from './error.js'
+import { escapePath } from './exchange.js'
+import { parse, stringify } from './json.js'
+import { warnOfUnknown } from './options.js'
+import { loadFiles, readyFiles } from './platform.js'
+import { abortAfter, following, onAbort, sleep } from './time.js'
+
+/** @typedef {import('./cache.js').State} State */
+/**
+ * @template T
+ * @typedef {{ default?: T, values?: 'text' | 'json' | 'exact', decode?: (document: any) => T, cache?: string,
+ *   signal?: AbortSignal }} Options
+ */
+
+/** Asking more often with a refused token would count as guessing. */
+const pauseAfterRefusal = 10_000
+
+/**
+ * A document that is followed in the background.
+ * @template T
+ */
+export class Config {
+  /** @param {import('./coordination.js').Client} client @param {string} path @param {Options<T>} options */
+  constructor({ sender, bell }, path, { default: fallback, values, decode = document => document, cache, signal, ...others }) {
+    warnOfUnknown(others)
+    /** The last good value. It stays the same object until the document changes. */
+    this.value = /** @type {T} */ (fallback)
+    /** Whether a quorum has confirmed the value, and no outage was noticed since. */
+    this.current = false
+    /** @private */
+    this.sender = sender
+    /** @private */
+    this.source = { path, target: '/v1/documents' + escapePath(path), values, decode, fallback: this.value }
+    /** @private The JSON behind `value`; empty for the default. */
+    this.shown = ''
+    /** @private @type {'starting' | 'stale' | 'confirmed'} */
+    this.phase = 'starting'
+    /** @private @type {Cache | undefined} */
+    this.cache = undefined
+    /** @private @type {Set<(value: T) => unknown>} */
+    this.callbacks = new Set()
+    /** @private */
+    this.end = following(signal, sender.closed)
+    /** @private Is aborted when `loaded` has its result; after a failure, with the error. */
+    this.loading = following(this.end.signal)
+    /**
+     * Calls back after each change of `value`. It needs no `this`, so it fits `useSyncExternalStore`.
+     * @param {(value: T) => unknown} callback Its errors go to `onTrouble`.
+     * @returns {() => void} Ends the calls.
+     */
+    this.onChange = callback => {
+      const own = (/** @type {T} */ value) => callback(value)
+      this.callbacks.add(own)
+      return () => { this.callbacks.delete(own) }
+    }
+    onAbort(this.end.signal, () => { this.current = false })
+    /** @private */
+    this.running = this.run(bell, cache)
+    sender.resources.add(this)
+  }
+
+  /**
+   * Waits for the first good document: a quorum's, or in an outage a node's or the cache's.
+   * @param {{ timeout?: number }} options By default, there is no limit.
+   * @returns {Promise<T>} The value.
+   * @throws {AviaryError} `unauthenticated`, `forbidden`, `certificate`, `closed`, or `unavailable` after the timeout.
+   */
+  async loaded({ timeout = Infinity } = {}) {
+    const waiting = following(this.loading.signal)
+    abortAfter(waiting, timeout, new AviaryError('unavailable', `${this.source.path} was not loaded in time.`))
+    await new Promise(resolve => onAbort(waiting.signal, () => resolve(null)))
+    if (this.phase === 'starting') throw waiting.signal.reason
+    return this.value
+  }
+
+  /**
+   * Stops following. The value stays.
+   * @returns {Promise<void>}
+   */
+  close() {
+    this.end.abort(new AviaryError('closed', 'The configuration object was closed.'))
+    return this.running
+  }
+
+  /** @private @param {import('./bell.js').Bell} bell @param {string} [file] */
+  async run(bell, file) {
+    const { signal } = this.end
+    if (file) {
+      const { path, values = 'text' } = this.source
+      const warn = (/** @type {string} */ message) => this.warn('cache', message)
+      const files = readyFiles ?? await loadFiles().catch(() => warn('A cache file needs Node.'))
+      if (files) this.cache = new Cache(files, file, { endpoints: this.sender.nodes.join(), path, values }, warn)
+      const cached = this.cache?.load()
+      if (cached) this.accept(cached.document)
+    }
+    do {
+      await this.follow(bell).catch(error => signal.aborted || this.fail(error))
+      await sleep(pauseAfterRefusal, signal)
+    } while (!signal.aborted)
+    this.sender.resources.delete(this)
+  }
+
+  /** @private @param {import('./bell.js').Bell} bell */
+  async follow(bell) {
+    const { path, target, values } = this.source
+    const { signal } = this.end
+    const onOutage = async () => {
+      this.current = false
+      if (this.phase === 'starting') await this.startStale()
+    }
+    const request = { query: { consistency: 'linearizable', values }, signal, onOutage }
+    const changes = bell.changes(path, signal)
+    try {
+      for (let tag = '', isGood = false; await changes.next();) {
+        const answer = await this.sender.persist(target, { ...request, headers: { 'If-None-Match': tag || null } }).catch(expecting('no-node'))
+        if (!answer && tag !== '"0"') {
+          isGood = this.current = false
+          this.warn('no-node', `${path} does not exist.`)
+          if (this.phase !== 'confirmed') this.cache?.discard()
+          if (this.phase === 'starting') this.show(this.source.fallback, '')
+        } else if (answer && answer.status !== 304) {
+          isGood = await this.adopt(await this.stateOf(answer), 'confirmed')
+        }
+        tag = answer?.tag ?? '"0"'
+        this.current = isGood && !signal.aborted
+      }
+    } finally {
+      await changes.return(null)
+    }
+  }
+
+  /** @private */
+  async startStale() {
+    const { target, values } = this.source
+    const reads = await Promise.allSettled(this.sender.nodes.map(async node => {
+      const request = { nodes: [node], query: { values }, timeout: 0, signal: this.end.signal }
+      return this.stateOf(await this.sender.send(target, request), [node])
+    }))
+    const local = reads.flatMap(read => read.status === 'fulfilled' ? [read.value] : [])
+    for (const state of newestFirst(local, this.cache?.load() ?? null)) {
+      if (await this.adopt(state, 'stale')) return
+    }
+  }
+
+  /** @private @param {import('./exchange.js').Answer} answer @param {string[]} [nodes] @returns {Promise<State>} */
+  async stateOf({ text, zxid }, nodes) {
+    // A token for a few folders may not read the name. The endpoints then identify the ensemble.
+    const node = this.cache && await this.sender.send('/v1/node', { nodes, timeout: 0, signal: this.end.signal }).catch(() => null)
+    return { document: parse(text).value, text, zxid, ensemble: node?.json.ensemble ?? null }
+  }
+
+  /** @private @param {State} state @param {'stale' | 'confirmed'} phase @returns Whether the state is good. */
+  async adopt(state, phase) {
+    this.end.signal.throwIfAborted()
+    this.current = phase === 'confirmed'
+    if (!this.accept(state.document)) return this.current = false
+    this.phase = phase
+    if (state.text) await this.cache?.save(state)
+    this.loading.abort()
+    return true
+  }
+
+  /** @private @param {any} document @returns Whether the decoder accepts it. */
+  accept(document) {
+    try {
+      const json = stringify(document)
+      if (json !== this.shown) this.show(this.source.decode(document), json)
+      return true
+    } catch (error) {
+      this.warn('bad-document', `The decoder refuses ${this.source.path}: ${error}`)
+      return false
+    }
+  }
+
+  /** @private @param {T} value @param {string} json */
+  show(value, json) {
+    if (json === this.shown) return
+    this.value = value
+    this.shown = json
+    for (const callback of [...this.callbacks]) {
+      new Promise(resolve => resolve(callback(value))).catch(error => this.warn('callback', `A callback for ${this.source.path} has failed: ${error}`))
+    }
+  }
+
+  /** @private @param {AviaryError} error */
+  fail(error) {
+    this.current = false
+    if (error.status === 401 || error.status === 403) {
+      this.cache?.discard()
+      if (this.phase === 'starting') this.show(this.source.fallback, '')
+    }
+    this.loading.abort(error)
+    this.sender.onTrouble(error)
+  }
+
+  /** @private @param {string} code @param {string} message */
+  warn(code, message) { this.sender.onTrouble(new AviaryError(code, message)) }
+}

@@ -1,0 +1,84 @@
+// JSON that is read and written back without a change to its numbers.
+
+/** A number of a document that a `number` cannot hold. It is written back with all its digits. */
+export class LongNumber extends Number {
+  /** @param {string} text @throws {TypeError} If it is not a JSON number. */
+  constructor(text) {
+    super(text)
+    if (!/^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(text)) throw new TypeError(`This is not a JSON number: ${text}`)
+    /** @readonly The number as the document has it. */
+    this.text = text
+  }
+
+  /** @returns {string} All digits. */
+  toString() { return this.text }
+}
+
+/** @typedef {Map<string, string>} Spellings The texts of numbers such as `1.10`, by their place in a document. */
+
+const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
+const significantDigits = (/** @type {string} */ text) => text.replace(/e.*|[-.]/gi, '').match(/[1-9](.*[1-9])?|Inf/)?.[0]
+
+/** @param {string} text @returns {{ value: any, spellings: Spellings }} */
+export function parse(text) {
+  const spellings = new Map()
+  /** @param {any} value @param {any} twin The same, with strings for the numbers that would change. @param {string} place */
+  function restore(value, twin, place) {
+    if (typeof value === 'number' && typeof twin === 'string') {
+      if (significantDigits(`${value}`) !== significantDigits(twin)) return new LongNumber(twin)
+      spellings.set(place, twin)
+    } else if (value && typeof value === 'object') {
+      for (const name of Object.keys(value)) value[name] = restore(value[name], twin[name], place + JSON.stringify(name))
+    }
+    return value
+  }
+  const value = JSON.parse(text)
+  const quoted = text.replace(stringOrNumber, token => token[0] === '"' || `${Number(token)}` === token ? token : `"${token}"`)
+  return { value: quoted === text ? value : restore(value, JSON.parse(quoted), ''), spellings }
+}
+
+/**
+ * `JSON.stringify` would turn NaN into null, and a promise or a map into {}. In a document, both delete.
+ * @param {any} given
+ * @param {{ spellings?: Spellings, refusesUndefined?: boolean }} rules
+ * @returns {string}
+ */
+export function stringify(given, { spellings, refusesUndefined } = {}) {
+  const [marker, places] = [crypto.getRandomValues(new Uint32Array(4)).join('-') + ':', new Map()]
+  return JSON.stringify(given, function (name, value) {
+    const place = places.has(this) ? places.get(this) + JSON.stringify(name) : ''
+    const spelling = spellings?.get(place)
+    if (value instanceof LongNumber) return marker + value.text
+    if (spelling && Object.is(Number(spelling), value)) return marker + spelling
+    if (typeof value === 'object') places.set(value, place)
+    const kind = Object.prototype.toString.call(value).slice(8, -1)
+    if (/^(Object|Array|String|Boolean|Null)$/.test(kind) || Number.isFinite(value) || value === undefined && !refusesUndefined) return value
+    throw new TypeError(`${name || 'The value'} cannot be stored as JSON: ${String(value)}`)
+  }).replace(new RegExp(`"${marker}([^"]+)"`, 'g'), '$1')
+}
+
+/** Remembers how the documents that a client has read spell their numbers. */
+export class Documents {
+  constructor() {
+    /** @private @type {WeakMap<object, Spellings>} */
+    this.byValue = new WeakMap()
+    /** @private @type {Map<string, Spellings>} For copies of a value. The oldest read comes first. */
+    this.byPath = new Map()
+  }
+
+  /** @param {string} path @param {string} text */
+  decode(path, text) {
+    const { value, spellings } = parse(text)
+    this.byPath.delete(path)
+    if (!spellings.size) return value
+    this.byValue.set(value, spellings)
+    this.byPath.set(path, spellings)
+    if (this.byPath.size > 1000) this.byPath.delete(this.byPath.keys().next().value)
+    return value
+  }
+
+  /** @param {string} path @param {object} value @param {boolean} refusesUndefined */
+  encode(path, value, refusesUndefined) {
+    return stringify(value, { spellings: this.byValue.get(value) ?? this.byPath.get(path), refusesUndefined })
+  }
+}

@@ -1,0 +1,75 @@
+// Loops over the changes of a subtree.
+
+import { expecting } from './error.js'
+import { escapePath } from './exchange.js'
+import { following, sleep } from './time.js'
+
+/** @typedef {import('./coordination.js').Client} Client */
+
+/**
+ * A loop that `return()` and the client's `close()` end without an error, also while it waits.
+ * @template T
+ * @param {Client} client
+ * @param {AbortSignal | undefined} signal
+ * @param {(signal: AbortSignal) => AsyncGenerator<T>} produce
+ * @returns {AsyncGenerator<T>}
+ */
+export function subscription({ sender }, signal, produce) {
+  const left = new AbortController()
+  async function * run() {
+    const end = following(signal, left.signal, sender.closed)
+    try {
+      yield * produce(end.signal)
+    } catch (error) {
+      if (!left.signal.aborted && !sender.closed.aborted) throw error
+    } finally {
+      end.abort()
+    }
+  }
+  const loop = run()
+  const leave = loop.return.bind(loop)
+  loop.return = value => { left.abort(); return leave(value) }
+  return loop
+}
+
+/**
+ * @param {Client} client
+ * @param {string} path
+ * @param {string | undefined} values
+ * @param {(text: string) => unknown} decode
+ * @param {AbortSignal} signal
+ */
+export async function * states({ sender, bell }, path, values, decode, signal) {
+  const request = { query: { consistency: 'linearizable', values }, signal }
+  for (let changes = bell.changes(path, signal), tag = ''; await changes.next();) {
+    const answer = await sender.persist('/v1/documents' + escapePath(path), { ...request, headers: { 'If-None-Match': tag || null } })
+      .catch(expecting('no-node'))
+    if (answer ? answer.status === 304 : tag === '"0"') continue
+    tag = answer?.tag ?? '"0"'
+    yield answer && decode(answer.text)
+  }
+}
+
+/** @param {Client} client @param {string} path @param {{ since?: string, scope: string }} range @param {AbortSignal} signal */
+export async function * events({ sender, bell }, path, { since, scope }, signal) {
+  for await (const zxid of bell.changes(path, signal)) {
+    for (let isBehind = true, tries = 0; isBehind;) {
+      const { json } = await sender.persist('/v1/events', { query: { path, scope, since, include: 'value' }, signal })
+      since = json.next
+      yield * json.events
+      // The stream may come from a node that is ahead of this one.
+      isBehind = json.more || json.next < zxid
+      if (isBehind && !json.more) await sleep(Math.min(1000, 20 * ++tries), signal)
+    }
+  }
+}
+
+/** @param {Client} client @param {string} path @param {AbortSignal} signal @returns {AsyncGenerator<string | null>} */
+export async function * leaders({ sender, bell }, path, signal) {
+  const request = { query: { consistency: 'linearizable' }, signal }
+  for (let changes = bell.changes(path, signal), last; await changes.next();) {
+    const answer = await sender.persist('/v1/elections' + escapePath(path), request).catch(expecting('no-node'))
+    const leader = answer?.json.leader?.text ?? null
+    if (leader !== last) yield last = leader
+  }
+}

@@ -1,0 +1,39 @@
+/** @param {string} text @returns {{ value: any, spellings: Spellings }} */
+export function parse(text: string): {
+    value: any;
+    spellings: Spellings;
+};
+/**
+ * `JSON.stringify` would turn NaN into null, and a promise or a map into {}. In a document, both delete.
+ * @param {any} given
+ * @param {{ spellings?: Spellings, refusesUndefined?: boolean }} rules
+ * @returns {string}
+ */
+export function stringify(given: any, { spellings, refusesUndefined }?: {
+    spellings?: Spellings;
+    refusesUndefined?: boolean;
+}): string;
+/** A number of a document that a `number` cannot hold. It is written back with all its digits. */
+export class LongNumber extends Number {
+    /** @param {string} text @throws {TypeError} If it is not a JSON number. */
+    constructor(text: string);
+    /** @readonly The number as the document has it. */
+    readonly text: string;
+    /** @returns {string} All digits. */
+    toString(): string;
+}
+/** Remembers how the documents that a client has read spell their numbers. */
+export class Documents {
+    /** @private @type {WeakMap<object, Spellings>} */
+    private byValue;
+    /** @private @type {Map<string, Spellings>} For copies of a value. The oldest read comes first. */
+    private byPath;
+    /** @param {string} path @param {string} text */
+    decode(path: string, text: string): any;
+    /** @param {string} path @param {object} value @param {boolean} refusesUndefined */
+    encode(path: string, value: object, refusesUndefined: boolean): string;
+}
+/**
+ * The texts of numbers such as `1.10`, by their place in a document.
+ */
+export type Spellings = Map<string, string>;

@@ -1,0 +1,4 @@
+/** @param {object} others The options that a call does not know. */
+export function warnOfUnknown(others: object): void;
+/** @param {Record<string, unknown>} options Those of a write. */
+export function warnOfLostConditions(options: Record<string, unknown>): void;

@@ -1,0 +1,13 @@
+/** Limits how many requests run at once. The others wait in order. */
+export class Slots {
+    /** @param {number} count */
+    constructor(count: number);
+    /** @private */
+    private free;
+    /** @private @type {Set<() => void>} */
+    private queue;
+    /** @template T @param {AbortSignal} signal Ends the wait. @param {() => Promise<T>} work */
+    use<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T>;
+    /** @private @param {AbortSignal} signal @returns {Promise<void>} */
+    private turn;
+}
