@@ -1,0 +1,195 @@
+// The installed client with one node. The process ends only if the clients leave nothing behind.
+
+import assert from 'node:assert/strict'
+import { getEventListeners } from 'node:events'
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { Aviary, sleep } from 'aviary-client'
+
+const { equal, deepEqual, rejects } = assert
+const ever = 1e9
+const realFetch = fetch
+
+async function until(condition) {
+  while (!await condition()) await sleep(20)
+}
+
+/** Each test gets a client, a path, the codes that `onTrouble` has heard, and its context. */
+const scenario = (name, body) => test(name, { timeout: 60_000 }, t => {
+  const troubles = []
+  const a = new Aviary({ onTrouble: error => troubles.push(error.code) })
+  t.after(() => { globalThis.fetch = realFetch; return a.close() })
+  return body(a, '/' + name.replace(/\W/g, '-'), troubles, t)
+})
+
+/** Answers in place of the node, unless the function gives no response. */
+function intercept(answer) {
+  globalThis.fetch = async (url, request) => await answer(url, request) ?? realFetch(url, request)
+}
+const page = () => new Response('Back soon', { status: 404 })
+
+scenario('writing back changes no number', async (a, path) => {
+  const texts = { id: '1234567890123456789', version: '1.10', hash: '12e345', list: '[1.0,18446744073709551615]' }
+  await a.putDocument(path, texts)
+  await a.updateDocument(path, old => ({ ...old, more: 1 }), { values: 'json' })
+  deepEqual((await a.getDocument(path)).value, { ...texts, more: '1' })
+})
+
+scenario('mistaken options get a meaning or a warning', async (a, path, _, t) => {
+  for (const options of ['127.0.0.1:9', { endpoints: '127.0.0.1:9' }]) deepEqual(new Aviary(options).sender.nodes, ['http://127.0.0.1:9'])
+  const { mock } = t.mock.method(console, 'warn', () => {})
+  await a.get(path, { locl: true })
+  await a.set(path, '', { ifMatch: undefined })
+  assert.match(mock.calls.map(call => call.arguments).join(), /locl.*ifMatch/)
+  await rejects(a.putDocument(path, { b: undefined }, { ifMatch: '*' }), TypeError)
+  await rejects(a.set(path, 'x'.repeat(2_000_000)), { code: 'too-large' })
+})
+
+scenario('updates lose no change', async (a, path) => {
+  await Promise.all([1, 2, 3, 4].flatMap(() => [
+    a.update(`${path}/a`, old => `${Number(old?.text ?? 0) + 1}`),
+    a.updateDocument(`${path}/b`, async old => ({ n: (old?.n ?? 0) + 1 }), { values: 'json' }),
+  ]))
+  deepEqual((await a.getDocument(path)).value, { a: '4', b: { n: '4' } })
+})
+
+scenario('transactions create parents', (a, path) => a.transaction(['create', 'put'].map(op => ({ op, path: `${path}/${op}/x` }))))
+
+scenario('a wait ends with held', (a, path) => a.lock(path, async () => {
+  for (const wait of [0, 300]) await rejects(a.lock(path, assert.fail, { wait }), { code: 'held' })
+  await until(async () => (await a.children(path)).length === 1)
+}))
+
+scenario('contenders take turns, and read only their own entries', async (a, path) => {
+  const asked = []
+  intercept((url, { method = 'GET' }) => { if (url.split('?')[0].endsWith(path)) asked.push(method) })
+  await Promise.all([false, true, true, false].flatMap(shared => [
+    a.lock(path, () => sleep(200), { shared }), a.elect('/votes' + path, 'x', () => sleep(200)),
+  ]))
+  assert(!asked.includes('GET') && asked.length <= 24, `${asked}`)
+})
+
+scenario('a signal ends a leader and a session', async (a, path) => {
+  const [end, leaders] = [new AbortController(), a.leaders(path)]
+  const session = await a.session({ signal: end.signal })
+  equal((await leaders.next()).value, null)
+  const leading = a.elect(path, 'me', lock => sleep(ever, lock.signal), { signal: end.signal })
+  equal((await leaders.next()).value, 'me')
+  end.abort()
+  await leading
+  equal((await leaders.next()).value, null)
+  assert(session.signal.aborted)
+})
+
+scenario('waiting loops share a listener, and return ends them', async (a, path) => {
+  const { signal } = new AbortController()
+  const loops = Array.from({ length: 12 }, () => a.live(path, { signal }))
+  await Promise.all(loops.map(loop => loop.next()))
+  equal(getEventListeners(signal, 'abort').length, 1)
+  for (const { done } of await Promise.all(loops.flatMap(loop => [loop.next(), loop.return()]))) assert(done)
+})
+
+scenario('a refused fence ends with lock-lost', (a, path) => rejects(a.lock(path, async ({ fence }) => {
+  await a.delete(path, { recursive: true })
+  await a.set(path, '', { fence })
+}), error => error.code === 'lock-lost' && error.cause.code === 'fence-lost'))
+
+scenario('closing ends everything', async (a, path) => {
+  const b = new Aviary()
+  await b.register(`${path}/up`)
+  await b.set(`${path}/mine`, '', { session: await b.session() })
+  const [config, event] = [b.config(path), b.events('/quiet').next()]
+  await config.loaded()
+  await rejects(b.lock(`${path}/lock`, async () => {
+    const waiter = rejects(b.lock(`${path}/lock`, assert.fail), { code: 'closed' })
+    await until(async () => (await a.children(`${path}/lock`)).length === 2)
+    await Promise.all([b.close(), waiter])
+  }), { code: 'lock-lost' })
+  assert((await event).done && !config.current)
+  await rejects(b.get(path), { code: 'closed' })
+  deepEqual([await a.get(`${path}/up`), await a.get(`${path}/mine`), await a.children(`${path}/lock`)], [null, null, []])
+})
+
+scenario('locks wake no other subscription', async (a, path) => {
+  let reads = 0
+  intercept(url => { reads += url.includes('/documents/') })
+  a.config(path)
+  await until(() => reads >= 2)
+  for (let n = 0; n < 10; n++) await a.lock('/elsewhere', () => sleep(50))
+  assert(reads < 6, `${reads} reads`)
+})
+
+scenario('many reads wait in a queue', async (a, path) => {
+  let [running, most] = [0, 0]
+  intercept((url, request) => {
+    most = Math.max(most, ++running)
+    return realFetch(url, request).finally(() => running--)
+  })
+  await Promise.all(Array.from({ length: 150 }, () => a.get(path)))
+  equal(most, 64)
+})
+
+scenario('a lock outlives a foreign page', (a, path) => a.lock(path, async () => {
+  let renewals = 0
+  intercept(url => (renewals += url.includes('keepalive')) < 3 ? page() : null)
+  await until(() => renewals >= 3)
+}))
+
+scenario('a registration keeps its new value', async (a, path) => {
+  const registration = await a.register(path, 'old')
+  await registration.set('new')
+  equal((await a.get(path)).text, 'new')
+  await a.delete(path)
+  await until(async () => (await a.get(path))?.text === 'new')
+  await registration.close()
+  await rejects(registration.set('late'), { code: 'closed' })
+})
+
+scenario('a token file is read again', async () => {
+  process.env.AVIARY_TOKEN = '@token'
+  const clients = [new Aviary(), new Aviary({ tokenFile: 'token' })]
+  delete process.env.AVIARY_TOKEN
+  intercept((_, { headers }) => new Response(headers.get('Authorization'), { headers: { 'Aviary-Node': '1' } }))
+  await rejects(clients[0].get('/'), { code: 'unauthenticated' })
+  for (const [content, sent] of [['one\n', 'one'], ['', 'one'], ['two', 'two']]) {
+    writeFileSync('token', content)
+    for (const client of clients) equal((await client.request('/')).text, `Bearer ${sent}`)
+  }
+})
+
+scenario('a configuration keeps the last good value', async (a, path, troubles) => {
+  const [config, seen] = [a.config(path, { default: 0, decode: ({ n }) => Number(n) || assert.fail() }), []]
+  config.onChange(() => assert.fail())
+  config.onChange(value => seen.push(value))
+  await rejects(config.loaded({ timeout: 1 }), { code: 'unavailable' })
+  equal(config.value, 0)
+  for (const spoil of [() => a.putDocument(path, { n: 'x' }), () => a.delete(path, { recursive: true })]) {
+    await a.putDocument(path, { n: 1 })
+    await until(() => config.current)
+    await spoil()
+    await until(() => !config.current)
+    equal(await config.loaded(), 1)
+  }
+  deepEqual(seen, [1])
+  assert(['callback', 'bad-document', 'no-node'].every(code => troubles.includes(code)))
+})
+
+scenario('the cache follows the rules of exec', async (a, path) => {
+  const load = cache => {
+    const config = a.config(path, { cache })
+    return config.loaded().finally(() => config.close())
+  }
+  await a.putDocument(path, { n: '1' })
+  writeFileSync('notes', 'mine')
+  await Promise.all(['notes', 'cache'].map(load))
+  deepEqual([readFileSync('notes', 'utf8'), statSync('cache').mode & 0o777], ['mine', 0o600])
+  await a.putDocument(path, { n: '2' })
+  intercept(page)
+  deepEqual(await load('cache'), { n: '1' })
+  intercept(url => url.includes('linearizable') ? page() : null)
+  deepEqual(await load('cache'), { n: '2' })
+  intercept(() => Response.json({ code: 'unauthenticated' }, { status: 401, headers: { 'Aviary-Node': '1' } }))
+  const refused = a.config(path, { cache: 'cache', default: 'default' })
+  await rejects(refused.loaded(), { code: 'unauthenticated' })
+  deepEqual([refused.value, existsSync('cache')], ['default', false])
+})

@@ -1,0 +1,41 @@
+// The client's decisions, without a node.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { newestFirst } from '../../../../clients/javascript/client/cache.js'
+import { LongNumber, parse, stringify } from '../../../../clients/javascript/client/json.js'
+import { isTemporary, pauseAfter } from '../../../../clients/javascript/client/retries.js'
+
+test('pauses grow, with jitter', () => {
+  for (const [round, chance, pause] of [[0, 0, 100], [0, 1, 50], [3, 0, 800], [5, 0, 2000], [9999, 1, 1000]]) {
+    assert.equal(pauseAfter(round, chance), pause)
+  }
+})
+
+test('only some errors lead to the next address', () => {
+  for (const [code, outcome, retryable, repeatable, expected] of [
+    ['electing', 'not-applied', true, false, true],
+    ['certificate', 'not-applied', false, false, true],
+    ['held', 'not-applied', true, true, false],
+    ['unauthenticated', 'not-applied', false, true, false],
+    ['not-aviary', 'unknown', false, true, true],
+    ['not-aviary', 'unknown', false, false, false],
+  ]) assert.equal(isTemporary({ code, outcome, problem: { retryable } }, repeatable), expected, code)
+})
+
+test('numbers keep their text', () => {
+  const long = ['1234567890123456789', '12e345', '-1e999', '1e-999', '0.10000000000000001']
+  for (const number of ['1', '1.10', '-0', '0.0', '1E3', '0.0000001', ...long]) {
+    const text = `{"a":${number},"__proto__":[${number},"\\"1.10"]}`
+    const { value, spellings } = parse(text)
+    assert.equal(value.a instanceof LongNumber, long.includes(number), number)
+    assert.equal(stringify(value, { spellings }), text)
+    assert.equal(stringify({ a: 7 }, { spellings }), '{"a":7}')
+  }
+})
+
+test('the higher zxid wins, unless the cache is of another ensemble', () => {
+  for (const [zxid, ensemble, best] of [['1', 'a', '2'], ['3', 'a', '3'], ['3', null, '3'], ['3', 'b', '2']]) {
+    assert.equal(newestFirst([{ zxid: '2', ensemble: 'a' }], { zxid, ensemble })[0].zxid, best)
+  }
+})
