@@ -13,14 +13,15 @@ package struct Candidacy: Sendable {
     private let request: Request
     /// Nil waits for ever.
     private let deadline: ContinuousClock.Instant?
+    /// The end of all requests. It outlasts one frozen node, and leaves a moment to leave the queue.
+    private let cutoff: ContinuousClock.Instant?
 
     package init(_ client: EnsembleClient, _ path: String, _ request: Request, wait: Duration?) {
         (self.client, self.path, self.request) = (client, path, request.repeatable())
         deadline = wait.map { .now + $0 }
+        // A contender that does not queue makes an ordinary call.
+        cutoff = wait.map { .now + ($0 > .zero ? $0 : client.timeout) + .milliseconds(2_500) }
     }
-
-    /// The end of all requests. It outlasts one frozen node, and leaves a moment to leave the queue.
-    private var cutoff: ContinuousClock.Instant? { deadline.map { $0 + .milliseconds(2_500) } }
 
     /// Waits for the lock. The caller releases it by closing its session. Unless `isPatient`, an
     /// outage at the start ends the call after the client's timeout.
@@ -40,9 +41,9 @@ package struct Candidacy: Sendable {
             } catch {
                 // Only an expiry is a reason to queue again, and not a `close` by the caller.
                 let mayRetry = error.code == "session-expired" && !session.isClosed
-                let overtime = deadline.map { max(.zero, .now - $0) } ?? .zero
+                let left = cutoff.map { max(.zero, $0 - .now) } ?? EnsembleClient.allowance
                 await session.close(
-                    within: max(EnsembleClient.allowance - overtime, .milliseconds(500)))
+                    within: min(left + .milliseconds(500), EnsembleClient.allowance))
                 if !mayRetry { throw error }
             }
         }

@@ -27,6 +27,7 @@ import AviaryClient
         case "live": for try await _ in client.live(path) { break }
         case "lock": try await client.withLock(path) { _ in }
         case "lock-within-1s": try await client.withLock(path, wait: .seconds(1)) { _ in }
+        case "lock-at-once": try await client.withLock(path, wait: .zero) { _ in }
         case "register": try await client.withRegistration(path + "/server") {}
         case "hold":
             try await client.withLock(path) { _ in

@@ -16,6 +16,7 @@ const calls = {
   },
   lock: () => aviary.lock(path, () => {}),
   'lock-within-1s': () => aviary.lock(path, () => {}, { wait: 1000 }),
+  'lock-at-once': () => aviary.lock(path, () => {}, { wait: 0 }),
   register: async () => (await aviary.register(`${path}/server`, 'x')).close(),
   hold: () => aviary.lock(path, async ({ signal }) => {
     await aviary.set(`${path}-held`, 'x')

@@ -13,8 +13,8 @@ def make(aviary: Aviary, call: str, path: str) -> None:
             aviary.create(f"{path}/job", "x", sequential=True)
         case "live":
             next(aviary.live(path))
-        case "lock" | "lock-within-1s":
-            with aviary.lock(path, wait=None if call == "lock" else 1):
+        case "lock" | "lock-within-1s" | "lock-at-once":
+            with aviary.lock(path, wait={"lock-within-1s": 1, "lock-at-once": 0}.get(call)):
                 pass
         case "register":
             with aviary.register(f"{path}/server"):

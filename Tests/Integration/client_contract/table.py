@@ -1,6 +1,7 @@
-"""What every client does after each answer, silence and pause. docs/reference/clients.md says it in words.
+"""What every client does after each answer, silence and pause: docs/reference/clients.md.
 
-Each address of a row is a script in front of one real node. `a>b` acts as `a` once, and as `b` from then on.
+Each address of a row is a script in front of one real node. `a>b` acts as `a` once,
+and as `b` from then on.
 
     node        passes the request on
     down        refuses the connection
@@ -64,6 +65,8 @@ TABLE = [
     Row("get", "frozen " * 30, "unavailable", timeout=1),
     Row("lock-within-1s", "frozen " * 30, "unavailable", timeout=600),
     Row("get", "electing", "unavailable", timeout=4, most_requests=10),
+    # A lock that does not queue has the time of an ordinary call.
+    Row("lock-at-once", "frozen frozen node", "ok"),
     # Without a deadline, these wait through an outage at their start.
     *(Row(call, "outage", "ok", timeout=2) for call in ("live", "lock", "register")),
     # The lock's entry is deleted while the work runs.

@@ -1,15 +1,17 @@
 """Runs the table with the three clients and the command line.
 
-A driver gets the arguments CALL, PATH and, unless it is the default, the timeout in seconds. Its nodes are in
-AVIARY_ENDPOINTS. It prints one line: `ok`, or the code and the outcome of its error. The calls are:
+A driver gets the arguments CALL, PATH and, unless it is the default, the timeout in seconds.
+Its nodes are in AVIARY_ENDPOINTS. It prints one line: `ok`, or the code and outcome of its error.
+The calls are:
 
     get             reads PATH, whose value must be `value`
     create          creates the sequential znode PATH/job
     live            waits for the first state of the document PATH
     lock            takes the lock PATH, and releases it
     lock-within-1s  does the same with a `wait` of one second
+    lock-at-once    does the same with a `wait` of 0
     register        registers PATH/server, and ends the registration
-    hold            takes the lock PATH, creates the znode PATH-held, and works until it is told to stop
+    hold            takes the lock PATH, creates the znode PATH-held, and works until it must stop
 """
 
 import contextlib
@@ -46,6 +48,7 @@ def command_line(row, path):
         "live": ["exec", path, "--", "true"],
         "lock": ["lock", path, "--", "true"],
         "lock-within-1s": ["lock", path, "--wait", "1s", "--", "true"],
+        "lock-at-once": ["lock", path, "--wait", "0s", "--", "true"],
         "register": [
             "register",
             f"{path}/server",

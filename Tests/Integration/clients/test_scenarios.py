@@ -324,7 +324,7 @@ def test_a_proxy_answers_502(clients, ensemble, variables, tmp_path):
             assert client("append", f"{top}/j", 1).ends() == [f"{top}/j0000000000"]
         for write in [
             client("append", f"{top}/j", 1)
-            for client, top in clients(timeout=1, AVIARY_ENDPOINTS=proxy)
+            for client, top in clients(timeout=5, AVIARY_ENDPOINTS=proxy)
         ]:
             write.ends("unavailable unknown")
     assert [len(each) for each in read(ensemble[1], "/v1/documents/app").values()] == [2] * 4

@@ -47,10 +47,12 @@ export async function hold(client, kind, path, body, { sessionTimeout, signal, w
   warnOfUnknown(others)
   const { sender } = client
   const target = `/v1/${kind}${escapePath(path)}`
-  const limit = wait ?? (body.queue === false ? sender.timeout : Infinity)
+  const inQueue = wait ?? (body.queue === false ? 0 : Infinity)
+  // A contender that does not queue makes an ordinary call.
+  const limit = inQueue || sender.timeout
   const [patience, elapsed] = [following(signal, sender.closed), stopwatch()]
   abortAfter(patience, limit + allowance - timeToLeave, new AviaryError('unavailable', `No leader has answered in time for ${path}.`))
-  const onQueued = () => abortAfter(patience, limit - elapsed(), new AviaryError('held', `${path} is held by another client.`))
+  const onQueued = () => abortAfter(patience, inQueue - elapsed(), new AviaryError('held', `${path} is held by another client.`))
   try {
     for (;;) {
       const session = await Session.open(sender, sessionTimeout, patience.signal, true)

@@ -76,8 +76,10 @@ class Lock:
 class _Wait:
     """The seconds that a contender has left."""
 
-    def __init__(self, seconds: float | None) -> None:
+    def __init__(self, seconds: float | None, timeout: float) -> None:
         self._seconds, self._watch = math.inf if seconds is None else max(seconds, 0), Stopwatch()
+        # A contender that does not queue makes an ordinary call.
+        self._overtime = (0 if self._seconds else timeout) + ALLOWANCE - _LEAVING
 
     @property
     def in_queue(self) -> float:
@@ -85,14 +87,14 @@ class _Wait:
 
     @property
     def for_answer(self) -> float:
-        return self.in_queue + ALLOWANCE - _LEAVING
+        return self.in_queue + self._overtime
 
 
 @asynccontextmanager
 async def hold(
     sender: Sender, request: Request, path: str, wait: float | None, session_timeout: float
 ) -> AsyncIterator[Lock]:
-    left = _Wait(wait)
+    left = _Wait(wait, sender.timeout)
     while True:
         async with AsyncExitStack() as stack:
             session = None

@@ -55,7 +55,7 @@ class Sender:
         self.sessions: dict[Callable[[], Awaitable[None]], int] = {}
         """The function that closes each open session, and the process that owns the session."""
         self._connection = connection
-        self._timeout = math.inf if timeout is None else timeout
+        self.timeout = math.inf if timeout is None else timeout
         # The first one is asked first.
         self._nodes = list(connection.nodes)
         self._heard: dict[str, Stopwatch] = {}
@@ -77,7 +77,7 @@ class Sender:
         """Asks the nodes in turn for `timeout` seconds, or each one once if that is 0."""
         try:
             async with self.lifetime.during():
-                return await self.deliver(request, self._timeout if timeout is None else timeout)
+                return await self.deliver(request, self.timeout if timeout is None else timeout)
         except AviaryError as error:
             error._fence = request.headers.get("Aviary-Fence")
             if isinstance(error, ClosedError) and request.method == "GET":
@@ -102,7 +102,7 @@ class Sender:
                 raise call.error("certificate")
             if timeout == 0:
                 break
-            is_long = call.watch.elapsed >= min(self._timeout, 10)
+            is_long = call.watch.elapsed >= min(self.timeout, 10)
             if timeout == math.inf and is_long and not has_warned:
                 log.warning("Aviary keeps trying: %s", call.error().detail)
                 has_warned = True
@@ -116,7 +116,7 @@ class Sender:
         """Sends a write with an idempotency key, and finds out its outcome if that is possible."""
         key, age = secrets.token_hex(16), Stopwatch()
         request = replace(request, headers={**request.headers, "Idempotency-Key": key}, key_age=age)
-        timeout = min(self._timeout, _LONGEST_WRITE)
+        timeout = min(self.timeout, _LONGEST_WRITE)
         try:
             return await self.send(request, timeout)
         except AviaryError as error:
@@ -163,7 +163,7 @@ class Sender:
         is_keyed = "Idempotency-Key" in request.headers
         repeatable = request.repeatable or is_keyed or request.method == "GET"
         is_write = is_keyed or not repeatable
-        patience = request.patience or (2 + 4 * min(turn, 2) if repeatable else self._timeout + 5)
+        patience = request.patience or (2 + 4 * min(turn, 2) if repeatable else self.timeout + 5)
         for node in self._nodes:
             try:
                 if is_write and call.left > 0:
