@@ -138,7 +138,7 @@ extension EnsembleClient {
     ///   - values: The form of the leaves.
     ///   - local: Needs no quorum, but the result may be a moment old.
     /// - Returns: The value with its tag and zxid; nil if it does not exist.
-    /// - Throws: `inexact-document` if writing it back would change a name or a number; `other` if
+    /// - Throws: `inexact-document` if Swift cannot tell two of its names apart; `other` if
     ///   it does not fit `type`; `unavailable`, or a refusal such as `denied`.
     public func getDocument<Value: Decodable>(
         _ path: String, as type: Value.Type = DocumentValue.self,
@@ -149,9 +149,8 @@ extension EnsembleClient {
         }
         let tree = try JSONTree(answer.body)
         try tree.requireDistinctNames()
-        let value = try tree.decoded(
-            as: type, values, numbers: values == .exact ? .refused : .asText)
-        return (value, answer.tag ?? "", answer.zxid)
+        spellings.remember(tree, at: path)
+        return (try tree.decoded(as: type, values), answer.tag ?? "", answer.zxid)
     }
 
     /// Replaces a subtree. To delete znodes, it needs `ifMatch`.
@@ -173,7 +172,7 @@ extension EnsembleClient {
         try await write(
             Request(
                 .PUT, "documents", at: path, ["acl": acl?.parameter(), "values": values?.rawValue]
-            ).with(encoded: value),
+            ).with(body: spellings.json(of: value, at: path)),
             ifMatch, fence)
     }
 
@@ -198,7 +197,7 @@ extension EnsembleClient {
                 .PATCH, "documents", at: path,
                 ["acl": acl?.parameter(), "values": values?.rawValue]
             ).with(
-                encoded: changes), ifMatch, fence)
+                body: spellings.json(of: changes, at: path)), ifMatch, fence)
     }
 
     /// Nil if the znode does not exist.

@@ -23,6 +23,7 @@ public final class EnsembleClient: Sendable {
     private let preferred = Atomic(0)
     /// The node that has last served a write, and when.
     private let lastWrite: Mutex<(endpoint: Endpoint, time: ContinuousClock.Instant)?> = Mutex(nil)
+    let spellings: NumberSpellings = NumberSpellings()
 
     /// A client with a transport of your own. The module `AviaryClient` has a simpler initializer.
     ///

@@ -5,16 +5,19 @@ import Testing
 @Suite(.timeLimit(.minutes(1))) struct DocumentTests {
     static let numbers = ["1.10", "1.0", "-0", "18446744073709551615", "12e345"]
 
-    @Test(arguments: numbers) func `a number keeps its text or is refused`(number: String)
+    @Test(arguments: numbers) func `a number that is written back keeps its text`(number: String)
         async throws
     {
-        let client = Script { _, _ in .state(#"{"a":\#(number),"b":1.5}"#) }.client()
-        #expect(
-            try await client.getDocument("/d", values: .json)?.value
-                == .object(["a": .text(number), "b": .number(1.5)]))
-        await #expect(throws: AviaryError.self) {
-            try await client.getDocument("/d", values: .exact)
+        let json = #"{"a":\#(number),"b":[0.50]}"#
+        let script = Script { request, _ in
+            if request.method == .PUT { #expect(request.body == Array(json.utf8)) }
+            return .state(request.method == .PUT ? "{}" : json)
         }
+        let client = script.client()
+        let read = try #require(try await client.getDocument("/d", values: .json))
+        #expect(read.value["b"] == .array([.number(0.5)]))
+        try await client.putDocument("/d", read.value, ifMatch: read.tag)
+        #expect(script.sent == ["GET a", "PUT a"])
     }
 
     @Test(arguments: numbers) func `an update keeps untouched numbers`(number: String) async throws

@@ -3,14 +3,14 @@ import Foundation
 extension JSONTree {
     /// A znode has only text. So if the types of JSON do not fit, the type of each field decides.
     func decoded<Value: Decodable>(
-        as type: Value.Type, _ form: DocumentValue.Form, numbers: InexactNumbers = .rounded
+        as type: Value.Type, _ form: DocumentValue.Form
     ) throws(AviaryError) -> Value {
         do {
             do {
-                return try DocumentDecoder(tree: self, numbers: numbers, converts: false).decode(
+                return try DocumentDecoder(tree: self, converts: false).decode(
                     type)
             } catch is DecodingError where form != .exact {
-                return try DocumentDecoder(tree: self, numbers: numbers, converts: true).decode(
+                return try DocumentDecoder(tree: self, converts: true).decode(
                     type)
             }
         } catch {
@@ -22,7 +22,6 @@ extension JSONTree {
 
 private struct DocumentDecoder: Decoder, SingleValueDecodingContainer {
     var tree: JSONTree
-    let numbers: JSONTree.InexactNumbers
     /// Whether a number may be read as a string, and the reverse.
     let converts: Bool
     var codingPath: [any CodingKey] = []
@@ -31,7 +30,7 @@ private struct DocumentDecoder: Decoder, SingleValueDecodingContainer {
     func decodeNil() -> Bool { tree.isNull }
 
     func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-        if type == DocumentValue.self, let value = try tree.value(numbers) as? Value {
+        if type == DocumentValue.self, let value = tree.value as? Value {
             return value
         }
         if type == String.self {
@@ -100,7 +99,7 @@ private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
                 key, .init(codingPath: codingPath, debugDescription: "The member is missing."))
         }
         return DocumentDecoder(
-            tree: tree, numbers: parent.numbers, converts: parent.converts,
+            tree: tree, converts: parent.converts,
             codingPath: codingPath + [key])
     }
 }
@@ -133,7 +132,6 @@ private struct Items: UnkeyedDecodingContainer {
         let value = try read(
             DocumentDecoder(
                 tree: items[currentIndex],
-                numbers: parent.numbers == .asText ? .refused : parent.numbers,
                 converts: false, codingPath: codingPath + [currentIndex.codingKey]))
         currentIndex += 1
         return value

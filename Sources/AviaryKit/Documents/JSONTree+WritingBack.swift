@@ -1,23 +1,22 @@
 // Reading a document and writing it back must change no number and no name.
 extension JSONTree {
-    /// What becomes of a number that a `DocumentValue` would write differently, such as `1.10`.
-    enum InexactNumbers { case rounded, asText, refused }
-
-    func value(_ numbers: InexactNumbers) throws -> DocumentValue {
+    /// With the nearest number for one that Swift cannot hold.
+    var value: DocumentValue {
         switch self {
-        case .string(let text): return .text(text)
-        case .object: return .object(try (members ?? [:]).mapValues { try $0.value(numbers) })
-        case .array(let items):
-            // An array is stored as JSON, so quotes would change it.
-            return .array(try items.map { try $0.value(numbers == .asText ? .refused : numbers) })
-        case .literal(let text):
-            let nearest = Self.nearest(to: text)
-            if numbers == .rounded || nearest.description == text { return nearest }
-            if numbers == .asText { return .text(text) }
-            throw AviaryError(
-                .usage, code: "inexact-document",
-                "the number \(text) would be written back as \(nearest); use updateDocument, a type of your own, or values: .text"
-            )
+        case .string(let text): .text(text)
+        case .object: .object((members ?? [:]).mapValues(\.value))
+        case .array(let items): .array(items.map(\.value))
+        case .literal(let text): Self.nearest(to: text)
+        }
+    }
+
+    /// Whether Swift would write one of the numbers differently, such as `1.10`.
+    var hasInexactNumber: Bool {
+        switch self {
+        case .string: false
+        case .object(let members): members.contains(where: \.value.hasInexactNumber)
+        case .array(let items): items.contains(where: \.hasInexactNumber)
+        case .literal(let text): Self.nearest(to: text).description != text
         }
     }
 
