@@ -72,7 +72,7 @@ export class Aviary {
    * @returns {Config<T>} At once.
    * @throws {AviaryError} Only `bad-path`.
    */
-  config(path, options = {}) { return new Config(this, path, options) }
+  config(path, options = {}) { return new Config(this, this.documents, path, options) }
 
   /**
    * Any request of the HTTP interface, such as `/v1/cluster`.

@@ -1,7 +1,7 @@
 import { Cache, newestFirst } from './cache.js'
 import { AviaryError, expecting } from './error.js'
 import { escapePath } from './exchange.js'
-import { parse, stringify } from './json.js'
+import { stringify } from './json.js'
 import { warnOfUnknown } from './options.js'
 import { loadFiles, readyFiles } from './platform.js'
 import { abortAfter, following, onAbort, sleep } from './time.js'
@@ -21,8 +21,13 @@ const pauseAfterRefusal = 10_000
  * @template T
  */
 export class Config {
-  /** @param {import('./coordination.js').Client} client @param {string} path @param {Options<T>} options */
-  constructor({ sender, bell }, path, { default: fallback, values, decode = document => document, cache, signal, ...others }) {
+  /**
+   * @param {import('./coordination.js').Client} client
+   * @param {import('./json.js').Documents} documents
+   * @param {string} path
+   * @param {Options<T>} options
+   */
+  constructor({ sender, bell }, documents, path, { default: fallback, values, decode = document => document, cache, signal, ...others }) {
     warnOfUnknown(others)
     /** The last good value. It stays the same object until the document changes. */
     this.value = /** @type {T} */ (fallback)
@@ -30,6 +35,8 @@ export class Config {
     this.current = false
     /** @private */
     this.sender = sender
+    /** @private */
+    this.documents = documents
     /** @private */
     this.source = { path, target: '/v1/documents' + escapePath(path), values, decode, fallback: this.value }
     /** @private The JSON behind `value`; empty for the default. */
@@ -62,13 +69,14 @@ export class Config {
 
   /**
    * Waits for the first good document: a quorum's, or in an outage a node's or the cache's.
-   * @param {{ timeout?: number }} options By default, there is no limit.
+   * @param {{ timeout?: number } | number} options The timeout in milliseconds. By default, there is no limit.
    * @returns {Promise<T>} The value.
    * @throws {AviaryError} `unauthenticated`, `forbidden`, `certificate`, `closed`, or `unavailable` after the timeout.
    */
-  async loaded({ timeout = Infinity } = {}) {
+  async loaded(options = {}) {
+    const timeout = typeof options === 'number' ? options : options.timeout ?? Infinity
     const waiting = following(this.loading.signal)
-    abortAfter(waiting, timeout, new AviaryError('unavailable', `${this.source.path} was not loaded in time.`))
+    abortAfter(waiting, timeout, new AviaryError('unavailable', `${this.source.path} was not loaded in time: it does not exist, the decoder refuses it, or no node answers.`))
     await new Promise(resolve => onAbort(waiting.signal, () => resolve(null)))
     if (this.phase === 'starting') throw waiting.signal.reason
     return this.value
@@ -147,7 +155,7 @@ export class Config {
   async stateOf({ text, zxid }, nodes) {
     // A token for a few folders may not read the name. The endpoints then identify the ensemble.
     const node = this.cache && await this.sender.send('/v1/node', { nodes, timeout: 0, signal: this.end.signal }).catch(() => null)
-    return { document: parse(text).value, text, zxid, ensemble: node?.json.ensemble ?? null }
+    return { document: this.documents.decode(this.source.path, text), text, zxid, ensemble: node?.json.ensemble ?? null }
   }
 
   /** @private @param {State} state @param {'stale' | 'confirmed'} phase @returns Whether the state is good. */

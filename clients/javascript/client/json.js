@@ -25,8 +25,8 @@ export function parse(text) {
   /** @param {any} value @param {any} twin The same, with strings for the numbers that would change. @param {string} place */
   function restore(value, twin, place) {
     if (typeof value === 'number' && typeof twin === 'string') {
-      if (significantDigits(`${value}`) !== significantDigits(twin)) return new LongNumber(twin)
       spellings.set(place, twin)
+      if (significantDigits(`${value}`) !== significantDigits(twin)) return new LongNumber(twin)
     } else if (value && typeof value === 'object') {
       for (const name of Object.keys(value)) value[name] = restore(value[name], twin[name], place + JSON.stringify(name))
     }

@@ -31,7 +31,7 @@ import { readToken, tokenIn } from './token.js'
 
 /** @param {Progress} progress */
 function outage({ failures, isDoubtful }) {
-  const refusal = [...failures.values()].filter(error => error.status).pop()
+  const refusal = [...failures.values()].filter(error => error.status && error.code !== 'not-aviary').pop()
   const summary = !refusal ? 'No node answers.' : ['electing', 'no-quorum'].includes(refusal.code) ? 'There is no leader.' : refusal.message
   const reasons = [...failures].map(([node, error]) => `${node}: ${error.message}`).join('; ') || 'too many requests are waiting'
   return new AviaryError('unavailable', `${summary} (${reasons})`, { outcome: isDoubtful ? 'unknown' : 'not-applied', summary })

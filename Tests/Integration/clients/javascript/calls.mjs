@@ -35,6 +35,14 @@ scenario('writing back changes no number', async (a, path) => {
   deepEqual((await a.getDocument(path)).value, { ...texts, more: '1' })
 })
 
+scenario('a copy of a configuration keeps its numbers', async (a, path) => {
+  const texts = { id: '1234567890123456789', version: '1.10' }
+  await a.putDocument(path, texts)
+  await a.putDocument(path, JSON.parse(JSON.stringify(await a.config(path, { values: 'json' }).loaded())))
+  deepEqual((await a.getDocument(path)).value, texts)
+  await rejects(a.config(`${path}/none`).loaded(1), { code: 'unavailable' })
+})
+
 scenario('mistaken options get a meaning or a warning', async (a, path, _, t) => {
   for (const options of ['127.0.0.1:9', { endpoints: '127.0.0.1:9' }]) deepEqual(new Aviary(options).sender.nodes, ['http://127.0.0.1:9'])
   const { mock } = t.mock.method(console, 'warn', () => {})

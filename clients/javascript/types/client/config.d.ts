@@ -3,14 +3,21 @@
  * @template T
  */
 export class Config<T> {
-    /** @param {import('./coordination.js').Client} client @param {string} path @param {Options<T>} options */
-    constructor({ sender, bell }: import('./coordination.js').Client, path: string, { default: fallback, values, decode, cache, signal, ...others }: Options<T>);
+    /**
+     * @param {import('./coordination.js').Client} client
+     * @param {import('./json.js').Documents} documents
+     * @param {string} path
+     * @param {Options<T>} options
+     */
+    constructor({ sender, bell }: import('./coordination.js').Client, documents: import('./json.js').Documents, path: string, { default: fallback, values, decode, cache, signal, ...others }: Options<T>);
     /** The last good value. It stays the same object until the document changes. */
     value: T;
     /** Whether a quorum has confirmed the value, and no outage was noticed since. */
     current: boolean;
     /** @private */
     private sender;
+    /** @private */
+    private documents;
     /** @private */
     private source;
     /** @private The JSON behind `value`; empty for the default. */
@@ -35,12 +42,12 @@ export class Config<T> {
     private running;
     /**
      * Waits for the first good document: a quorum's, or in an outage a node's or the cache's.
-     * @param {{ timeout?: number }} options By default, there is no limit.
+     * @param {{ timeout?: number } | number} options The timeout in milliseconds. By default, there is no limit.
      * @returns {Promise<T>} The value.
      * @throws {AviaryError} `unauthenticated`, `forbidden`, `certificate`, `closed`, or `unavailable` after the timeout.
      */
-    loaded({ timeout }?: {
-        timeout?: number;
+    loaded(options?: number | {
+        timeout?: number | undefined;
     }): Promise<T>;
     /**
      * Stops following. The value stays.
