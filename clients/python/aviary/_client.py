@@ -18,7 +18,7 @@ from ._config import AsyncConfig
 from ._connection import Connection, Options, Request, escape
 from ._coordination import Lock, hold
 from ._follower import Follower
-from ._json import loads
+from ._json import keeping_numbers, loads
 from ._loop import Loop
 from ._registration import AsyncRegistration
 from ._sender import Sender
@@ -345,6 +345,8 @@ class AsyncAviary:
         """Replaces `old`, a document if there are `values`. Gives None after a conflict."""
         if old and not old.tag:
             raise AviaryError("not-aviary", "A proxy has removed the ETag of the answer.")
+        if isinstance(old, Document):
+            new = keeping_numbers(new, old.value)
         if not values:
             check_value(new)
         elif not isinstance(new, dict):

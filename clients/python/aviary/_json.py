@@ -32,6 +32,15 @@ def dumps(value: Any) -> str:
     return _encode(value)
 
 
+def keeping_numbers(new: Any, old: Any) -> Any:
+    """Gives an unchanged number its text back, which a model with a `float` field has dropped."""
+    if isinstance(new, dict) and isinstance(old, dict):
+        return {key: keeping_numbers(each, old.get(key)) for key, each in new.items()}
+    if isinstance(new, list | tuple) and isinstance(old, list):
+        return [*map(keeping_numbers, new, old), *new[len(old) :]]
+    return old if type(new) is float and isinstance(old, Number) and new == old else new
+
+
 _encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False).encode
 
 
