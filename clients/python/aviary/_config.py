@@ -77,7 +77,8 @@ class _Config(Generic[T]):
         if failure := self._follower.failure:
             raise copy.copy(failure)
         if timeout is not None and watch.elapsed >= timeout:
-            raise AviaryError("unavailable", f"{self._follower.path} is not loaded yet.")
+            detail = f"{self._follower.path} is not loaded yet. {self._follower.trouble}"
+            raise AviaryError("unavailable", detail)
         return False
 
 

@@ -1,6 +1,7 @@
 """Keeps the last good value of a document. See docs/reference/clients.md."""
 
 import asyncio
+import inspect
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
@@ -34,7 +35,11 @@ class Follower:
         decode: Callable[[Any], Any] | None,
         cache: Cache | None,
     ) -> None:
+        if inspect.iscoroutinefunction(decode):
+            raise TypeError("a decoder cannot be async")
         self.path, self.value = path, default
+        self.trouble = "No node has answered."
+        """The last reason why the value was not current."""
         self.is_current = self.is_loaded = False
         self.failure: AviaryError | None = None
         """Why waiting for the first value is useless for now."""
@@ -176,4 +181,4 @@ class Follower:
     def _warn(self, text: str, topic: str = "") -> None:
         if self._warning != (topic or text):
             log.warning("The configuration %s is not current. %s", self.path, text)
-        self._warning = topic or text
+        self._warning, self.trouble = topic or text, text

@@ -36,14 +36,21 @@ class AsyncRegistration:
         Fails with a node's refusal, such as `too-large`, or with `closed` after the block.
         """
         check_value(value)
+        has_warned = False
         while not self._has_ended and not self._sender.lifetime.is_over:
             async with self._writing:
                 if self._session and not self._session.ended:
-                    with expecting("session-expired", "unavailable"):
+                    try:
                         # The key keeps a late copy from replacing a newer value.
                         await self._sender.once(self._put(value, self._session.headers))
                         self._value = value
                         return
+                    except AviaryError as error:
+                        if error.code not in ("session-expired", "unavailable"):
+                            raise
+                        if not has_warned:
+                            log.warning("Aviary keeps trying to change %s: %s", self._path, error)
+                        has_warned = True
             await asyncio.sleep(0.5)
         raise ClosedError("closed", "The registration has ended.")
 

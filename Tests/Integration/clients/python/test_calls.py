@@ -29,6 +29,20 @@ def test_numbers_survive(client, path, text):
     assert client.get_document(path).value == {"n": text, "new": "1"}
 
 
+def test_a_number_survives_a_float_field(client, path):
+    client.set(f"{path}/n", "1.10")
+    client.update_document(path, lambda old: {"n": float(old["n"])}, values="json")
+    assert client.get_document(path).value == {"n": "1.10"}
+
+
+def test_an_async_decoder_is_refused(client, path):
+    async def decode(document):
+        return document
+
+    with pytest.raises(TypeError, match="async"):
+        client.config(path, decode=decode)
+
+
 def test_updates_lose_nothing(client, path):
     def count(_):
         client.update(f"{path}/a/b", lambda old: str(int(old.text) + 1 if old else 1))
