@@ -260,6 +260,7 @@ docs: build ## Write the generated reference pages, openapi/aviary.json, and the
 	tsc -p clients/javascript
 	python3 -m scripts.reference
 	.build/debug/aviary config reference >docs/reference/settings.md
+	python3 -m scripts.reference.commands .build/debug/aviary >docs/reference/commands.md
 
 lint: ## Run the linters and the type checkers of all languages.
 	@scripts/require-swift

@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 import pytest
-from harness import documents, tls
+from harness import aviary, documents, tls
 from harness.aviary import ROOT
 from harness.ports import free_port
 
@@ -74,6 +74,35 @@ class TestTheGenerator:
         page.write_text(broken)
         assert "has no line <!-- end -->" in self.generate(copy).stderr
         assert page.read_text() == broken
+
+
+class TestTheCommands:
+    def test_the_page_is_up_to_date_also_in_a_narrow_terminal(self, monkeypatch):
+        monkeypatch.setenv("COLUMNS", "40")
+        command = [sys.executable, "-m", "scripts.reference.commands", aviary.binary()]
+        generated = subprocess.check_output(command, cwd=ROOT, text=True)
+        assert generated == _text("commands.md"), "run `make docs`"
+
+    def test_the_page_has_every_command_and_argument(self):
+        page = re.sub(r"\\(.)", r"\1", _text("commands.md"))
+        shared = _section("commands.md", "Connection options")
+        root = json.loads(aviary.run("--experimental-dump-help").stdout)["command"]
+        common = [argument["abstract"] for argument in root["arguments"]]
+        for name, command in self.below(root):
+            section = page.split(f"# {name}\n")[1].split("\n##")[0]
+            if "(#connection-options)" in section:
+                section += shared
+            for argument in command["arguments"]:
+                abstract = argument.get("abstract", "")
+                if argument["shouldDisplay"] and abstract not in common:
+                    assert f"` | {abstract}" in section, name
+
+    def below(self, parent, prefix="aviary"):
+        for command in parent.get("subcommands", []):
+            if command["commandName"] != "help":
+                name = f"{prefix} {command['commandName']}"
+                yield name, command
+                yield from self.below(command, name)
 
 
 def test_every_resource_is_described_once_and_has_an_example():
