@@ -105,6 +105,12 @@ class TestTheCommands:
                 yield from self.below(command, name)
 
 
+def test_the_index_of_the_internals_lists_every_page():
+    index = ROOT / "docs/internals/README.md"
+    listed = re.findall(r"\]\(([\w-]+\.md)\)", index.read_text())
+    assert sorted([*listed, index.name]) == sorted(page.name for page in index.parent.glob("*.md"))
+
+
 def test_every_resource_is_described_once_and_has_an_example():
     described = []
     for section in "".join(map(_text, PAGES)).split("\n## "):
