@@ -157,7 +157,7 @@ def test_the_problem_codes_are_those_of_a_node(ensemble):
         for status, code, retryable, meaning in rows:
             title, _, explanation, advice = client.get(f"/v1/problems/{code}").text.splitlines()
             assert title.startswith(f"{code} (status {status})")
-            assert explanation == meaning
+            assert explanation.replace("`", "") == meaning
             assert ("may succeed" in advice) == (retryable == "yes")
 
 
