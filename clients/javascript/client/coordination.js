@@ -111,7 +111,10 @@ async function acquire({ sender, bell }, { target, path, body, onQueued }, sessi
  */
 async function guard(client, path, { token, zxid }, session, cancelled, work) {
   const lost = new AbortController()
-  const { signal } = following(lost.signal, cancelled)
+  const [stop, caller] = [following(lost.signal), following(lost.signal, cancelled)]
+  const { signal } = stop
+  // A signal from `AbortSignal.timeout` limits only the wait.
+  onAbort(caller.signal, () => { if (caller.signal.reason?.name !== 'TimeoutError') stop.abort(caller.signal.reason) })
   const lose = (/** @type {string} */ reason) => {
     lost.abort(new AviaryError('lock-lost', `${path} is no longer held: ${reason}`, { outcome: 'unknown' }))
     session.abandon()
