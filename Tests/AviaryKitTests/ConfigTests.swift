@@ -60,6 +60,13 @@ import Testing
         #expect(access(file, F_OK) != 0)
     }
 
+    @Test func `a document that is missing at the start withdraws the cache`() async throws {
+        try await fillCache()
+        let config = try config { $0.headers["Prefer"] == nil ? .problem(404, "no-node") : .down }
+        while config.value != ["n": 0] { try await Task.sleep(for: .milliseconds(5)) }
+        #expect(access(file, F_OK) != 0)
+    }
+
     @Test func `another file is not overwritten`() async throws {
         try "notes".write(toFile: file, atomically: true, encoding: .utf8)
         try await fillCache()

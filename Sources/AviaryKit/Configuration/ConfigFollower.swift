@@ -68,6 +68,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
             answer = try await client.send(reads.confirmed.awaitingChange(of: tag), within: limit)
         } catch  where error.code == "no-node" {
             if !hasSeenQuorum { useCache("deleted") { try $0.discard() } }
+            if !isLoaded, shown.take() != nil { publish(fallback, isCurrent: false) }
             (tag, hasSeenQuorum) = (Answer.tagOfMissing, true)
             shared.state.withLock { ($0.isCurrent, $0.failure) = (false, nil) }
             return report("\(path) does not exist; waiting for it")
