@@ -149,7 +149,7 @@ extension EnsembleClient {
         }
         let tree = try JSONTree(answer.body)
         try tree.requireDistinctNames()
-        spellings.remember(tree, at: path)
+        if values != .text { spellings.remember(tree, at: path) }
         return (try tree.decoded(as: type, values), answer.tag ?? "", answer.zxid)
     }
 

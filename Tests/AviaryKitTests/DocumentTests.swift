@@ -11,13 +11,14 @@ import Testing
         let json = #"{"a":\#(number),"b":[0.50]}"#
         let script = Script { request, _ in
             if request.method == .PUT { #expect(request.body == Array(json.utf8)) }
-            return .state(request.method == .PUT ? "{}" : json)
+            return .state(request.target.contains("values=json") ? json : "{}")
         }
         let client = script.client()
         let read = try #require(try await client.getDocument("/d", values: .json))
         #expect(read.value["b"] == .array([.number(0.5)]))
+        _ = try await client.getDocument("/d")
         try await client.putDocument("/d", read.value, ifMatch: read.tag)
-        #expect(script.sent == ["GET a", "PUT a"])
+        #expect(script.sent == ["GET a", "GET a", "PUT a"])
     }
 
     @Test(arguments: numbers) func `an update keeps untouched numbers`(number: String) async throws

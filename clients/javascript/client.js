@@ -172,7 +172,7 @@ export class Aviary {
   async getDocument(path, options) {
     const { values, ...reading } = options ?? {}
     const answer = await this.read('documents', path, reading, { values })
-    return answer && { value: this.documents.decode(path, answer.text), tag: answer.tag, zxid: answer.zxid }
+    return answer && { value: this.documents.decode(path, answer.text, values), tag: answer.tag, zxid: answer.zxid }
   }
 
   /**
@@ -238,7 +238,7 @@ export class Aviary {
    */
   live(path, { values, signal, ...others } = {}) {
     warnOfUnknown(others)
-    return subscription(this, signal, end => states(this, path, values, text => this.documents.decode(path, text), end))
+    return subscription(this, signal, end => states(this, path, values, text => this.documents.decode(path, text, values), end))
   }
 
   /**

@@ -155,7 +155,7 @@ export class Config {
   async stateOf({ text, zxid }, nodes) {
     // A token for a few folders may not read the name. The endpoints then identify the ensemble.
     const node = this.cache && await this.sender.send('/v1/node', { nodes, timeout: 0, signal: this.end.signal }).catch(() => null)
-    return { document: this.documents.decode(this.source.path, text), text, zxid, ensemble: node?.json.ensemble ?? null }
+    return { document: this.documents.decode(this.source.path, text, this.source.values), text, zxid, ensemble: node?.json.ensemble ?? null }
   }
 
   /** @private @param {State} state @param {'stale' | 'confirmed'} phase @returns Whether the state is good. */

@@ -1,5 +1,7 @@
 // JSON that is read and written back without a change to its numbers.
 
+import { warnOnce } from './options.js'
+
 /** A number of a document that a `number` cannot hold. It is written back with all its digits. */
 export class LongNumber extends Number {
   /** @param {string} text @throws {TypeError} If it is not a JSON number. */
@@ -40,10 +42,10 @@ export function parse(text) {
 /**
  * `JSON.stringify` would turn NaN into null, and a promise or a map into {}. In a document, both delete.
  * @param {any} given
- * @param {{ spellings?: Spellings, refusesUndefined?: boolean }} rules
+ * @param {{ spellings?: Spellings, canDelete?: boolean }} rules
  * @returns {string}
  */
-export function stringify(given, { spellings, refusesUndefined } = {}) {
+export function stringify(given, { spellings, canDelete } = {}) {
   const [marker, places] = [crypto.getRandomValues(new Uint32Array(4)).join('-') + ':', new Map()]
   return JSON.stringify(given, function (name, value) {
     const place = places.has(this) ? places.get(this) + JSON.stringify(name) : ''
@@ -51,8 +53,9 @@ export function stringify(given, { spellings, refusesUndefined } = {}) {
     if (value instanceof LongNumber) return marker + value.text
     if (spelling && Object.is(Number(spelling), value)) return marker + spelling
     if (typeof value === 'object') places.set(value, place)
+    if (value === undefined && canDelete) warnOnce(`The member ${name} is undefined, so its znode is deleted if it exists.`)
     const kind = Object.prototype.toString.call(value).slice(8, -1)
-    if (/^(Object|Array|String|Boolean|Null)$/.test(kind) || Number.isFinite(value) || value === undefined && !refusesUndefined) return value
+    if (/^(Object|Array|String|Boolean|Null)$/.test(kind) || Number.isFinite(value) || value === undefined) return value
     throw new TypeError(`${name || 'The value'} cannot be stored as JSON: ${String(value)}`)
   }).replace(new RegExp(`"${marker}([^"]+)"`, 'g'), '$1')
 }
@@ -66,8 +69,10 @@ export class Documents {
     this.byPath = new Map()
   }
 
-  /** @param {string} path @param {string} text */
-  decode(path, text) {
+  /** @param {string} path @param {string} text @param {string} values */
+  decode(path, text, values = 'text') {
+    // Such a read has no numbers, so it says nothing about their spellings.
+    if (values === 'text') return JSON.parse(text)
     const { value, spellings } = parse(text)
     this.byPath.delete(path)
     if (!spellings.size) return value
@@ -77,8 +82,8 @@ export class Documents {
     return value
   }
 
-  /** @param {string} path @param {object} value @param {boolean} refusesUndefined */
-  encode(path, value, refusesUndefined) {
-    return stringify(value, { spellings: this.byValue.get(value) ?? this.byPath.get(path), refusesUndefined })
+  /** @param {string} path @param {object} value @param {boolean} canDelete */
+  encode(path, value, canDelete) {
+    return stringify(value, { spellings: this.byValue.get(value) ?? this.byPath.get(path), canDelete })
   }
 }

@@ -3,7 +3,7 @@
 const printed = new Set()
 
 /** @param {string} message */
-function warnOnce(message) {
+export function warnOnce(message) {
   if (!printed.has(message)) console.warn(`Aviary: ${message}`)
   printed.add(message)
 }

@@ -31,7 +31,7 @@ const page = () => new Response('Back soon', { status: 404 })
 scenario('writing back changes no number', async (a, path) => {
   const texts = { id: '1234567890123456789', version: '1.10', hash: '12e345', list: '[1.0,18446744073709551615]' }
   await a.putDocument(path, texts)
-  await a.updateDocument(path, old => ({ ...old, more: 1 }), { values: 'json' })
+  await a.updateDocument(path, old => a.getDocument(path).then(() => ({ ...old, more: 1 })), { values: 'json' })
   deepEqual((await a.getDocument(path)).value, { ...texts, more: '1' })
 })
 
@@ -48,8 +48,8 @@ scenario('mistaken options get a meaning or a warning', async (a, path, _, t) =>
   const { mock } = t.mock.method(console, 'warn', () => {})
   await a.get(path, { locl: true })
   await a.set(path, '', { ifMatch: undefined })
-  assert.match(mock.calls.map(call => call.arguments).join(), /locl.*ifMatch/)
-  await rejects(a.putDocument(path, { b: undefined }, { ifMatch: '*' }), TypeError)
+  await a.putDocument(path, { b: undefined }, { ifMatch: '*' })
+  assert.match(mock.calls.map(call => call.arguments).join(), /locl.*ifMatch.*b is undefined/)
   await rejects(a.set(path, 'x'.repeat(2_000_000)), { code: 'too-large' })
 })
 
@@ -87,6 +87,14 @@ scenario('a signal ends a leader and a session', async (a, path) => {
   await leading
   equal((await leaders.next()).value, null)
   assert(session.signal.aborted)
+})
+
+scenario('a timeout signal limits only the wait for a lock', async (a, path) => {
+  const limit = new AbortController()
+  await a.lock(path, lock => {
+    limit.abort(new DOMException('', 'TimeoutError'))
+    assert(lock.held)
+  }, { signal: limit.signal })
 })
 
 scenario('waiting loops share a listener, and return ends them', async (a, path) => {

@@ -6,12 +6,12 @@ export function parse(text: string): {
 /**
  * `JSON.stringify` would turn NaN into null, and a promise or a map into {}. In a document, both delete.
  * @param {any} given
- * @param {{ spellings?: Spellings, refusesUndefined?: boolean }} rules
+ * @param {{ spellings?: Spellings, canDelete?: boolean }} rules
  * @returns {string}
  */
-export function stringify(given: any, { spellings, refusesUndefined }?: {
+export function stringify(given: any, { spellings, canDelete }?: {
     spellings?: Spellings;
-    refusesUndefined?: boolean;
+    canDelete?: boolean;
 }): string;
 /** A number of a document that a `number` cannot hold. It is written back with all its digits. */
 export class LongNumber extends Number {
@@ -28,10 +28,10 @@ export class Documents {
     private byValue;
     /** @private @type {Map<string, Spellings>} For copies of a value. The oldest read comes first. */
     private byPath;
-    /** @param {string} path @param {string} text */
-    decode(path: string, text: string): any;
-    /** @param {string} path @param {object} value @param {boolean} refusesUndefined */
-    encode(path: string, value: object, refusesUndefined: boolean): string;
+    /** @param {string} path @param {string} text @param {string} values */
+    decode(path: string, text: string, values?: string): any;
+    /** @param {string} path @param {object} value @param {boolean} canDelete */
+    encode(path: string, value: object, canDelete: boolean): string;
 }
 /**
  * The texts of numbers such as `1.10`, by their place in a document.

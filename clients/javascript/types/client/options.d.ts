@@ -1,3 +1,5 @@
+/** @param {string} message */
+export function warnOnce(message: string): void;
 /** @param {object} others The options that a call does not know. */
 export function warnOfUnknown(others: object): void;
 /** @param {Record<string, unknown>} options Those of a write. */
