@@ -4899,6 +4899,7 @@ components:
         - cannot-undo
         - forgotten
         - needs-upgrade
+        - has-own-value
         - access-not-replicated
         - name-exists
         - no-name
@@ -4906,4 +4907,3 @@ components:
         - tokens-differ
         - not-managed
         - bad-invitation
-        - has-own-value
