@@ -126,7 +126,7 @@ def test_upload_and_download(node, top, enter):
         press(page, "Download")
         finish(page, "Download")
     saved = json.loads(download.value.path().read_text())
-    assert (saved["."], saved["db"]) == (MARKUP, {"host": MARKUP, "pool": "30"})
+    assert (saved["."], saved["db"]) == (MARKUP, {"host": MARKUP, "pool": 30})
     upload("child", bytes(range(256)))
     expect(page.locator("pre.hex")).to_be_visible()
     with page.expect_download() as download:
@@ -157,8 +157,7 @@ def test_editor_warns_formats_and_asks(node, top, enter):
 def test_folder_as_one_document(node, top, enter):
     page = enter("tree" + top)
     press(page, "Edit as document")
-    wanted = {"db": {"host": MARKUP, "pool": "30"}}
-    type_value(page, json.dumps(wanted, indent=2))
+    type_value(page, json.dumps({"db": {"host": MARKUP, "pool": 30}}, indent=2))
     press(page, "Review")
     expect(page.locator("dialog .change")).to_have_text([f"delete{top}/{ODD}", f"set{top}/db/pool"])
     examine(page, "editor")
@@ -167,7 +166,7 @@ def test_folder_as_one_document(node, top, enter):
     press(page, "Review")
     expect(page.locator("dialog .change")).to_have_count(3)
     finish(page, "Save")
-    assert document(node, top) == wanted
+    assert document(node, top) == {"db": {"host": MARKUP, "pool": "30"}}
 
 
 def test_undo_and_restore(node, top, enter):
