@@ -188,6 +188,7 @@ def test_the_hardening_leaves_the_node_what_it_needs(machine):
         chown -R aviary: tls
         sed -i -E '/^#server.[23]/d; s/^#([a-z])/\\1/' aviary.cfg
         sed -i 's/^http.address=.*/http.address=0.0.0.0/' aviary.cfg
+        sed -i 's|^backup.directory=.*|backup.directory=/srv/aviary-backups|' aviary.cfg
         sed -i 's/^backup.interval=.*/backup.interval=1s/' aviary.cfg
         systemctl restart aviary
     """)
