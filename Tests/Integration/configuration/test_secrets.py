@@ -84,6 +84,7 @@ def test_a_stated_retention_holds_on_a_quiet_node(make_ensemble):
 
     eventually(lambda: node.http.get(znode("/pw", at=stored)).status == 410, "it has expired")
     eventually(lambda: not has_bytes(), "its file is removed")
+    eventually((node.data / "aviary-history/expired").exists, "the new beginning is saved")
     assert node.http.get(f"/v1/events?path=/pw&since={last}").expect(200).json["events"] == []
     for end in (node.kill, node.stop):
         end()
