@@ -30,9 +30,10 @@ CHECKS = [
 ]
 
 # 503 is the answer if a request names a zxid that the node does not reach in time.
+# 504 is the answer if a write's `Request-Timeout`, such as 0, ends before its commit.
 CONFIGURATION = """
 [checks.not_a_server_error]
-expected-statuses = ["2xx", "3xx", "4xx", "503"]
+expected-statuses = ["2xx", "3xx", "4xx", "503", "504"]
 """
 
 # These succeed only on a held node. recovery/test_held_nodes.py tests them.
