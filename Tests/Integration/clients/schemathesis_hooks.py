@@ -49,6 +49,7 @@ def before_call(context, case, kwargs):
 
 @schemathesis.hook
 def after_call(context, case, response):
+    assert response.status_code != 504 or "Request-Timeout" in response.request.headers
     with open(os.environ["TEST_STATUSES"], "a") as file:
         print(response.request.method, case.operation.path, response.status_code, file=file)
 
