@@ -69,7 +69,7 @@ package final class CertificateAuthority {
         }
     }
 
-    /// A new key, with a certificate that it has signed itself. Nobody trusts that certificate.
+    /// A new key, with a self-signed certificate that no node trusts.
     package static func newKey() throws(TLSError) -> Pair {
         try make("Aviary applicant", days: 1, signer: nil) { _ in [] }
     }

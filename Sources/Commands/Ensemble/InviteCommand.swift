@@ -25,7 +25,7 @@ struct InviteCommand: AdministrativeCommand {
         let request = Request(.POST, "/v1/cluster/invitations").with {
             $0.member("expiresIn", ifPresent: expires.map { "\($0.value.milliseconds)ms" })
         }
-        // Nobody knows the secret of a lost answer, so a second invitation does no harm.
+        // The secret in a lost answer stays unknown, so a second invitation does no harm.
         let answer = try await client.send(request.repeatable()).json()
         let authority = PEM.certificates(in: Array(answer[cell: "ca"].utf8)).first ?? []
         let code = InvitationCode(
