@@ -50,7 +50,7 @@ class ProcessProgram(Program):
                 stdout=output,
                 stderr=errors,
                 cwd=folder,
-                env={**aviary.environment(), "PATH": path},
+                env={**aviary.environment(), "PATH": path, "AVIARY_KEEP_ORDER": "1"},
                 start_new_session=True,
             )
 
@@ -158,7 +158,8 @@ class Runner:
             program = ProcessProgram(["sh", "-c", setup + 'exec "$0" "$@"', *python], folder)
         else:
             (folder / "recipe.js").write_text(recipe)
-            (folder / "index.html").write_text(setup)
+            # The tests let the first node fail.
+            (folder / "index.html").write_text(setup.replace("nodes: '", "keepOrder: true, nodes: '"))
             address = f"http://127.0.0.1:{self._port}/{folder.name}/#{quote(argument, safe=':')}"
             program = PageProgram(self._browser, address)
         self._programs.append((heading, program))

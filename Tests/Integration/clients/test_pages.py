@@ -12,6 +12,8 @@ from playwright.sync_api import expect
 
 BOSS = bearer(token_of("boss"))
 EXAMPLE = (ROOT / "examples/live-config.html").read_text()
+# For tests that let the first address fail.
+ORDERED = EXAMPLE.replace("nodes: '", "keepOrder: true, nodes: '")
 
 
 @pytest.fixture
@@ -30,7 +32,7 @@ def site(make_ensemble, browser, tmp_path):
             },
         ).start()
         eventually(lambda: all(put(member, "blue") for member in ensemble), "all nodes work", 60)
-        (tmp_path / "index.html").write_text(documents.on(ensemble, EXAMPLE))
+        (tmp_path / "index.html").write_text(documents.on(ensemble, ORDERED))
 
         def tab(host="127.0.0.1", name="page"):
             page = context.new_page()
@@ -80,7 +82,7 @@ def test_a_wrong_origin_or_token_is_an_error_and_a_502_is_none(site, tmp_path):
     with nginx(
         tmp_path / "proxy", f"location / {{ proxy_pass http://127.0.0.1:{free_port()}; }}"
     ) as proxy:
-        text = documents.on(ensemble, EXAMPLE).replace(
+        text = documents.on(ensemble, ORDERED).replace(
             "nodes: '", f"nodes: '127.0.0.1:{proxy.seat.http},"
         )
         (tmp_path / "index.html").write_text(text)

@@ -45,6 +45,7 @@ def variables(ensemble, tmp_path):
     members = [ensemble.leader(), *ensemble.followers()]
     return aviary.environment() | {
         "AVIARY_ENDPOINTS": ", ".join(f"127.0.0.1:{each.seat.http}" for each in members),
+        "AVIARY_KEEP_ORDER": "1",
         "AVIARY_TOKEN": access.token_of("app") + "\r\n",
         "AVIARY_CACERT": str(tmp_path / "tls/ca.pem"),
         "NODE_EXTRA_CA_CERTS": str(tmp_path / "tls/ca.pem"),

@@ -40,6 +40,7 @@ def serving(folder: Path, nodes: str) -> Iterator[list[str]]:
             (home / "app.py").write_text(code)
             variables = environment() | {
                 "AVIARY_ENDPOINTS": nodes,
+                "AVIARY_KEEP_ORDER": "1",
                 "AVIARY_CACERT": str(folder / "tls/ca.pem"),
                 "AVIARY_TOKEN": access.token_of("app"),
                 "PYTHONPATH": str(folder / "site"),
