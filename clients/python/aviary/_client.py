@@ -18,6 +18,7 @@ from ._config import AsyncConfig
 from ._connection import Connection, Options, Request, escape
 from ._coordination import Lock, hold
 from ._follower import Follower
+from ._idle_sessions import IdleSessions
 from ._json import keeping_numbers, loads
 from ._loop import Loop
 from ._registration import AsyncRegistration
@@ -70,6 +71,7 @@ class AsyncAviary:
             raise TypeError(f"unknown arguments: {sorted(unknown)}")
         self._connection = Connection(nodes, options)
         self._sender = Sender(self._connection, options.get("timeout", 10))
+        self._idle = IdleSessions(self._sender)
         self._loop = Loop()
         weakref.finalize(self, self._loop.stop).atexit = False
 
@@ -284,14 +286,14 @@ class AsyncAviary:
         """
         body = {"mode": "shared" if shared else "exclusive", "queue": wait != 0, "value": value}
         request = Request("POST", "/v1/locks" + escape(path), body=body)
-        return hold(self._sender, request, path, wait, session_timeout)
+        return hold(self._idle, request, path, wait, session_timeout)
 
     def elect(
         self, path: str, value: str, *, session_timeout: float = 20
     ) -> AbstractAsyncContextManager[Lock]:
         """Like `lock` without `wait`, for an election. `leader` gives `value` to other clients."""
         request = Request("POST", "/v1/elections" + escape(path), body={"value": value})
-        return hold(self._sender, request, path, None, session_timeout)
+        return hold(self._idle, request, path, None, session_timeout)
 
     async def leader(self, path: str, *, local: bool = False) -> str | None:
         """Returns the value of the leader of the election `path`, or None if it has none."""

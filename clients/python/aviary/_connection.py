@@ -36,6 +36,18 @@ class Options(TypedDict, total=False):
     """Replaces `cacert`, for example to add a client's certificate."""
     timeout: float | None
     """For how long a request looks for a node; 10 s by default, and no limit if None."""
+    keep_order: bool
+    """Subscriptions and registrations begin at the first node too; by default AVIARY_KEEP_ORDER."""
+
+
+@dataclass(frozen=True)
+class Shortcut:
+    """Lets a linearizable read do without the leader, at the node that has just sent a change."""
+
+    node: str
+    zxid: str
+    writes: int
+    """How many of the client's writes that state certainly includes."""
 
 
 @dataclass(frozen=True)
@@ -55,6 +67,7 @@ class Request:
     """Whether it skips the queue of short requests."""
     key_age: Stopwatch | None = None
     """The age of the idempotency key that it sends or cancels."""
+    shortcut: Shortcut | None = None
 
     @property
     def is_expired(self) -> bool:
@@ -78,6 +91,7 @@ class Connection:
         self._token = Token(f"@{os.fspath(file)}" if file else token)
         listed = nodes.split(",") if isinstance(nodes, str) else nodes
         self.nodes = [_url(node, prefers_tls=bool(cacert) or "tls" in options) for node in listed]
+        self.keeps_order = options.get("keep_order", os.environ.get("AVIARY_KEEP_ORDER") == "1")
         try:
             tls = options.get("tls") or ssl.create_default_context(cafile=cacert)
         except OSError as error:

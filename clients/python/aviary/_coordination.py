@@ -1,4 +1,4 @@
-"""Locks and elections. Each has a session of its own."""
+"""Locks and elections. A session serves one contender at a time."""
 
 import asyncio
 import math
@@ -9,9 +9,10 @@ from dataclasses import replace
 from typing import Any
 
 from ._connection import Request, escape, finite
-from ._sender import ALLOWANCE, Sender
-from ._session import Session, opened
-from ._tasks import beside
+from ._idle_sessions import IdleSessions, Loan
+from ._sender import ALLOWANCE, Sender, source_of
+from ._session import Session
+from ._tasks import beside, cancel, finish
 from ._threads import Event
 from ._time import Stopwatch, pause
 from ._values import AviaryError, expecting
@@ -45,9 +46,13 @@ class Lock:
         return not self.lost.is_set()
 
     def _lose(self, reason: str) -> None:
+        # This ends the renewals. After a release, the session may serve another lock.
+        if not self._reason:
+            self._session.ended = self._session.ended or AviaryError("session-expired", reason)
+        self._end(reason)
+
+    def _end(self, reason: str) -> None:
         self._reason = self._reason or reason
-        # This ends the renewals.
-        self._session.ended = self._session.ended or AviaryError("session-expired", reason)
         if not self.lost.is_set():
             self.lost.set()
 
@@ -92,16 +97,19 @@ class _Wait:
 
 @asynccontextmanager
 async def hold(
-    sender: Sender, request: Request, path: str, wait: float | None, session_timeout: float
+    idle: IdleSessions, request: Request, path: str, wait: float | None, session_timeout: float
 ) -> AsyncIterator[Lock]:
+    sender = idle.sender
     left = _Wait(wait, sender.timeout)
     while True:
         async with AsyncExitStack() as stack:
             session = None
             try:
-                opening = opened(sender, session_timeout, left.for_answer)
-                session = await stack.enter_async_context(opening)
-                entry = await _acquire(sender, request, session, left)
+                loan = await stack.enter_async_context(
+                    idle.borrowed(session_timeout, left.for_answer)
+                )
+                session = loan.session
+                entry = await _acquire(sender, request, loan, left)
             except AviaryError as error:
                 if session:
                     session._closing_timeout = min(max(left.for_answer, 0) + _LEAVING, ALLOWANCE)
@@ -111,15 +119,23 @@ async def hold(
                     raise
             else:
                 lock = Lock(path, entry, session)
-                async with _guard(sender, lock, f"{path}/{entry['token']}"):
+                async with (
+                    _watched(sender, lock, loan, request.target, entry["token"]),
+                    _guard(lock),
+                ):
                     yield lock
                 return
         await asyncio.sleep(pause(0))
 
 
-async def _acquire(sender: Sender, request: Request, session: Session, left: _Wait) -> Any:
+async def _acquire(sender: Sender, request: Request, loan: Loan, left: _Wait) -> Any:
+    session = loan.session
     request = replace(request, headers=session.headers, repeatable=True)
-    while (answer := await sender.send(request, left.for_answer)).status_code == 202:
+    while True:
+        answer = await sender.send(request, left.for_answer)
+        loan.has_stray_request |= not source_of(answer).is_first_attempt
+        if answer.status_code != 202:
+            break
         # Asking for the lock again would be a write.
         after = {"Aviary-Min-Zxid": answer.json()["zxid"]}
         read = Request("GET", f"{request.target}/{answer.json()['token']}", {}, after, wait=10)
@@ -141,17 +157,51 @@ async def _acquire(sender: Sender, request: Request, session: Session, left: _Wa
 
 
 @asynccontextmanager
-async def _guard(sender: Sender, lock: Lock, znode: str) -> AsyncIterator[None]:
-    """Cancels the block when the lock is lost, and raises `lock-lost` instead."""
-    scope = asyncio.timeout(None)
+async def _watched(
+    sender: Sender, lock: Lock, loan: Loan, queue: str, token: str
+) -> AsyncIterator[None]:
+    """Watches the lock's entry during the block, and deletes it afterwards."""
 
     async def watch_entry() -> None:
         try:
-            while await exists(sender, znode, lock.zxid):
+            while lock.held and await exists(sender, f"{lock.path}/{token}", lock.zxid):
                 pass
             lock._lose("its entry was deleted.")
         except AviaryError as error:
             lock._lose(error.detail)
+
+    async def release() -> None:
+        try:
+            if not loan.session.ended and await _delete(sender, loan.session, f"{queue}/{token}"):
+                loan.is_entry_deleted = True
+                # The deletion answers the watch. Cancelling it would close its connection.
+                await asyncio.wait([watch], timeout=_LEAVING)
+        finally:
+            await cancel([watch])
+
+    watch = asyncio.create_task(watch_entry())
+    try:
+        yield
+    finally:
+        await finish(release())
+
+
+async def _delete(sender: Sender, session: Session, entry: str) -> bool:
+    """Returns whether a node has confirmed it. Otherwise the entry must end with its session."""
+    request = Request("DELETE", entry, {}, session.headers, repeatable=True, urgent=True)
+    watch = Stopwatch()
+    try:
+        await sender.send(request, ALLOWANCE)
+    except AviaryError:
+        session._closing_timeout = max(ALLOWANCE - watch.elapsed, _LEAVING)
+        return False
+    return True
+
+
+@asynccontextmanager
+async def _guard(lock: Lock) -> AsyncIterator[None]:
+    """Cancels the block when the lock is lost, and raises `lock-lost` instead."""
+    scope = asyncio.timeout(None)
 
     async def watch_clock() -> None:
         while lock.held:
@@ -159,7 +209,7 @@ async def _guard(sender: Sender, lock: Lock, znode: str) -> AsyncIterator[None]:
         scope.reschedule(0)
 
     try:
-        async with scope, beside(watch_entry(), watch_clock()):
+        async with scope, beside(watch_clock()):
             with lock._reporting_loss():
                 yield
         return
@@ -167,7 +217,7 @@ async def _guard(sender: Sender, lock: Lock, znode: str) -> AsyncIterator[None]:
         if not scope.expired():
             raise
     finally:
-        lock._lose("it was released.")
+        lock._end("it was released.")
     raise lock._error()
 
 

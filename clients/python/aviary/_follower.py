@@ -4,7 +4,6 @@ import asyncio
 import inspect
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import replace
 from typing import Any
 
 import httpx
@@ -12,11 +11,12 @@ import httpx
 from ._cache import Cache, State, best_first
 from ._connection import Request, escape
 from ._json import dumps, loads
+from ._reader import Reader
 from ._sender import Sender, log
 from ._tasks import Lifetime
 from ._threads import in_thread
 from ._time import pause
-from ._values import AviaryError, ClosedError, expecting, tag_of
+from ._values import AviaryError, ClosedError, expecting
 
 _REFUSALS = ("unauthenticated", "forbidden")
 # For how long a start waits for a quorum before it accepts a stale state.
@@ -47,7 +47,6 @@ class Follower:
         self.lifetime = Lifetime()
         self._sender, self._default, self._decode, self._cache = sender, default, decode, cache
         self._local = Request("GET", "/v1/documents" + escape(path), {"values": values})
-        self._read = replace(self._local, query={"values": values, "consistency": "linearizable"})
         self._text: str | None = None
         self._warning = ""
         self._has_heard_quorum = False
@@ -60,69 +59,72 @@ class Follower:
         return self.lifetime.is_over or self._sender.lifetime.is_over
 
     async def run(self) -> None:
-        tag, failures = None, 0
+        # A forked process runs this again, and so chooses its own node.
+        reader = Reader(self._sender, self._local.target, **self._local.query)
+        waits, failures = False, 0
         with suppress(ClosedError):
             async with self.lifetime.during():
                 while not self.is_closed:
                     try:
-                        tag, failures = await self._step(tag), 0
+                        await self._step(reader, waits)
+                        waits, failures = True, 0
                     except AviaryError as error:
                         self.is_current = False
                         if not self.is_closed:
                             await in_thread(self._fail, error)
                         await asyncio.sleep(pause(failures))
-                        tag, failures = None, failures + 1
+                        waits, failures = False, failures + 1
                     except Exception as error:
                         # Nothing would start this task again.
-                        self.is_current, tag = False, None
+                        self.is_current = waits = False
                         await asyncio.sleep(2)
                         self._warn(repr(error))
 
-    async def _step(self, tag: str | None) -> str:
-        """Waits a while for a state with another tag, and returns the newest tag."""
-        with expecting("no-node"):
-            answer = await self._ask(tag)
+    async def _step(self, reader: Reader, waits: bool) -> None:
+        """Takes the present state, or waits a while for a new one."""
+        answer = await self._ask(reader, waits)
+        if answer and reader.text is not None:
             self._has_heard_quorum, self.failure = True, None
             if answer.headers.get("Aviary-Role") == "looking":
                 raise AviaryError("unavailable", "There is no leader.")
-            if tag and answer.status_code == 304:
-                return tag
-            await in_thread(self._confirm, await self._state(self._sender, answer))
-            return tag_of(answer)
+            if not waits or answer.status_code != 304:
+                await in_thread(
+                    self._confirm, await self._state(reader.sender, answer, reader.text)
+                )
+            return
         self._has_heard_quorum, self.failure, self.is_current = True, None, False
         self._warn("It does not exist.")
         if not self.is_loaded:
             await in_thread(self._forget)
-        return '"0"'
 
-    async def _ask(self, tag: str | None) -> httpx.Response:
-        if tag:
-            waiting = replace(self._read, headers={"If-None-Match": tag}, wait=10)
-            return await self._sender.send(waiting, timeout=0)
+    async def _ask(self, reader: Reader, waits: bool) -> httpx.Response | None:
+        if waits:
+            return await reader.read(waits, timeout=0)
         if self.is_loaded or self._has_heard_quorum:
-            return await self._sender.send(self._read, timeout=float("inf"))
+            return await reader.read(waits)
         with expecting("unavailable"):
-            return await self._sender.send(self._read, _PATIENCE)
+            return await reader.read(waits, _PATIENCE)
         states = await asyncio.gather(*map(self._local_state, self._sender.for_each_node()))
         await in_thread(self._start_stale, [each for each in states if each])
-        return await self._sender.send(self._read)
+        return await reader.read(waits, self._sender.timeout)
 
     async def _local_state(self, node: Sender) -> State | None:
         try:
-            return await self._state(node, await node.send(self._local, timeout=0))
+            answer = await node.send(self._local, timeout=0)
+            return await self._state(node, answer, answer.content)
         except AviaryError as error:
             if error.code in _REFUSALS:
                 raise
             return None
 
-    async def _state(self, sender: Sender, answer: httpx.Response) -> State:
+    async def _state(self, sender: Sender, answer: httpx.Response, text: str | bytes) -> State:
         name = None
         if self._cache:
             # A token for a few folders may not read this. The nodes then identify the ensemble.
             with suppress(AviaryError):
                 name = (await sender.send(Request("GET", "/v1/node"), 2)).json().get("ensemble")
         try:
-            return State(dumps(loads(answer.content)), answer.headers["Aviary-Zxid"], name)
+            return State(dumps(loads(text)), answer.headers["Aviary-Zxid"], name)
         except (ValueError, KeyError, RecursionError) as error:
             raise AviaryError("not-aviary", f"The answer cannot be read: {error!r}") from None
 

@@ -41,6 +41,31 @@ def keeping_numbers(new: Any, old: Any) -> Any:
     return old if type(new) is float and isinstance(old, Number) and new == old else new
 
 
+def patched(document: str, patch: str) -> str | None:
+    """Applies a merge patch (RFC 7396). None if it cannot be read, or gives no document."""
+    try:
+        changes = loads(patch)
+        return dumps(_merged(loads(document), changes)) if isinstance(changes, dict) else None
+    except (ValueError, RecursionError):
+        return None
+
+
+def _merged(old: Any, patch: Any) -> Any:
+    if not isinstance(patch, dict):
+        return patch
+    members, has_new_name = old if isinstance(old, dict) else {}, False
+    for name, change in patch.items():
+        if change is None:
+            members.pop(name, None)
+        else:
+            has_new_name |= name not in members
+            members[name] = _merged(members.get(name), change)
+    if not has_new_name:
+        return members
+    # This is a node's order, because code points sort like UTF-8.
+    return {name: members[name] for name in sorted(members, key=lambda name: (name != ".", name))}
+
+
 _encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False).encode
 
 

@@ -94,6 +94,7 @@ class AsyncRegistration:
     async def _kept(self, session_timeout: float) -> AsyncIterator["AsyncRegistration"]:
         self._was_entered, self._has_ended = True, False
         escape(self._path)
+        self._sender = self._sender.spread()
         first: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         try:
             async with beside(self._keep(session_timeout, first)):

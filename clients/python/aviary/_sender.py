@@ -6,6 +6,7 @@ import itertools
 import logging
 import math
 import os
+import random
 import secrets
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
@@ -16,7 +17,7 @@ import httpx
 from ._connection import Connection, Request, finite
 from ._tasks import Lifetime
 from ._time import Stopwatch, pause
-from ._values import AviaryError, ClosedError, Outcome
+from ._values import AviaryError, ClosedError, Outcome, expecting
 
 log = logging.getLogger("aviary")
 
@@ -24,6 +25,26 @@ log = logging.getLogger("aviary")
 _LONGEST_WRITE = 300
 # How much longer than its limit a call may take, to learn an outcome or to leave a queue.
 ALLOWANCE = 3
+# Another node would say the same, and the caller must learn the cause.
+_LASTING = ("held", "no-space", "too-many-keys")
+
+
+@dataclass(frozen=True)
+class Source:
+    node: str
+    is_first_attempt: bool
+
+
+def source_of(answer: httpx.Response) -> Source:
+    source: Source = answer.extensions["aviary.source"]
+    return source
+
+
+@dataclass
+class _Tally:
+    """A sender shares this with its copies."""
+
+    writes: int = 0
 
 
 @dataclass
@@ -59,6 +80,21 @@ class Sender:
         # The first one is asked first.
         self._nodes = list(connection.nodes)
         self._heard: dict[str, Stopwatch] = {}
+        self._tally = _Tally()
+
+    @property
+    def writes(self) -> int:
+        """How many writes of this client the nodes have confirmed."""
+        return self._tally.writes
+
+    def spread(self) -> "Sender":
+        """A sender with its own random order of the nodes, unless the client keeps the order."""
+        if self._connection.keeps_order:
+            return self
+        sender = copy.copy(self)
+        # Programs that seed `random` alike must not all choose the same node.
+        sender._nodes = random.SystemRandom().sample(self._nodes, len(self._nodes))
+        return sender
 
     def for_each_node(self) -> list["Sender"]:
         senders = []
@@ -171,7 +207,13 @@ class Sender:
                 if (left := call.left) <= 0:
                     break
                 # Cutting a write short would make its outcome unknown.
-                return await self._ask(node, request, patience, max(left, 1) if is_write else left)
+                answer = await self._attempt(
+                    node, call, patience, max(left, 1) if is_write else left
+                )
+                answer.extensions["aviary.source"] = Source(node, not call.failures)
+                if request.method != "GET" and not request.target.endswith("/keepalive"):
+                    self._tally.writes += 1
+                return answer
             except AviaryError as error:
                 is_temporary = _is_temporary(error, repeatable)
                 if is_temporary or error.code == "unavailable":
@@ -186,6 +228,22 @@ class Sender:
                 if call.left > 0 or node not in call.failures:
                     call.failures[node] = error
         return None
+
+    async def _attempt(
+        self, node: str, call: _Call, patience: float, limit: float
+    ) -> httpx.Response:
+        request, shortcut = call.request, call.request.shortcut
+        if (
+            shortcut
+            and not call.failures
+            and (shortcut.node, shortcut.writes) == (node, self.writes)
+        ):
+            query = {**request.query, "consistency": None}
+            headers = {**request.headers, "Aviary-Min-Zxid": shortcut.zxid}
+            local = replace(request, query=query, headers=headers)
+            with expecting("zxid-diverged"):
+                return await self._ask(node, local, patience, limit)
+        return await self._ask(node, request, patience, limit)
 
     async def _probe(self, node: str, patience: float) -> None:
         """The outcome of a write to a node that hangs is unknown. So check a silent node first."""
@@ -218,5 +276,5 @@ class Sender:
 
 def _is_temporary(error: AviaryError, repeatable: bool) -> bool:
     if error.outcome == "not-applied":
-        return bool(error.problem.get("retryable")) and error.code not in ("held", "no-space")
+        return bool(error.problem.get("retryable")) and error.code not in _LASTING
     return repeatable and (error.outcome == "unknown" or error.code == "node-behind")

@@ -67,14 +67,19 @@ class Session:
         self._sender.sessions.pop(self._close, None)
 
 
+async def open_session(sender: Sender, timeout: float, within: float | None) -> Session:
+    """Opens a session `within` so many seconds, by default the client's timeout."""
+    age, body = Stopwatch(), {"timeout": f"{1000 * timeout:.0f}ms"}
+    answer = await sender.send(Request("POST", "/v1/sessions", body=body, repeatable=True), within)
+    return Session(sender, answer.json(), age)
+
+
 @asynccontextmanager
 async def opened(
     sender: Sender, timeout: float, within: float | None = None
 ) -> AsyncIterator[Session]:
-    """Opens a session `within` so many seconds, by default the client's timeout."""
-    age, body = Stopwatch(), {"timeout": f"{1000 * timeout:.0f}ms"}
-    answer = await sender.send(Request("POST", "/v1/sessions", body=body, repeatable=True), within)
-    session = Session(sender, answer.json(), age)
+    """Like `open_session`, for a block."""
+    session = await open_session(sender, timeout, within)
     try:
         async with beside(session._keep_alive()):
             yield session

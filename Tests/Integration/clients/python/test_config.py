@@ -110,3 +110,14 @@ def test_a_start_without_a_quorum_or_a_cache(make_ensemble):
         ensemble[3].kill()
         config = client.config("/app")
         assert (config.loaded(30), config.current) == ({"n": "1"}, False)
+
+
+def test_a_patch_follows_a_refused_document(client, path):
+    client.put_document(path, {"padding": "x" * 1000, "n": "1"})
+    config = client.config(path, decode=lambda document: (int(document.pop("n")), document))
+    config.loaded()
+    client.patch_document(path, {"n": "bad", "more": "yes"})
+    eventually(lambda: not config.current, "it is refused")
+    client.patch_document(path, {"n": "2"})
+    eventually(lambda: config.current, "it is accepted")
+    assert config.value == (2, {"padding": "x" * 1000, "more": "yes"})
