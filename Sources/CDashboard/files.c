@@ -141,14 +141,23 @@ static const unsigned char client_error_js[] = {
 static const unsigned char client_exchange_js[] = {
 #embed "../../clients/javascript/client/exchange.js"
 };
+static const unsigned char client_idle_sessions_js[] = {
+#embed "../../clients/javascript/client/idle-sessions.js"
+};
 static const unsigned char client_json_js[] = {
 #embed "../../clients/javascript/client/json.js"
 };
 static const unsigned char client_options_js[] = {
 #embed "../../clients/javascript/client/options.js"
 };
+static const unsigned char client_patch_js[] = {
+#embed "../../clients/javascript/client/patch.js"
+};
 static const unsigned char client_platform_js[] = {
 #embed "../../clients/javascript/client/platform.js"
+};
+static const unsigned char client_reader_js[] = {
+#embed "../../clients/javascript/client/reader.js"
 };
 static const unsigned char client_registration_js[] = {
 #embed "../../clients/javascript/client/registration.js"
@@ -239,9 +248,12 @@ static const struct {
     {"/client/coordination.js", client_coordination_js, sizeof client_coordination_js},
     {"/client/error.js", client_error_js, sizeof client_error_js},
     {"/client/exchange.js", client_exchange_js, sizeof client_exchange_js},
+    {"/client/idle-sessions.js", client_idle_sessions_js, sizeof client_idle_sessions_js},
     {"/client/json.js", client_json_js, sizeof client_json_js},
     {"/client/options.js", client_options_js, sizeof client_options_js},
+    {"/client/patch.js", client_patch_js, sizeof client_patch_js},
     {"/client/platform.js", client_platform_js, sizeof client_platform_js},
+    {"/client/reader.js", client_reader_js, sizeof client_reader_js},
     {"/client/registration.js", client_registration_js, sizeof client_registration_js},
     {"/client/retries.js", client_retries_js, sizeof client_retries_js},
     {"/client/sender.js", client_sender_js, sizeof client_sender_js},

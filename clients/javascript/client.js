@@ -5,6 +5,7 @@ import { Config } from './client/config.js'
 import { hold } from './client/coordination.js'
 import { AviaryError, expecting } from './client/error.js'
 import { enveloped, escapePath, isRaw, requireValue } from './client/exchange.js'
+import { IdleSessions } from './client/idle-sessions.js'
 import { Documents, LongNumber } from './client/json.js'
 import { warnOfLostConditions, warnOfUnknown } from './client/options.js'
 import { register } from './client/registration.js'
@@ -53,6 +54,7 @@ export class Aviary {
   constructor(options = {}) {
     this.sender = new Sender(typeof options === 'string' || Array.isArray(options) ? { nodes: options } : options)
     this.bell = new Bell(this.sender)
+    this.idle = new IdleSessions()
     /** @private */
     this.documents = new Documents()
   }

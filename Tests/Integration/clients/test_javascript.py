@@ -50,6 +50,10 @@ def test_decisions():
     run(PROGRAMS, "node", "decisions.mjs")
 
 
+def test_readers():
+    run(PROGRAMS, "node", "readers.mjs")
+
+
 def test_nodes_embed_each_module():
     served = re.findall(r'"/client/(.+)"', (aviary.ROOT / "Sources/CDashboard/files.c").read_text())
     assert set(served) == {file.name for file in (PACKAGE / "client").iterdir()}
@@ -83,6 +87,7 @@ def test_the_server_of_the_readme_answers_every_request(project, make_ensemble, 
     ensemble, port = make_ensemble(), free_port()
     leader, follower, last = members = [ensemble.leader(), *ensemble.followers()]
     variables = aviary.environment() | endpoints(members) | {"PORT": str(port)}
+    variables["AVIARY_KEEP_ORDER"] = "1"
     server = Process("server", ["node", "server.mjs"], project / "server.log", variables)
 
     def ask():

@@ -77,7 +77,7 @@ export class Bell {
     await sleep(10, signal)
     for (let failures = 0; !signal.aborted;) {
       try {
-        let cursor = (await this.sender.send('/v1/events', { query: { path: this.paths() }, signal, timeout: 0, patience: 2000 })).json.next
+        let cursor = (await this.sender.send('/v1/events', { query: { path: this.paths() }, signal, spreads: true, timeout: 0, patience: 2000 })).json.next
         signal.throwIfAborted()
         // Each minute all are woken, so that the history never drops the cursor of a quiet one.
         for (const listener of this.listeners) listener.isNew = true
@@ -113,7 +113,7 @@ export class Bell {
     }
     // A node without a leader learns of no changes. The subscriptions then ask the others, or notice the outage.
     const onHeaders = (/** @type {Headers} */ headers) => headers.get('Aviary-Role') === 'looking' && this.ring('')
-    const request = { query, signal, onLine, onHeaders, timeout: 0, patience: 3000, headers: { Accept: 'application/x-ndjson' } }
+    const request = { query, signal, onLine, onHeaders, spreads: true, timeout: 0, patience: 3000, headers: { Accept: 'application/x-ndjson' } }
     try {
       // If each new listener aborted this request too, a busy program would never hear a ring.
       if (wasInterrupted) await this.sender.send('/v1/events', request)

@@ -1,9 +1,10 @@
 import { Cache, newestFirst } from './cache.js'
-import { AviaryError, expecting } from './error.js'
+import { AviaryError } from './error.js'
 import { escapePath } from './exchange.js'
 import { stringify } from './json.js'
 import { warnOfUnknown } from './options.js'
 import { loadFiles, readyFiles } from './platform.js'
+import { Reader } from './reader.js'
 import { abortAfter, following, onAbort, sleep } from './time.js'
 
 /** @typedef {import('./cache.js').State} State */
@@ -117,24 +118,19 @@ export class Config {
       this.current = false
       if (this.phase === 'starting') await this.startStale()
     }
-    const request = { query: { consistency: 'linearizable', values }, signal, onOutage }
-    const changes = bell.changes(path, signal)
-    try {
-      for (let tag = '', isGood = false; await changes.next();) {
-        const answer = await this.sender.persist(target, { ...request, headers: { 'If-None-Match': tag || null } }).catch(expecting('no-node'))
-        if (!answer && tag !== '"0"') {
-          isGood = this.current = false
-          this.warn('no-node', `${path} does not exist.`)
-          if (this.phase !== 'confirmed') this.cache?.discard()
-          if (this.phase === 'starting') this.show(this.source.fallback, '')
-        } else if (answer && answer.status !== 304) {
-          isGood = await this.adopt(await this.stateOf(answer), 'confirmed')
-        }
-        tag = answer?.tag ?? '"0"'
-        this.current = isGood && !signal.aborted
+    const reader = new Reader(this.sender, target, { query: { values }, signal, onOutage })
+    let isGood = false
+    for await (const zxid of bell.changes(path, signal)) {
+      const isNew = await reader.read(zxid)
+      if (isNew && reader.state) {
+        isGood = await this.adopt(await this.stateOf(reader.state), 'confirmed')
+      } else if (isNew) {
+        isGood = this.current = false
+        this.warn('no-node', `${path} does not exist.`)
+        if (this.phase !== 'confirmed') this.cache?.discard()
+        if (this.phase === 'starting') this.show(this.source.fallback, '')
       }
-    } finally {
-      await changes.return(null)
+      this.current = isGood && !signal.aborted
     }
   }
 
@@ -151,10 +147,10 @@ export class Config {
     }
   }
 
-  /** @private @param {import('./exchange.js').Answer} answer @param {string[]} [nodes] @returns {Promise<State>} */
+  /** @private @param {{ text: string, zxid: string }} answer @param {string[]} [nodes] @returns {Promise<State>} */
   async stateOf({ text, zxid }, nodes) {
     // A token for a few folders may not read the name. The endpoints then identify the ensemble.
-    const node = this.cache && await this.sender.send('/v1/node', { nodes, timeout: 0, signal: this.end.signal }).catch(() => null)
+    const node = this.cache && await this.sender.send('/v1/node', { nodes, spreads: !nodes, timeout: 0, signal: this.end.signal }).catch(() => null)
     return { document: this.documents.decode(this.source.path, text, this.source.values), text, zxid, ensemble: node?.json.ensemble ?? null }
   }
 

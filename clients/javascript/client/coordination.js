@@ -1,4 +1,4 @@
-// Locks and elections. Each has a session of its own.
+// Locks and elections. A session serves one contender at a time.
 
 import { AviaryError, expecting } from './error.js'
 import { escapePath } from './exchange.js'
@@ -7,7 +7,7 @@ import { allowance, pauseAfter } from './retries.js'
 import { Session } from './session.js'
 import { abortAfter, following, onAbort, sleep, stopwatch } from './time.js'
 
-/** @typedef {{ sender: import('./sender.js').Sender, bell: import('./bell.js').Bell }} Client */
+/** @typedef {{ sender: import('./sender.js').Sender, bell: import('./bell.js').Bell, idle: import('./idle-sessions.js').IdleSessions }} Client */
 /** @typedef {{ sessionTimeout?: number, signal?: AbortSignal }} Options */
 /**
  * @typedef {object} Lock
@@ -22,15 +22,37 @@ const current = { consistency: 'linearizable' }
 const timeToLeave = 1000
 
 /**
- * Waits until a znode is gone.
- * @param {Client} client
- * @param {string} path
- * @param {AbortSignal} signal Abort it in the end.
+ * An answered long poll leaves its connection open, but the bell's stream must be cut to end it.
+ * So the first contenders of a process poll. A browser has too few connections for that.
  */
-export async function untilGone({ sender, bell }, path, signal) {
-  for (const changes = bell.changes(path, signal); await changes.next();) {
-    if (!await sender.persist('/v1/znodes' + escapePath(path), { query: current, signal }).catch(expecting('no-node'))) return
+let freePolls = globalThis.location ? 0 : 16
+
+/**
+ * Reads a resource after each change of a subtree, until it is missing or `isDone`.
+ * @param {Client} client
+ * @param {{ path: string, target: string, zxid: string, until?: string, isDone?: (json: any) => boolean }} subject It exists at the zxid.
+ * @param {AbortSignal} signal
+ * @returns {{ isPoll: boolean, ended: Promise<void> }}
+ */
+function watch({ sender, bell }, { path, target, zxid, until, isDone }, signal) {
+  const isOver = async (/** @type {import('./sender.js').Request} */ request) => {
+    const answer = await sender.persist(target, { ...request, headers: { ...request.headers, 'Aviary-Min-Zxid': zxid }, signal })
+      .catch(error => { if (error?.status !== 404) throw error })
+    return !answer || isDone?.(answer.json)
   }
+  async function poll() {
+    const request = { query: { until, wait: '10s' }, headers: { 'Request-Timeout': '2s' }, patience: 13_000 }
+    while (!await isOver(request)) continue
+  }
+  async function listen() {
+    for await (const changed of bell.changes(path, signal)) {
+      if (changed > zxid) zxid = changed
+      if (await isOver({})) return
+    }
+  }
+  if (!freePolls) return { isPoll: false, ended: listen() }
+  freePolls--
+  return { isPoll: true, ended: poll().finally(() => freePolls++) }
 }
 
 /**
@@ -45,7 +67,7 @@ export async function untilGone({ sender, bell }, path, signal) {
  */
 export async function hold(client, kind, path, body, { sessionTimeout, signal, wait, ...others }, work) {
   warnOfUnknown(others)
-  const { sender } = client
+  const { sender, idle } = client
   const target = `/v1/${kind}${escapePath(path)}`
   const inQueue = wait ?? (body.queue === false ? 0 : Infinity)
   // A contender that does not queue makes an ordinary call.
@@ -55,15 +77,28 @@ export async function hold(client, kind, path, body, { sessionTimeout, signal, w
   const onQueued = () => abortAfter(patience, inQueue - elapsed(), new AviaryError('held', `${path} is held by another client.`))
   try {
     for (;;) {
-      const session = await Session.open(sender, sessionTimeout, patience.signal, true)
+      patience.signal.throwIfAborted()
+      const session = idle.take(sessionTimeout) ?? await Session.open(sender, sessionTimeout, patience.signal, { isPatient: true })
       const waiting = following(patience.signal, session.signal)
       let entry
       try {
         entry = await acquire(client, { target, path, body, onQueued }, session, waiting.signal).catch(expecting('session-expired', 'zxid-diverged'))
-        if (entry) return await guard(client, path, entry, session, signal, work)
       } finally {
         waiting.abort()
-        await session.close({ timeout: entry ? allowance : Math.min(allowance, Math.max(timeToLeave, limit + allowance - elapsed())) })
+        if (!entry) await session.close({ timeout: Math.min(allowance, Math.max(timeToLeave, limit + allowance - elapsed())) })
+      }
+      if (!entry) continue
+      const [znode, watching] = [`${path}/${entry.token}`, following(session.signal)]
+      const { isPoll, ended } = watch(client, { path: znode, target: '/v1/znodes' + escapePath(znode), zxid: entry.zxid, until: 'deleted' }, watching.signal)
+      try {
+        return await guard(client, path, { ...entry, deleted: ended }, session, signal, work)
+      } finally {
+        if (await release(client, target, entry, session)) {
+          idle.keep(session, sessionTimeout)
+          // The deletion answers the poll.
+          if (isPoll) await Promise.race([Promise.allSettled([ended]), sleep(timeToLeave, watching.signal)])
+        }
+        watching.abort()
       }
     }
   } finally {
@@ -72,31 +107,45 @@ export async function hold(client, kind, path, body, { sessionTimeout, signal, w
 }
 
 /**
+ * Deletes the entry, or else closes its session.
+ * @param {Client} client
+ * @param {string} queue
+ * @param {{ token: string, hasStrayRequest: boolean }} entry A request without an answer could still create another one.
+ * @param {Session} session
+ * @returns Whether another contender may use the session.
+ */
+async function release({ sender }, queue, { token, hasStrayRequest }, session) {
+  const [{ headers, signal }, elapsed] = [session, stopwatch()]
+  const request = { method: 'DELETE', repeatable: true, isCleanup: true, headers, signal, timeout: allowance }
+  const isDeleted = !hasStrayRequest && await sender.send(`${queue}/${token}`, request).then(() => true, () => false)
+  if (!isDeleted) await session.close({ timeout: Math.max(timeToLeave / 2, allowance - elapsed()) })
+  return isDeleted
+}
+
+/**
  * @param {Client} client
  * @param {{ target: string, path: string, body: object, onQueued: () => void }} contest
  * @param {Session} session
  * @param {AbortSignal} signal
  */
-async function acquire({ sender, bell }, { target, path, body, onQueued }, session, signal) {
+async function acquire(client, { target, path, body, onQueued }, session, signal) {
+  let unanswered = 0
+  const request = { method: 'POST', repeatable: true, body, headers: session.headers, signal, onAttempt: () => { unanswered++ } }
   for (;;) {
-    const { status, zxid, json: entry } = await sender.persist(target, { method: 'POST', repeatable: true, body, headers: session.headers, signal })
+    const { status, zxid, json: entry } = await client.sender.persist(target, request)
+    unanswered--
     if (status === 201) {
       // This program may have been paused since the node has answered.
       for (let round = 0; session.remaining < session.timeout / 2; round++) {
         await sleep(pauseAfter(round), signal)
         signal.throwIfAborted()
       }
-      return entry
+      return { ...entry, hasStrayRequest: unanswered > 0 }
     }
     onQueued()
     // Asking for the lock again would be a write, and the whole queue can be long.
-    let seen = zxid
-    for await (const changed of bell.changes(path, signal)) {
-      if (changed > seen) seen = changed
-      const answer = await sender.persist(`/v1/locks${escapePath(`${path}/${entry.token}`)}`, { headers: { 'Aviary-Min-Zxid': seen }, signal })
-        .catch(error => { if (error?.status !== 404) throw error })
-      if (answer?.json.position == null) break
-    }
+    const own = `/v1/locks${escapePath(`${path}/${entry.token}`)}`
+    await watch(client, { path, target: own, zxid, isDone: ({ position }) => position == null }, signal).ended
   }
 }
 
@@ -104,19 +153,22 @@ async function acquire({ sender, bell }, { target, path, body, onQueued }, sessi
  * @template T
  * @param {Client} client
  * @param {string} path
- * @param {{ token: string, zxid: string }} entry
+ * @param {{ token: string, zxid: string, deleted: Promise<void> }} entry
  * @param {Session} session
  * @param {AbortSignal | undefined} cancelled Tells the work to stop. The lock is kept until it has.
  * @param {(lock: Lock) => T | Promise<T>} work
  */
-async function guard(client, path, { token, zxid }, session, cancelled, work) {
+async function guard(client, path, { token, zxid, deleted }, session, cancelled, work) {
   const lost = new AbortController()
   const [stop, caller] = [following(lost.signal), following(lost.signal, cancelled)]
   const { signal } = stop
   // A signal from `AbortSignal.timeout` limits only the wait.
   onAbort(caller.signal, () => { if (caller.signal.reason?.name !== 'TimeoutError') stop.abort(caller.signal.reason) })
+  const end = (/** @type {string} */ reason) => lost.abort(new AviaryError('lock-lost', `${path} is no longer held: ${reason}`, { outcome: 'unknown' }))
   const lose = (/** @type {string} */ reason) => {
-    lost.abort(new AviaryError('lock-lost', `${path} is no longer held: ${reason}`, { outcome: 'unknown' }))
+    // After a release, the session may serve another lock.
+    if (lost.signal.aborted) return
+    end(reason)
     session.abandon()
   }
   const check = () => {
@@ -125,9 +177,9 @@ async function guard(client, path, { token, zxid }, session, cancelled, work) {
   }
   const timer = setInterval(check, 100)
   onAbort(lost.signal, () => clearInterval(timer))
-  onAbort(session.signal, check)
+  onAbort(lost.signal, onAbort(session.signal, check))
   const znode = `${path}/${token}`
-  untilGone(client, znode, lost.signal).then(() => lose('its entry was deleted.'), error => lose(error.message))
+  deleted.then(() => lose('its entry was deleted.'), error => lose(error.message))
   try {
     const result = await work({ get held() { return check() && !signal.aborted }, signal, zxid, fence: `${escapePath(path)};${token}` })
     if (!check()) throw lost.signal.reason
@@ -140,6 +192,6 @@ async function guard(client, path, { token, zxid }, session, cancelled, work) {
     if (check() || error === lost.signal.reason) throw error
     throw Object.assign(new AviaryError('lock-lost', lost.signal.reason.message, { outcome: 'unknown' }), { cause: error })
   } finally {
-    lose('it was released.')
+    end('it was released.')
   }
 }

@@ -21,14 +21,24 @@ import { following } from './time.js'
 /**
  * @typedef {object} Internals What only the client itself adds to a request.
  * @property {string[]} [nodes] Replaces the client's.
+ * @property {boolean} [spreads] Asks the nodes in the client's random order.
+ * @property {Shortcut} [shortcut]
  * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
  * @property {() => void} [onAttempt] Is called before each copy is sent.
  * @property {(headers: Headers) => void} [onHeaders]
  * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
  */
 /**
- * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string }} Answer
+ * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string, node: string }} Answer
  */
+/**
+ * @typedef {object} Shortcut Lets a linearizable read do without the leader, at the node that has answered the last one.
+ * @property {string} node
+ * @property {string} zxid
+ * @property {number} writes How many of the client's writes that state certainly includes.
+ */
+
+export const patchType = 'application/merge-patch+json'
 
 /**
  * A path as a part of a URL. A URL would resolve `..`, and so name another znode.
@@ -118,9 +128,20 @@ function answerOf(node, { status, headers, ok, type }, text) {
     throw new AviaryError('not-aviary', `${node} has answered ${status}. Is it an Aviary node?`, { status, outcome: 'unknown' })
   }
   if (status === 307) throw new AviaryError('unavailable', 'Only another node has this part of the history.', { status, retryable: true })
-  const json = text && /[/+]json/.test(headers.get('Content-Type') ?? '') ? JSON.parse(text) : null
+  const json = jsonOf(text, headers.get('Content-Type') ?? '')
   if (!ok && status !== 304) throw new AviaryError(json?.code ?? 'not-aviary', json?.detail ?? `The status is ${status}.`, { ...json, status })
-  return { status, headers, text, json, tag: headers.get('ETag') ?? '', zxid: headers.get('Aviary-Zxid') ?? '' }
+  return { status, headers, text, json, tag: headers.get('ETag') ?? '', zxid: headers.get('Aviary-Zxid') ?? '', node }
+}
+
+/** @param {string} text @param {string} type */
+function jsonOf(text, type) {
+  try {
+    return text && /[/+]json/.test(type) ? JSON.parse(text) : null
+  } catch (error) {
+    // The reader then asks for the whole document.
+    if (type.startsWith(patchType)) return null
+    throw error
+  }
 }
 
 /**

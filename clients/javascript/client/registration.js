@@ -1,4 +1,3 @@
-import { untilGone } from './coordination.js'
 import { AviaryError, expecting } from './error.js'
 import { enveloped, escapePath, requireValue } from './exchange.js'
 import { warnOfUnknown } from './options.js'
@@ -11,6 +10,14 @@ import { following, sleep } from './time.js'
  *   through an outage, and fails with a node's refusal or with `closed`.
  * @property {() => Promise<void>} close Removes the znode. If no node answers, it expires.
  */
+
+/** @param {import('./coordination.js').Client} client @param {string} path @param {AbortSignal} signal Abort it in the end. */
+async function untilGone({ sender, bell }, path, signal) {
+  const request = { query: { consistency: 'linearizable' }, spreads: true, signal }
+  for (const changes = bell.changes(path, signal); await changes.next();) {
+    if (!await sender.persist('/v1/znodes' + escapePath(path), request).catch(expecting('no-node'))) return
+  }
+}
 
 /**
  * @param {import('./coordination.js').Client} client
@@ -38,12 +45,12 @@ export async function register(client, path, value, { acl, sessionTimeout, signa
     const { body, headers: kind } = enveloped(next, acl)
     for (;;) {
       if (!session || session.signal.aborted) {
-        session = await Session.open(sender, sessionTimeout, end.signal, true)
+        session = await Session.open(sender, sessionTimeout, end.signal, { isPatient: true, spreads: true })
         onlyIfGone = false
       }
       const headers = { ...session.headers, ...kind, 'If-None-Match': onlyIfGone ? '*' : null }
       // The key keeps a late copy from replacing a newer value.
-      const request = { method: 'PUT', once: true, body, headers, signal: end.signal, query: { mode: 'ephemeral', parents: true } }
+      const request = { method: 'PUT', once: true, spreads: true, body, headers, signal: end.signal, query: { mode: 'ephemeral', parents: true } }
       if (await sender.persist(target, request).catch(expecting('session-expired'))) break
       await session.close()
     }

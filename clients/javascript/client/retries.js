@@ -30,5 +30,5 @@ export const isWorthTrying = (remaining, timeout) => remaining > Math.min(500, t
  */
 export function isTemporary({ code, outcome, problem }, repeatable) {
   if (outcome !== 'not-applied') return repeatable && (outcome === 'unknown' || code === 'node-behind')
-  return code === 'certificate' || Boolean(problem.retryable) && !['held', 'no-space'].includes(code)
+  return code === 'certificate' || Boolean(problem.retryable) && !['held', 'no-space', 'too-many-keys'].includes(code)
 }

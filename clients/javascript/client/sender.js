@@ -17,6 +17,7 @@ import { readToken, tokenIn } from './token.js'
  * @property {string} [tokenFile] A file with the token. A change takes effect with the next request.
  * @property {number} [timeout] How many milliseconds a call may take; 10,000 by default.
  * @property {(error: AviaryError) => void} [onTrouble] Hears of outages that are waited out; `console.warn` by default.
+ * @property {boolean} [keepOrder] Subscriptions and registrations begin at the first node too; by default AVIARY_KEEP_ORDER.
  * @property {RequestCredentials} [credentials] `same-origin` lets a browser send its certificate.
  */
 
@@ -48,15 +49,25 @@ function urlOf(text) {
   return new URL(url).href.replace(/\/$/, '')
 }
 
+/** @param {string[]} nodes */
+function shuffled(nodes) {
+  const left = [...nodes]
+  return nodes.flatMap(() => left.splice(Math.floor(Math.random() * left.length), 1))
+}
+
 /** Sends requests to whichever node can serve them. */
 export class Sender {
   /** @param {Options} options */
-  constructor({ endpoints, nodes = endpoints, token, tokenFile, timeout = 10_000, onTrouble, credentials = 'omit', ...others }) {
+  constructor({ endpoints, nodes = endpoints, token, tokenFile, timeout = 10_000, onTrouble, credentials = 'omit', keepOrder, ...others }) {
     warnOfUnknown(others)
     const home = import.meta.url?.match(/^(http.*)\/client\/sender\.js$/)?.[1] ?? '127.0.0.1'
     this.nodes = `${nodes ?? (environment.AVIARY_ENDPOINTS || home)}`.split(',').map(urlOf)
     /** The node that is asked first. */
     this.node = this.nodes[0]
+    /** @private @type {string[] | null} The order for subscriptions and registrations. */
+    this.randomOrder = (keepOrder ?? environment.AVIARY_KEEP_ORDER === '1') || this.nodes.length === 1 ? null : shuffled(this.nodes)
+    /** How many writes of this client the nodes have confirmed. */
+    this.writes = 0
     const variable = token === undefined ? environment.AVIARY_TOKEN?.trim() : undefined
     /** @private */
     this.tokenFile = tokenFile ?? variable?.match(/^@(.+)/)?.[1]
@@ -185,9 +196,9 @@ export class Sender {
    * @param {Progress} progress
    */
   async round(target, request, progress) {
-    const { method = 'GET', repeatable = method === 'GET', nodes = this.nodes, once, signal } = request
-    const first = Math.max(0, nodes.indexOf(this.node))
-    for (const node of [...nodes.slice(first), ...nodes.slice(0, first)]) {
+    const { method = 'GET', repeatable = method === 'GET', once, signal } = request
+    const nodes = this.orderFor(request)
+    for (const node of nodes) {
       if (this.tokenFile) this.token = await readToken(this.tokenFile, this.token)
       signal?.throwIfAborted()
       const wasDoubtful = progress.isDoubtful
@@ -199,7 +210,10 @@ export class Sender {
         const limit = repeatable && patience <= 10_000 ? `${Math.ceil(Math.max(patience - 1000, patience / 2))}ms` : null
         request.onAttempt?.()
         progress.isDoubtful = method !== 'GET'
-        return await this.ask(node, target, { ...request, patience, headers: { 'Request-Timeout': limit, ...request.headers } })
+        const attempt = { ...request, patience, headers: { 'Request-Timeout': limit, ...request.headers } }
+        const answer = !progress.failures.size && await this.askLocally(node, target, attempt) || await this.ask(node, target, attempt)
+        if (method !== 'GET' && !target.endsWith('/keepalive')) this.writes++
+        return answer
       } catch (error) {
         if (signal?.aborted && !progress.hasTime()) {
           progress.failures.set(node, new AviaryError('unavailable', 'no answer in time'))
@@ -215,6 +229,26 @@ export class Sender {
       }
     }
     return null
+  }
+
+  /** @private @param {Request} request */
+  orderFor({ nodes = this.nodes, spreads }) {
+    if (spreads && this.randomOrder) return this.randomOrder
+    const first = Math.max(0, nodes.indexOf(this.node))
+    return [...nodes.slice(first), ...nodes.slice(0, first)]
+  }
+
+  /**
+   * Takes the request's shortcut. Null if it has none that is valid.
+   * @private
+   * @param {string} node
+   * @param {string} target
+   * @param {Request} request
+   */
+  askLocally(node, target, { shortcut, query, headers, ...rest }) {
+    if (shortcut?.node !== node || shortcut.writes !== this.writes) return null
+    return this.ask(node, target, { ...rest, query: { ...query, consistency: null }, headers: { ...headers, 'Aviary-Min-Zxid': shortcut.zxid } })
+      .catch(expecting('zxid-diverged'))
   }
 
   /**
@@ -249,6 +283,7 @@ export class Sender {
    */
   leave(node) {
     this.heard.delete(node)
+    if (this.randomOrder?.[0] === node) this.randomOrder = [...this.randomOrder.slice(1), node]
     if (this.node === node || !this.nodes.includes(this.node)) this.node = this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length]
   }
 }

@@ -1,6 +1,6 @@
 import { AviaryError, expecting } from './error.js'
 import { allowance, pauseAfter } from './retries.js'
-import { sleep, stopwatch } from './time.js'
+import { following, sleep, stopwatch } from './time.js'
 
 /** @typedef {import('./sender.js').Sender} Sender */
 
@@ -10,8 +10,9 @@ export class Session {
    * @param {Sender} sender
    * @param {{ id: string, token: string, timeoutMs: number }} opened
    * @param {() => number} age The time since the request was sent.
+   * @param {boolean} spreads Whether it uses the client's random order of the nodes.
    */
-  constructor(sender, opened, age) {
+  constructor(sender, opened, age, spreads) {
     this.id = opened.id
     this.timeout = opened.timeoutMs
     this.headers = { 'Aviary-Session': opened.token }
@@ -25,8 +26,23 @@ export class Session {
     this.signal = this.end.signal
     /** @private @type {Promise<void> | undefined} */
     this.closing = undefined
+    /** @private */
+    this.spreads = spreads
+    /** @private */
+    this.renewals = new AbortController()
     sender.resources.add(this)
-    this.keepAlive().catch(error => {
+    this.resume()
+  }
+
+  /** Pauses the renewals. */
+  rest() { this.renewals.abort() }
+
+  /** Starts the renewals. */
+  resume() {
+    const { sender } = this
+    this.rest()
+    this.renewals = following(this.signal)
+    this.keepAlive(this.renewals.signal).catch(error => {
       if (this.signal.aborted || sender.closed.aborted) return
       this.closing = Promise.resolve()
       sender.resources.delete(this)
@@ -35,11 +51,11 @@ export class Session {
   }
 
   /** @param {Sender} sender @param {number} timeout @param {AbortSignal} [signal] */
-  static async open(sender, timeout = 20_000, signal, isPatient = false) {
+  static async open(sender, timeout = 20_000, signal, { isPatient = false, spreads = false } = {}) {
     let age = stopwatch()
-    const request = { method: 'POST', repeatable: true, body: { timeout: `${timeout}ms` }, signal, onAttempt: () => { age = stopwatch() } }
+    const request = { method: 'POST', repeatable: true, body: { timeout: `${timeout}ms` }, spreads, signal, onAttempt: () => { age = stopwatch() } }
     const { json } = await sender[isPatient ? 'persist' : 'send']('/v1/sessions', request)
-    return new Session(sender, json, age)
+    return new Session(sender, json, age, spreads)
   }
 
   /** The milliseconds for which the session certainly exists. */
@@ -47,18 +63,19 @@ export class Session {
 
   /** Returns false if no node could renew it. */
   async renew() {
-    const { headers, signal } = this
+    const { headers, spreads, signal } = this
     const age = stopwatch()
-    const request = { method: 'POST', repeatable: true, headers, signal, patience: Math.min(this.timeout / 8, 5000), timeout: 0 }
+    const request = { method: 'POST', repeatable: true, headers, spreads, signal, patience: Math.min(this.timeout / 8, 5000), timeout: 0 }
     const answer = await this.sender.send(`/v1/sessions/${this.id}/keepalive`, request).catch(expecting('unavailable'))
     if (answer && age() < this.age()) this.age = age
     return answer !== null
   }
 
-  /** @private */
-  async keepAlive() {
+  /** @private @param {AbortSignal} signal */
+  async keepAlive(signal) {
     for (let failures = 0; ; failures = await this.renew() ? 0 : failures + 1) {
-      await sleep(failures ? Math.min(pauseAfter(failures - 1), this.timeout / 12) : this.timeout / 6, this.signal)
+      await sleep(failures ? Math.min(pauseAfter(failures - 1), this.timeout / 12) : Math.max(0, this.timeout / 6 - this.age()), signal)
+      if (signal.aborted) return
     }
   }
 
@@ -72,8 +89,8 @@ export class Session {
    */
   close(options) {
     this.abandon()
-    const { sender, headers } = this
-    const request = { method: 'DELETE', repeatable: true, isCleanup: true, headers, timeout: options?.timeout ?? allowance }
+    const { sender, headers, spreads } = this
+    const request = { method: 'DELETE', repeatable: true, isCleanup: true, headers, spreads, timeout: options?.timeout ?? allowance }
     this.closing = this.closing ?? sender.send(`/v1/sessions/${this.id}`, request)
       .catch(expecting('session-expired')).catch(sender.onTrouble).then(() => { sender.resources.delete(this) })
     return this.closing

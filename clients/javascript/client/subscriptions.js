@@ -1,7 +1,7 @@
 // Loops over the changes of a subtree.
 
-import { expecting } from './error.js'
 import { escapePath } from './exchange.js'
+import { Reader } from './reader.js'
 import { following, sleep } from './time.js'
 
 /** @typedef {import('./coordination.js').Client} Client */
@@ -40,13 +40,9 @@ export function subscription({ sender }, signal, produce) {
  * @param {AbortSignal} signal
  */
 export async function * states({ sender, bell }, path, values, decode, signal) {
-  const request = { query: { consistency: 'linearizable', values }, signal }
-  for (let changes = bell.changes(path, signal), tag = ''; await changes.next();) {
-    const answer = await sender.persist('/v1/documents' + escapePath(path), { ...request, headers: { 'If-None-Match': tag || null } })
-      .catch(expecting('no-node'))
-    if (answer ? answer.status === 304 : tag === '"0"') continue
-    tag = answer?.tag ?? '"0"'
-    yield answer && decode(answer.text)
+  const reader = new Reader(sender, '/v1/documents' + escapePath(path), { query: { values }, signal })
+  for await (const zxid of bell.changes(path, signal)) {
+    if (await reader.read(zxid)) yield reader.state && decode(reader.state.text)
   }
 }
 
@@ -54,7 +50,9 @@ export async function * states({ sender, bell }, path, values, decode, signal) {
 export async function * events({ sender, bell }, path, { since, scope }, signal) {
   for await (const zxid of bell.changes(path, signal)) {
     for (let isBehind = true, tries = 0; isBehind;) {
-      const { json } = await sender.persist('/v1/events', { query: { path, scope, since, include: 'value' }, signal })
+      // At another node, "now" could be before the client's last write.
+      const spreads = Boolean(since) || !sender.writes
+      const { json } = await sender.persist('/v1/events', { query: { path, scope, since, include: 'value' }, spreads, signal })
       since = json.next
       yield * json.events
       // The stream may come from a node that is ahead of this one.
@@ -66,10 +64,11 @@ export async function * events({ sender, bell }, path, { since, scope }, signal)
 
 /** @param {Client} client @param {string} path @param {AbortSignal} signal @returns {AsyncGenerator<string | null>} */
 export async function * leaders({ sender, bell }, path, signal) {
-  const request = { query: { consistency: 'linearizable' }, signal }
-  for (let changes = bell.changes(path, signal), last; await changes.next();) {
-    const answer = await sender.persist('/v1/elections' + escapePath(path), request).catch(expecting('no-node'))
-    const leader = answer?.json.leader?.text ?? null
+  const reader = new Reader(sender, '/v1/elections' + escapePath(path), { signal })
+  let last
+  for await (const zxid of bell.changes(path, signal)) {
+    await reader.read(zxid)
+    const leader = JSON.parse(reader.state?.text ?? '{}').leader?.text ?? null
     if (leader !== last) yield last = leader
   }
 }

@@ -34,6 +34,7 @@ export class Aviary {
     constructor(options?: string | string[] | import("./client/sender.js").Options | undefined);
     sender: Sender;
     bell: Bell;
+    idle: IdleSessions;
     /** @private */
     private documents;
     /**
@@ -347,6 +348,7 @@ import { LongNumber } from "./client/json.js";
 import { sleep } from "./client/time.js";
 import { Sender } from "./client/sender.js";
 import { Bell } from "./client/bell.js";
+import { IdleSessions } from "./client/idle-sessions.js";
 import { Config } from "./client/config.js";
 import { Session } from "./client/session.js";
 export { AviaryError, LongNumber, sleep };

@@ -190,6 +190,18 @@ scenario('a configuration keeps the last good value', async (a, path, troubles) 
   assert(['callback', 'bad-document', 'no-node'].every(code => troubles.includes(code)))
 })
 
+scenario('a patch follows a refused document', async (a, path) => {
+  const padding = 'x'.repeat(1000)
+  await a.putDocument(path, { padding, n: '1' })
+  const config = a.config(path, { decode: document => Number(document.n) ? document : assert.fail() })
+  delete (await config.loaded()).padding
+  await a.patchDocument(path, { n: 'bad', more: 'yes' })
+  await until(() => !config.current)
+  await a.patchDocument(path, { n: '2' })
+  await until(() => config.current)
+  deepEqual(config.value, { padding, n: '2', more: 'yes' })
+})
+
 scenario('the cache follows the rules of exec', async (a, path) => {
   const load = cache => {
     const config = a.config(path, { cache })
@@ -208,4 +220,47 @@ scenario('the cache follows the rules of exec', async (a, path) => {
   const refused = a.config(path, { cache: 'cache', default: 'default' })
   await rejects(refused.loaded(), { code: 'unauthenticated' })
   deepEqual([refused.value, existsSync('cache')], ['default', false])
+})
+
+const ownerOf = async (a, lock) => (await a.get(lock.fence.replace(';', '/'))).stat.ephemeralOwner
+const usedSession = (a, path) => a.lock(path, lock => ownerOf(a, lock))
+const isOpen = (a, id) => a.request(`/v1/sessions/${id}`).then(() => true, () => false)
+
+// A slow answer ends a session, so this may take several locks.
+scenario('a session serves one contender at a time', (a, path) => until(async () => {
+  const [old, id] = await a.lock(path, async lock => [lock, await ownerOf(a, lock)])
+  return a.lock(path, one => a.lock(path, async other => {
+    assert(!old.held && one.held && one.fence !== other.fence)
+    return await ownerOf(a, one) === id
+  }, { shared: true }), { shared: true })
+}))
+
+scenario('a lost answer ends the session of a lock', async (a, path) => {
+  for (const method of ['POST', 'DELETE']) {
+    intercept((url, request) => {
+      if (request.method !== method || !url.includes('/v1/locks')) return null
+      globalThis.fetch = realFetch
+      return realFetch(url, request).then(page)
+    })
+    await usedSession(a, path)
+    deepEqual([a.idle.resting.size, await a.children(path)], [0, []])
+  }
+})
+
+scenario('a session that has ended while idle is replaced', async (a, path) => {
+  await until(async () => await usedSession(a, path) && a.idle.resting.size)
+  const [{ id, headers }] = a.idle.resting.keys()
+  await a.request(`/v1/sessions/${id}`, { method: 'DELETE', headers })
+  assert.notEqual(await usedSession(a, path), id)
+})
+
+scenario('idle sessions are few, and end', async (a, path) => {
+  // These are more contenders than may poll.
+  await Promise.all(Array.from({ length: 24 }, () => a.lock(path, async lock => assert(await isOpen(a, await ownerOf(a, lock))))))
+  assert(a.idle.resting.size <= 8)
+  await until(() => !a.sender.resources.size)
+  const b = new Aviary()
+  const id = await usedSession(b, path)
+  await b.close()
+  assert(!await isOpen(a, id))
 })

@@ -60,7 +60,7 @@ export class Config<T> {
     private follow;
     /** @private */
     private startStale;
-    /** @private @param {import('./exchange.js').Answer} answer @param {string[]} [nodes] @returns {Promise<State>} */
+    /** @private @param {{ text: string, zxid: string }} answer @param {string[]} [nodes] @returns {Promise<State>} */
     private stateOf;
     /** @private @param {State} state @param {'stale' | 'confirmed'} phase @returns Whether the state is good. */
     private adopt;

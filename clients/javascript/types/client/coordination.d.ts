@@ -1,11 +1,4 @@
 /**
- * Waits until a znode is gone.
- * @param {Client} client
- * @param {string} path
- * @param {AbortSignal} signal Abort it in the end.
- */
-export function untilGone({ sender, bell }: Client, path: string, signal: AbortSignal): Promise<void>;
-/**
  * @template T
  * @param {Client} client
  * @param {'locks' | 'elections'} kind
@@ -25,6 +18,7 @@ export function hold<T>(client: Client, kind: 'locks' | 'elections', path: strin
 export type Client = {
     sender: import('./sender.js').Sender;
     bell: import('./bell.js').Bell;
+    idle: import('./idle-sessions.js').IdleSessions;
 };
 export type Options = {
     sessionTimeout?: number;

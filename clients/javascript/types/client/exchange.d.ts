@@ -1,29 +1,4 @@
 /**
- * @typedef {object} Request
- * @property {string} [method]
- * @property {Record<string, unknown>} [query] Null, false and '' are left out. An array repeats a name.
- * @property {Record<string, string | null | undefined>} [headers]
- * @property {unknown} [body] Text, bytes and blobs are sent as they are, and anything else as JSON.
- * @property {AbortSignal} [signal]
- * @property {boolean} [once] Gives a write an idempotency key, so that it can be repeated.
- * @property {boolean} [repeatable] Whether a second copy does no harm. By default, only for GET.
- * @property {number} [timeout] Replaces the client's. With 0, each address is asked once.
- * @property {number} [patience] For how many milliseconds one node may be silent. With it, an attempt may outlast the timeout.
- * @property {(line: any) => void} [onLine] Gets each line of NDJSON as it arrives.
- * @property {RequestCredentials} [credentials]
- */
-/**
- * @typedef {object} Internals What only the client itself adds to a request.
- * @property {string[]} [nodes] Replaces the client's.
- * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
- * @property {() => void} [onAttempt] Is called before each copy is sent.
- * @property {(headers: Headers) => void} [onHeaders]
- * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
- */
-/**
- * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string }} Answer
- */
-/**
  * A path as a part of a URL. A URL would resolve `..`, and so name another znode.
  * @param {string} path
  */
@@ -43,7 +18,46 @@ export function enveloped(value: unknown, acl?: ACL | undefined): {
 };
 /** @param {string} node @param {string} target @param {Request & Internals} request @returns {Promise<Answer>} */
 export function exchange(node: string, target: string, request: Request & Internals): Promise<Answer>;
+/**
+ * @typedef {object} Request
+ * @property {string} [method]
+ * @property {Record<string, unknown>} [query] Null, false and '' are left out. An array repeats a name.
+ * @property {Record<string, string | null | undefined>} [headers]
+ * @property {unknown} [body] Text, bytes and blobs are sent as they are, and anything else as JSON.
+ * @property {AbortSignal} [signal]
+ * @property {boolean} [once] Gives a write an idempotency key, so that it can be repeated.
+ * @property {boolean} [repeatable] Whether a second copy does no harm. By default, only for GET.
+ * @property {number} [timeout] Replaces the client's. With 0, each address is asked once.
+ * @property {number} [patience] For how many milliseconds one node may be silent. With it, an attempt may outlast the timeout.
+ * @property {(line: any) => void} [onLine] Gets each line of NDJSON as it arrives.
+ * @property {RequestCredentials} [credentials]
+ */
+/**
+ * @typedef {object} Internals What only the client itself adds to a request.
+ * @property {string[]} [nodes] Replaces the client's.
+ * @property {boolean} [spreads] Asks the nodes in the client's random order.
+ * @property {Shortcut} [shortcut]
+ * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
+ * @property {() => void} [onAttempt] Is called before each copy is sent.
+ * @property {(headers: Headers) => void} [onHeaders]
+ * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
+ */
+/**
+ * @typedef {{ status: number, headers: Headers, text: string, json: any, tag: string, zxid: string, node: string }} Answer
+ */
+/**
+ * @typedef {object} Shortcut Lets a linearizable read do without the leader, at the node that has answered the last one.
+ * @property {string} node
+ * @property {string} zxid
+ * @property {number} writes How many of the client's writes that state certainly includes.
+ */
+export const patchType: "application/merge-patch+json";
 export function isRaw(body: unknown): boolean;
+export type ACL = {
+    scheme: string;
+    id: string;
+    perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[];
+}[];
 export type Request = {
     method?: string | undefined;
     /**
@@ -87,6 +101,11 @@ export type Internals = {
      */
     nodes?: string[] | undefined;
     /**
+     * Asks the nodes in the client's random order.
+     */
+    spreads?: boolean | undefined;
+    shortcut?: Shortcut | undefined;
+    /**
      * Skips the queue, and is sent also after `close()`.
      */
     isCleanup?: boolean | undefined;
@@ -107,10 +126,17 @@ export type Answer = {
     json: any;
     tag: string;
     zxid: string;
+    node: string;
 };
-export type ACL = {
-    scheme: string;
-    id: string;
-    perms: ('read' | 'write' | 'create' | 'delete' | 'admin')[];
-}[];
+/**
+ * Lets a linearizable read do without the leader, at the node that has answered the last one.
+ */
+export type Shortcut = {
+    node: string;
+    zxid: string;
+    /**
+     * How many of the client's writes that state certainly includes.
+     */
+    writes: number;
+};
 import { AviaryError } from "./error.js";

@@ -1,10 +1,4 @@
 /**
- * @typedef {object} Registration
- * @property {(value: string | Uint8Array) => Promise<void>} set Changes the value, also for later sessions. It waits
- *   through an outage, and fails with a node's refusal or with `closed`.
- * @property {() => Promise<void>} close Removes the znode. If no node answers, it expires.
- */
-/**
  * @param {import('./coordination.js').Client} client
  * @param {string} path
  * @param {unknown} value

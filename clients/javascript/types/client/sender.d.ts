@@ -1,10 +1,14 @@
 /** Sends requests to whichever node can serve them. */
 export class Sender {
     /** @param {Options} options */
-    constructor({ endpoints, nodes, token, tokenFile, timeout, onTrouble, credentials, ...others }: Options);
+    constructor({ endpoints, nodes, token, tokenFile, timeout, onTrouble, credentials, keepOrder, ...others }: Options);
     nodes: string[];
     /** The node that is asked first. */
     node: string;
+    /** @private @type {string[] | null} The order for subscriptions and registrations. */
+    private randomOrder;
+    /** How many writes of this client the nodes have confirmed. */
+    writes: number;
     /** @private */
     private tokenFile;
     token: string | null;
@@ -56,6 +60,16 @@ export class Sender {
      * @param {Progress} progress
      */
     private round;
+    /** @private @param {Request} request */
+    private orderFor;
+    /**
+     * Takes the request's shortcut. Null if it has none that is valid.
+     * @private
+     * @param {string} node
+     * @param {string} target
+     * @param {Request} request
+     */
+    private askLocally;
     /**
      * The outcome of a write to a node that hangs is unknown. So a silent node is checked first.
      * @private
@@ -99,6 +113,10 @@ export type Options = {
      * Hears of outages that are waited out; `console.warn` by default.
      */
     onTrouble?: ((error: AviaryError) => void) | undefined;
+    /**
+     * Subscriptions and registrations begin at the first node too; by default AVIARY_KEEP_ORDER.
+     */
+    keepOrder?: boolean | undefined;
     /**
      * `same-origin` lets a browser send its certificate.
      */

@@ -2,17 +2,21 @@
 /** Owns ephemeral znodes. It renews itself until it is closed. */
 export class Session {
     /** @param {Sender} sender @param {number} timeout @param {AbortSignal} [signal] */
-    static open(sender: Sender, timeout?: number, signal?: AbortSignal | undefined, isPatient?: boolean): Promise<Session>;
+    static open(sender: Sender, timeout?: number, signal?: AbortSignal | undefined, { isPatient, spreads }?: {
+        isPatient?: boolean | undefined;
+        spreads?: boolean | undefined;
+    }): Promise<Session>;
     /**
      * @param {Sender} sender
      * @param {{ id: string, token: string, timeoutMs: number }} opened
      * @param {() => number} age The time since the request was sent.
+     * @param {boolean} spreads Whether it uses the client's random order of the nodes.
      */
     constructor(sender: Sender, opened: {
         id: string;
         token: string;
         timeoutMs: number;
-    }, age: () => number);
+    }, age: () => number, spreads: boolean);
     id: string;
     timeout: number;
     headers: {
@@ -28,11 +32,19 @@ export class Session {
     signal: AbortSignal;
     /** @private @type {Promise<void> | undefined} */
     private closing;
+    /** @private */
+    private spreads;
+    /** @private */
+    private renewals;
+    /** Pauses the renewals. */
+    rest(): void;
+    /** Starts the renewals. */
+    resume(): void;
     /** The milliseconds for which the session certainly exists. */
     get remaining(): number;
     /** Returns false if no node could renew it. */
     renew(): Promise<boolean>;
-    /** @private */
+    /** @private @param {AbortSignal} signal */
     private keepAlive;
     /** Stops the renewals, so that the session expires. */
     abandon(): void;

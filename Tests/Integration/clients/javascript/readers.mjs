@@ -1,0 +1,61 @@
+// What a subscriber asks for, and where. A script answers in place of the nodes.
+
+import { deepEqual, equal } from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { patched } from '../../../../clients/javascript/client/patch.js'
+import { Reader } from '../../../../clients/javascript/client/reader.js'
+import { Sender } from '../../../../clients/javascript/client/sender.js'
+
+const nodes = [1, 2, 3].map(port => `http://127.0.0.1:${port}`)
+const answer = (number, text = '{}', kind = 'json', status = 200) =>
+  new Response(text, { status, headers: { 'Aviary-Node': 1, ETag: `"${number}"`, 'Aviary-Zxid': number, 'Content-Type': `application/${kind}` } })
+const problem = (status, code) => answer(0, JSON.stringify({ code, retryable: status === 503 }), 'problem+json', status)
+const readerOf = sender => new Reader(sender, '/v1/documents/a', {})
+
+/** Returns the list that gets the freshness which each request asks for. */
+function script(...answers) {
+  const asked = []
+  globalThis.fetch = async (url, { headers }) => {
+    asked.push(new URL(url).searchParams.get('consistency') ?? headers.get('Aviary-Min-Zxid'))
+    return answers.shift()
+  }
+  return asked
+}
+
+test('patches', () => {
+  for (const [document, patch, result] of JSON.parse(readFileSync('../patches.json'))) equal(patched(document, patch), result)
+})
+
+test('only the read after a change does without the leader', async () => {
+  for (const between of [answer(2, '{', 'merge-patch+json'), answer(2, '[]', 'merge-patch+json'), problem(410, 'zxid-diverged'), problem(503, 'electing')]) {
+    const asked = script(answer(1), between, answer(2, '{"a":1}'), answer(3, '{"b":2}', 'merge-patch+json'), answer(3, null, 'json', 304))
+    const reader = readerOf(new Sender({ nodes }))
+    for (const zxid of ['', '2', '3', '']) await reader.read(zxid)
+    deepEqual(asked, ['linearizable', '2', 'linearizable', '3', 'linearizable'])
+    equal(reader.state.text, '{"a":1,"b":2}')
+  }
+})
+
+test('a subscriber sees the writes of its client', async () => {
+  const [asked, sender] = [script(answer(1), answer(3), answer(3)), new Sender({ nodes })]
+  const reader = readerOf(sender)
+  await reader.read('')
+  await sender.send('/v1/znodes/a', { method: 'PUT', repeatable: true })
+  await reader.read('2')
+  equal(asked.pop(), 'linearizable')
+})
+
+test('only subscriptions spread', async () => {
+  globalThis.fetch = async () => answer(1)
+  for (const [keepOrder, variable, count] of [[undefined, '', 3], [undefined, '1', 1], [true, '', 1], [false, '1', 3]]) {
+    process.env.AVIARY_KEEP_ORDER = variable
+    const used = new Set()
+    for (let n = 0; n < 100; n++) {
+      const sender = new Sender({ nodes, keepOrder })
+      used.add((await readerOf(sender).ask({})).node)
+      equal((await sender.send('/')).node, nodes[0])
+    }
+    deepEqual([...used].sort(), nodes.slice(0, count))
+  }
+})
