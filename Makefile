@@ -27,6 +27,8 @@ SPEED_TESTS := WatchdogTests|VanishedPeerTests/|LongMarksTests|WaitTableTests.*c
 SWIFT_TEST := .build/debug/aviaryPackageTests.xctest --testing-library swift-testing
 JAVA_TESTS := JavaPropertiesTests
 UNIT := $(SWIFT_TEST) --skip '$(SPEED_TESTS)|$(JAVA_TESTS)'
+# Leaves out the tests that pass, so that a failure is near the end of the output.
+BRIEF := 2>&1 | sed -uE '/^[^ ]*(◇|✔[^ ]* (Test [^r]|Suite))/d'
 PYTEST = "$$(scripts/python)" -m pytest
 INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
@@ -88,16 +90,18 @@ check: lint build ## After a change: the most useful checks, in two minutes.
 test: lint build ## Level 1: lint, unit tests, the HTTP contract, compatibility, a leader's death.
 	@scripts/install-dependencies basic
 	$(TOGETHER) --output-sync unit-computing unit-waiting
-	$(UNIT) --filter '$(TIMED_TESTS)'
+	$(UNIT) --filter '$(TIMED_TESTS)' $(BRIEF)
 	$(CONTRACT) $(CLIENT_CONTRACT)
 
-# All tests of one process share a few threads, and delay each other.
+# All tests of one process share a few threads, and delay each other. Those of the HTTP server block
+# these threads for a minute, which is longer than other tests wait.
 .PHONY: unit-computing unit-waiting
 unit-computing:
-	@nice $(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|^SimulationTests'
+	@nice $(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|^SimulationTests' $(BRIEF)
 
 unit-waiting:
-	@$(UNIT) --filter '$(WAITING_TESTS)' --skip '$(TIMED_TESTS)'
+	@$(UNIT) --filter ^HTTPServerTests $(BRIEF)
+	$(UNIT) --filter ^PeerTransportTests --skip '$(TIMED_TESTS)' $(BRIEF)
 
 .PHONY: test-more more-builds more-libraries more-seeds more-debug-seeds more-processes
 test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.
@@ -109,14 +113,14 @@ more-builds:
 
 more-libraries:
 	@scripts/install-dependencies test
-	scripts/with-each-library $(UNIT) --filter HTTPServerTests
+	scripts/with-each-library $(UNIT) --filter HTTPServerTests $(BRIEF)
 	$(SWIFT_TEST) --filter $(JAVA_TESTS)
 
 more-seeds: more-builds
 	@nice -n 19 .build/release/Simulate --first 1 --seeds 750
 
 more-debug-seeds:
-	@nice -n 19 $(UNIT) --filter ^SimulationTests
+	@nice -n 19 $(UNIT) --filter ^SimulationTests $(BRIEF)
 	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
 more-processes: more-builds more-libraries
