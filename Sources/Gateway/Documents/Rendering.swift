@@ -1,6 +1,7 @@
 import JSON
 import Jute
 import Synchronization
+import TLS
 import ZnodeTree
 
 /// One state of a subtree as JSON. It is the same for all clients.
@@ -29,10 +30,9 @@ final class Rendering: Sendable {
         }
         let plain = text(.text)
         let exact = hasTypes ? text(.exact) : nil
-        tag = EntityTag(
-            opaque: Array(
-                ("d" + Digest.sha256(exact ?? plain).hexadecimal.prefix(32)
-                    + (exact == nil ? "" : "x")).utf8))
+        let hash = bulkSHA256(exact ?? plain) ?? Digest.sha256(exact ?? plain).bytes
+        let digits = hash.prefix(16).flatMap { [hexDigit($0 >> 4), hexDigit($0 & 15)] }
+        tag = EntityTag(opaque: Array("d".utf8) + digits + (exact == nil ? "" : "x").utf8)
         (self.survey, body) = (
             survey, values == .text ? plain : (values == .exact ? exact : nil) ?? text(values)
         )

@@ -38,7 +38,7 @@ struct SubtreeSurvey: Sendable {
         var open = tree.find(path).map { [(znode: $0, level: 0)] } ?? []
         while isWithinLimits, let (znode, level) = open.popLast() {
             let (acl, stat) = (tree.acl(of: znode), tree.stat(of: znode))
-            let address = acl.withUnsafeBufferPointer(\.baseAddress)
+            let address = acl.withUnsafeBufferPointer { $0.baseAddress }
             if exchange(&last, with: address) != address, seen.insert(address).inserted {
                 bytes += acls.isEmpty ? 0 : acl.sizeBytes
                 acls.append(acl)
