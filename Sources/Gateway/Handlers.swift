@@ -55,10 +55,11 @@ struct Handlers: Sendable {
         znodeReads = ZnodeReads(node: node, freshness: freshness, past: past)
         znodeWrites = ZnodeWrites(node: node, runner: runner)
         children = Children(node: node, freshness: freshness, past: past)
+        let renderings = RenderingCache(node.served, mostBytes: options.renderingBytes)
         documentReads = DocumentReads(
             node: node, freshness: freshness, past: past,
-            cache: RenderingCache(node.served, mostBytes: options.renderingBytes))
-        documentWrites = DocumentWrites(editor: Editor(runner: runner))
+            cache: renderings)
+        documentWrites = DocumentWrites(editor: Editor(runner: runner), cache: renderings)
         explorer = Explorer(node: node, freshness: freshness)
         targets = Targets(node: node, freshness: freshness)
         undo = Undo(node: node, past: past, editor: Editor(runner: runner))

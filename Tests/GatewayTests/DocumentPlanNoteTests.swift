@@ -7,40 +7,6 @@ import ZnodeTree
 
 @testable import Gateway
 
-private func randomJSON(_ random: inout SeededGenerator, depth: Int = 0) -> String {
-    let leaves = [
-        "null", #""""#, "1", #""1""#, "1.10", "{}", #""x""#, "[1]", #""[1]""#, #""null""#,
-    ]
-    let names = ["a", "a/b", "a%2Fb", "a%252Fb", "", "%", ".", "%2E", "😀"].filter { _ in
-        Int.random(in: 0..<3, using: &random) == 0
-    }
-    let members = names.map { name in
-        let kind = Int.random(in: 0..<(leaves.count + (depth < 2 ? 5 : 0)), using: &random)
-        return #""\#(name)":"#
-            + (kind < leaves.count ? leaves[kind] : randomJSON(&random, depth: depth + 1))
-    }
-    return "{\(members.joined(separator: ","))}"
-}
-
-private func parsed(_ text: String) throws -> JSONValue {
-    try JSONParser.parse(Array(text.utf8)).sorted
-}
-
-/// RFC 7396.
-private func merged(_ target: JSONValue?, _ patch: JSONValue) -> JSONValue {
-    guard case .object(let changes) = patch else { return patch }
-    var members =
-        if case .object(let object)? = target { object.members } else { [JSONObject.Member]() }
-    for change in changes.members {
-        let old = members.first { $0.key == change.key }?.value
-        members.removeAll { $0.key == change.key }
-        if change.value != .null {
-            members.append(.init(key: change.key, value: merged(old, change.value)))
-        }
-    }
-    return JSONValue.object(JSONObject(members)).sorted
-}
-
 @Suite struct DocumentPlanNoteTests {
     var world = Planning(values: .exact)
 

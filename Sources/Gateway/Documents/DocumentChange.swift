@@ -20,6 +20,8 @@ struct DocumentChange: Sendable {
     var mayDelete: Bool = true
     /// They must all understand a note before one is written.
     var otherMembers: [PeerID] = []
+    /// Gives the tag of the present document. Its writer has usually just read it, so a cache has it.
+    var render: @Sendable (ZnodePath, DataTree) -> Rendering? = { Rendering($0, in: $1) }
 
     /// Whether `null` is a value, and not the absence of one.
     var storesNull: Bool { values == .exact && !(merges && mayDelete) }
@@ -60,7 +62,7 @@ struct DocumentChange: Sendable {
 
     /// Nil if the document is too large, or has a hidden part, which its tag would help to guess.
     private func readableTag(_ basis: PlanBasis) -> EntityTag? {
-        guard let present = Rendering(path, in: basis.tree) else { return .missing }
+        guard let present = render(path, basis.tree) else { return .missing }
         let survey = present.survey
         return survey.isWithinLimits && survey.acls.allSatisfy(basis.credentials.mayRead)
             ? present.tag : nil
@@ -70,7 +72,7 @@ struct DocumentChange: Sendable {
         let exists = basis.tree.find(path) != nil
         let isExpected = exists ? !mustBeMissing : ifMatch != .any
         if isExpected, !comparesState { return }
-        let present = Rendering(path, in: basis.tree)
+        let present = render(path, basis.tree)
         try present?.survey.requireDocument(for: basis.credentials)
         let tag = present?.tag ?? .missing
         if isExpected, case .tags(let tags) = ifMatch, tags.contains(tag) { return }

@@ -22,22 +22,37 @@ struct DocumentReads: Sendable {
         if let point = try call.query.point("at") {
             return try readPast(key, at: point, condition, call)
         }
+        let base = Self.patchBase(condition, call.headers)
         let isShort: @Sendable () -> Bool = {
-            guard let (known, _) = cache.known(key) else {
+            guard let found = cache.known(key), let known = found.rendering else {
                 return node.served.read { SubtreeSurvey(path, in: $0, .short).isWithinLimits }
             }
-            return known.accessWork <= ShortWork.bytes
-                && (known.body.count <= ShortWork.bytes || known.isPacked
-                    || !call.headers.acceptsGzip
-                    || condition.verdict(current: known.tag) != .serve)
+            guard known.accessWork <= ShortWork.bytes else { return false }
+            if let patch = found.patch(from: base) {
+                guard patch.isQuick, patch.base.accessWork <= ShortWork.bytes else { return false }
+                if patch.body(for: call.credentials) != nil { return true }
+            }
+            return known.body.count <= ShortWork.bytes || known.isPacked
+                || !call.headers.acceptsGzip || condition.verdict(current: known.tag) != .serve
         }
         return try freshness.readOrWait(
             call, "document", [Interest(path, .subtree)], isShort: isShort
         ) { occasion throws(Problem) in
-            let (rendering, zxid) = cache.present(key)
-            if rendering == nil, condition.knowsAbsence, !occasion.isLast { return nil }
-            return occasion.ifNew(try answer(rendering, zxid: zxid, condition, call))
+            let found = cache.present(key)
+            if found.rendering == nil, condition.knowsAbsence, !occasion.isLast { return nil }
+            return occasion.ifNew(
+                try answer(
+                    found.rendering, zxid: found.zxid, found.patch(from: base), condition, call))
         }
+    }
+
+    /// The state against which the client takes a patch.
+    private static func patchBase(_ condition: ReadCondition, _ headers: HTTPHeaders) -> EntityTag?
+    {
+        guard case .tags(let tags) = condition.ifNoneMatch, tags.count == 1,
+            Accept(headers).names(DocumentPatch.mediaType)
+        else { return nil }
+        return tags[0]
     }
 
     private func readPast(
@@ -52,18 +67,29 @@ struct DocumentReads: Sendable {
             guard let tree else { throw Problem(.documentTooLarge, path: key.path) }
             return .now(
                 try answer(
-                    Rendering(key.path, in: tree, key.values), zxid: moment.zxid, condition, call))
+                    Rendering(key.path, in: tree, key.values), zxid: moment.zxid, nil, condition,
+                    call))
         }
     }
 
     private func answer(
-        _ rendering: Rendering?, zxid: Zxid, _ condition: ReadCondition, _ call: Call
+        _ rendering: Rendering?, zxid: Zxid, _ patch: DocumentPatch?, _ condition: ReadCondition,
+        _ call: Call
     ) throws(Problem) -> HTTPResponse {
         guard let rendering else {
             throw Problem(.noNode, path: call.path, zxid: zxid, etag: .missing)
         }
         try rendering.survey.requireDocument(for: call.credentials)
         if let known = try call.known(rendering.tag, condition, zxid: zxid) { return known }
+        if let body = patch?.body(for: call.credentials) {
+            // A cache would take the patch for the document.
+            var headers = call.site.headers(call.requestID, zxid: zxid, isHeld: true)
+            headers.add("Content-Type", DocumentPatch.mediaType)
+            headers.add(rendering.tag)
+            var response = HTTPResponse(status: 200, headers: headers, body: body.plain)
+            response.compress(for: call.headers) { _ in body.compressed }
+            return response
+        }
         var response = call.response(zxid: zxid, tag: rendering.tag, rendering.body)
         response.compress(for: call.headers) { _ in rendering.compressed }
         return response

@@ -12,6 +12,7 @@ struct DocumentWrites: Sendable {
     static let largestBody: Int = 2 * Document.mostBytes
 
     let editor: Editor
+    let cache: RenderingCache
 
     func writeDocument(_ call: Call) throws(Problem) -> Reply {
         try SystemPath.requireOrdinary(call.path)
@@ -39,7 +40,7 @@ struct DocumentWrites: Sendable {
             acl: try Self.acl(call), ifMatch: condition.ifMatch,
             mustBeMissing: condition.ifNoneMatch != nil,
             isDryRun: isDryRun, values: values, mayDelete: mayDelete,
-            otherMembers: call.site.node.status.otherMembers)
+            otherMembers: call.site.node.status.otherMembers, render: cache.anyRendering)
         return editor.answer(call, isDryRun: isDryRun, change.plan)
     }
 

@@ -4,17 +4,35 @@ import Replica
 import Synchronization
 import ZnodeTree
 
-/// Lets all polls and waiters of a document share one rendering, until its subtree changes.
+/// Lets all polls and waiters of a document share one rendering, until its subtree changes. It also
+/// keeps the last few earlier renderings, from which readers can get a patch.
 final class RenderingCache: Sendable {
     struct Key: Hashable {
         let path: ZnodePath
         let values: Document.Values
     }
 
+    /// One state of a document.
+    struct Found {
+        /// Nil if the znode does not exist.
+        let rendering: Rendering?
+        let zxid: Zxid
+        var patches: [DocumentPatch] = []
+
+        func patch(from tag: EntityTag?) -> DocumentPatch? { patches.first { $0.base.tag == tag } }
+    }
+
     private struct Entry {
         let rendering: Rendering
+        /// The last transaction of the tree that was rendered.
+        let madeAt: Zxid
         let seal: SubtreeSeal
-        var usedAt: Int
+        /// The newest base first.
+        var patches: [DocumentPatch] = []
+        var usedAt: Int = 0
+
+        var patchBytes: Int { patches.reduce(0) { $0 + $1.memoryBytes } }
+        var bytes: Int { rendering.memoryBytes + patchBytes }
     }
 
     private struct State {
@@ -24,6 +42,7 @@ final class RenderingCache: Sendable {
     }
 
     private static let mostEntries: Int = 4_096
+    private static let mostPatches: Int = 8
     private let served: ServedTree
     private let mostBytes: Int
     private let state: Mutex<State> = Mutex(State())
@@ -32,51 +51,89 @@ final class RenderingCache: Sendable {
         (self.served, self.mostBytes) = (served, mostBytes)
     }
 
-    /// The rendering of the present state, if there is one already.
-    func known(_ key: Key) -> (rendering: Rendering, zxid: Zxid)? {
-        let entry = state.withLock { state -> Entry? in
+    /// The present state, if it is rendered already.
+    func known(_ key: Key) -> Found? {
+        guard let entry = use(key), let zxid = served.zxid(ifIntact: entry.seal) else { return nil }
+        return Found(rendering: entry.rendering, zxid: zxid, patches: entry.patches)
+    }
+
+    func present(_ key: Key) -> Found {
+        if let found = known(key) { return found }
+        let (tree, seal) = served.view(sealing: key.path)
+        guard let rendering = Rendering(key.path, in: tree, key.values) else {
+            served.release(seal)
+            return Found(rendering: nil, zxid: tree.lastApplied)
+        }
+        var entry = Entry(rendering: rendering, madeAt: tree.lastApplied, seal: seal)
+        if let old = use(key) { entry.patches = patches(after: old, to: rendering) }
+        keep(entry, as: key).forEach(served.release)
+        return Found(rendering: rendering, zxid: tree.lastApplied, patches: entry.patches)
+    }
+
+    /// The rendering of a recent view of the served tree, in any mode of values.
+    func anyRendering(of path: ZnodePath, in view: DataTree) -> Rendering? {
+        for values in Document.Values.allCases {
+            if let entry = use(Key(path: path, values: values)), entry.madeAt <= view.lastApplied,
+                let zxid = served.zxid(ifIntact: entry.seal), view.lastApplied <= zxid
+            {
+                return entry.rendering
+            }
+        }
+        return Rendering(path, in: view)
+    }
+
+    private func use(_ key: Key) -> Entry? {
+        state.withLock { state in
             guard let place = state.entries.index(forKey: key) else { return nil }
             state.uses += 1
             state.entries.values[place].usedAt = state.uses
             return state.entries.values[place]
         }
-        guard let entry, let zxid = served.zxid(ifIntact: entry.seal) else { return nil }
-        return (entry.rendering, zxid)
     }
 
-    /// The rendering is nil if the znode does not exist.
-    func present(_ key: Key) -> (rendering: Rendering?, zxid: Zxid) {
-        if let (rendering, zxid) = known(key) { return (rendering, zxid) }
-        let (tree, seal) = served.view(sealing: key.path)
-        let rendering = Rendering(key.path, in: tree, key.values)
-        let unused = rendering.map { keep($0, seal, as: key) } ?? [seal]
-        unused.forEach(served.release)
-        return (rendering, tree.lastApplied)
+    /// One document may use half of the budget for its earlier states.
+    private func patches(after old: Entry, to new: Rendering) -> [DocumentPatch] {
+        guard new.survey.isWithinLimits else { return [] }
+        var room = mostBytes / 2
+        let bases = ([old.rendering] + old.patches.map(\.base)).filter {
+            $0.tag != new.tag && $0.survey.isWithinLimits
+        }
+        return bases.prefix(Self.mostPatches).map { DocumentPatch(from: $0, to: new) }.filter {
+            room -= $0.memoryBytes
+            return room >= 0
+        }
     }
 
     /// The newest rendering stays even if it alone exceeds the budget: its waiters need it.
     ///
     /// - Returns: The seals of the entries that have made room.
-    private func keep(_ rendering: Rendering, _ seal: SubtreeSeal, as key: Key) -> [SubtreeSeal] {
+    private func keep(_ entry: Entry, as key: Key) -> [SubtreeSeal] {
         state.withLock { state in
             var unused: [SubtreeSeal] = []
             func remove(_ key: Key) {
                 guard let old = state.entries.removeValue(forKey: key) else { return }
-                state.bytes -= old.rendering.memoryBytes
-                if old.seal !== seal { unused.append(old.seal) }
+                state.bytes -= old.bytes
+                if old.seal !== entry.seal { unused.append(old.seal) }
             }
             remove(key)
-            state.bytes += rendering.memoryBytes
+            state.bytes += entry.bytes
             if state.bytes > mostBytes || state.entries.count >= Self.mostEntries {
-                // A quarter is freed at once, so that sorting is rare.
-                for (oldest, _) in state.entries.sorted(by: { $0.value.usedAt < $1.value.usedAt })
+                // A quarter is freed at once, so that sorting is rare. Earlier states go first.
+                let byAge = state.entries.sorted { $0.value.usedAt < $1.value.usedAt }
+                for (oldest, old) in byAge where state.bytes > mostBytes / 4 * 3 {
+                    state.bytes -= old.patchBytes
+                    state.entries[oldest]?.patches = []
+                }
+                for (oldest, _) in byAge
                 where state.bytes > mostBytes / 4 * 3
                     || state.entries.count > Self.mostEntries / 4 * 3
                 {
                     remove(oldest)
                 }
             }
-            state.entries[key] = Entry(rendering: rendering, seal: seal, usedAt: state.uses)
+            var entry = entry
+            entry.usedAt = state.uses
+            state.entries[key] = entry
             return unused
         }
     }

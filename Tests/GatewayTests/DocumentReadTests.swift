@@ -1,0 +1,59 @@
+import GatewayTesting
+import HTTPServer
+import Jute
+import Testing
+
+@testable import Gateway
+
+@Suite struct DocumentReadTests {
+    private let target = "/v1/documents/app"
+
+    private func since(_ answer: HTTPResponse) -> [Header] {
+        [("If-None-Match", answer.approval.value), ("Accept", "application/merge-patch+json, */*")]
+    }
+
+    @Test func `a reader who asks gets a patch from a recent state`() async throws {
+        try await LoneGateway.run(Teams.options) { lone in
+            await lone.patch(flatDocument(0..<9))
+            let first = await lone.get(target)
+            let hash = Digest.sha256(first.body).hexadecimal.prefix(32)
+            #expect(first.headers["ETag"] == #""d\#(hash)""#)
+            for number in 2...10 {
+                await lone.patch(#"{"k1":\#(number)}"#)
+                let answer = await lone.get(target, since(first))
+                let whole = await lone.get(target, since(first).dropLast())
+                #expect(answer.headers["ETag"] == whole.headers["ETag"])
+                #expect(whole.headers["Content-Type"] == "application/json")
+                #expect(await lone.get(target, since(answer)).status == 304)
+                if number == 10 { return #expect(answer.text == whole.text) }
+                #expect(answer.text == #"{"k1":"\#(number)"}\#n"#)
+                #expect(answer.headers["Content-Type"] == "application/merge-patch+json")
+                #expect(answer.headers["Cache-Control"] == "no-store")
+            }
+        }
+    }
+
+    @Test func `a patch does not name what was hidden`() async throws {
+        var options = Teams.options
+        options.access.adminToken = .init(token: "root".utf8)
+        try await LoneGateway.run(options) { lone in
+            let (root, team) = ([Teams.token("root")], [Teams.token("app")])
+            await lone.patch(flatDocument(0..<9))
+            await lone.send(.put, "/v1/acl/app/k1", #"{"acl":\#(Teams.acl(["write"]))}"#)
+            #expect(await lone.get(target, team).status == 403)
+            let first = await lone.get(target, root)
+            await lone.send(.delete, "/v1/znodes/app/k1")
+            #expect(await lone.get(target, since(first) + root).text == #"{"k1":null}\#n"#)
+            #expect(await lone.get(target, since(first) + team).text == lone.document + "\n")
+        }
+    }
+
+    @Test func `a condition is not judged by an outdated rendering`() async throws {
+        try await LoneGateway.run(Teams.options) { lone in
+            await lone.patch(#"{"a":1}"#)
+            let read = await lone.get(target + "?values=json")
+            #expect(await lone.patch(#"{"a":2}"#, read.approval).status == 200)
+            #expect(await lone.patch(#"{"a":3}"#, read.approval).status == 412)
+        }
+    }
+}
