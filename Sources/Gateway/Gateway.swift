@@ -66,7 +66,7 @@ package final class Gateway: HTTPHandler {
 
     /// Begins the periodic work, after the node has started.
     package func start() {
-        tasks.start(pause: .milliseconds(200), of: self) {
+        tasks.start(pause: Beat.period, of: self) {
             $0.handlers.cluster.watch.watchCluster()
             $0.site.access.review()
         }

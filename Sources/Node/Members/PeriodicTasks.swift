@@ -1,3 +1,4 @@
+import PeerTransport
 import Synchronization
 
 /// Repeats actions, each with a pause in between, until they are stopped.
@@ -10,6 +11,7 @@ package final class PeriodicTasks: Sendable {
     ///
     /// - Parameters:
     ///   - pause: The time between the end of one action and the beginning of the next action.
+    ///     `Beat` can round it.
     ///   - owner: The object that the action needs. When it is released, the action is not repeated
     ///     any more.
     ///   - action: The action.
@@ -20,7 +22,7 @@ package final class PeriodicTasks: Sendable {
             repeat {
                 // The owner is not kept alive during the pause.
                 if let owner { await action(owner) } else { return }
-            } while (try? await Task.sleep(for: pause)) != nil
+            } while await Beat.sleep(for: pause)
         }
         tasks.withLock { $0.append(task) }
     }

@@ -1,11 +1,12 @@
 package import Dispatch
 import NodeCore
+import PeerTransport
 package import Zab
 
 extension DispatchQueue: Lane {
     package func run(after delay: Milliseconds, _ work: @escaping @Sendable () -> Void) {
         if delay == 0 { return async(execute: work) }
-        asyncAfter(deadline: .now() + .milliseconds(Int(delay)), execute: work)
+        Beat.run(after: .milliseconds(delay)) { self.async(execute: work) }
     }
 
     package func finish() { sync {} }

@@ -37,7 +37,7 @@ package final class PeerPoller: Sendable {
     private let path: String
     private let state = Mutex(State())
 
-    /// How often the poller looks for members that it must poll.
+    /// The interval between two requests in a hurry.
     private static let tick = Duration.milliseconds(100)
     /// The normal interval between two requests, and the timeout for an answer.
     private let pollInterval: Duration
@@ -54,7 +54,7 @@ package final class PeerPoller: Sendable {
     /// The results for every member, by id.
     package var reports: [PeerID: Report] { state.withLock { $0.reports } }
 
-    /// Polls a member again within a tenth of a second, even if it was just polled.
+    /// Polls a member again at the next beat, even if it was just polled.
     package func pollSoon(_ peer: PeerID) {
         state.withLock { $0.lastAttempt[peer] = nil }
     }
@@ -63,8 +63,8 @@ package final class PeerPoller: Sendable {
     /// `pollInterval`.
     ///
     /// - Parameters:
-    ///   - addresses: Returns the addresses of the other members, as URLs. Called ten times
-    ///     a second.
+    ///   - addresses: Returns the addresses of the other members, as URLs. Called at least at
+    ///     each beat.
     ///   - isInHurry: Returns whether to poll ten times a second now. Called as often as
     ///     `addresses`.
     ///   - client: Sends the requests.
@@ -77,7 +77,10 @@ package final class PeerPoller: Sendable {
             await withDiscardingTaskGroup { group in
                 while !Task.isCancelled, let self {
                     let interval = isInHurry() ? PeerPoller.tick : pollInterval
-                    for (peer, address) in self.due(addresses(), interval) {
+                    let pause = min(interval, Beat.period)
+                    // A member is due if the next look would be clearly too late.
+                    let age = interval - pause + PeerPoller.tick / 2
+                    for (peer, address) in self.due(addresses(), age) {
                         group.addTask {
                             var request = PeerRequest(path)
                             request.timeout = pollInterval
@@ -86,7 +89,7 @@ package final class PeerPoller: Sendable {
                             self.ended(peer, answer, asked: asked)
                         }
                     }
-                    guard (try? await Task.sleep(for: PeerPoller.tick)) != nil else { break }
+                    guard await Beat.sleep(for: pause) else { break }
                 }
                 group.cancelAll()
             }
