@@ -43,7 +43,7 @@ package final class Members: Sendable {
     /// The pause of `completeHistory` after its last failure: how many calls do nothing, and how
     /// many of these calls are left.
     let historyPause = Mutex<(length: Int, left: Int)>((0, 0))
-    /// The announcements are needed fifteen times a second, and they rarely change.
+    /// The announcements are needed many times a second, and they rarely change.
     private let parsedAnnouncements = Mutex<[PeerID: (data: [UInt8], value: NodeAnnouncement?)]>([:]
     )
     let parsedReports = Mutex<[PeerID: ParsedReport]>([:])
@@ -89,6 +89,7 @@ package final class Members: Sendable {
     func stop() async {
         await tasks.stop()
         await poller.stop()
+        client.close()
     }
 
     // MARK: Addresses

@@ -6,6 +6,7 @@ import TLS
 package final class PeerClient: Sendable {
     private let tls: MemberTLS?
     private let key: @Sendable () -> [UInt8]?
+    private let connections: PeerConnections = PeerConnections()
     /// By how many milliseconds the clock of each member is ahead of this node's clock.
     private let clockOffsets = Mutex<[PeerID: Int64]>([:])
 
@@ -16,6 +17,9 @@ package final class PeerClient: Sendable {
         self.tls = tls?.dialsWithTLS == true ? tls : nil
         self.key = key
     }
+
+    /// Closes the connections that no request uses.
+    package func close() { connections.close() }
 
     /// Sends a request.
     ///
@@ -29,7 +33,7 @@ package final class PeerClient: Sendable {
         let offset = clockOffsets.withLock { $0[peer] ?? 0 }
         let proof = key().map { PeerProof(time: WallClock.now.milliseconds &+ offset, key: $0) }
         request.proof = proof?.request(for: request.target.utf8, at: peer)
-        switch await request.send(to: url) {
+        switch await connections.send(request, to: url) {
         case .failure(let failure):
             return failure.answer
         case .success(let reply):
