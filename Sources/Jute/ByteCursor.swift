@@ -28,6 +28,11 @@ package struct ByteCursor {
         put(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
 
+    package mutating func put(utf8 text: String) {
+        var text = text
+        text.withUTF8 { put(UnsafeRawBufferPointer($0)) }
+    }
+
     @inlinable @inline(__always) package mutating func put(bytes: [UInt8]) {
         bytes.withUnsafeBytes { put($0) }
     }

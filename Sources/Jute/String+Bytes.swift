@@ -32,6 +32,7 @@ extension String {
     }
 
     package func hasSameBytes(as other: String) -> Bool {
+        guard utf8.count == other.utf8.count else { return false }
         // `==` is faster, but it takes different spellings of a character as equal. Within ASCII,
         // each character has only one spelling.
         if utf8Span.isKnownASCII, other.utf8Span.isKnownASCII { return self == other }

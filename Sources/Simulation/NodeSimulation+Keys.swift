@@ -13,7 +13,7 @@ extension NodeSimulation {
         after(1 + delay(4 * faults.pause)) { [self] in writeWithKey() }
         guard isChaotic, let path = Self.keys.randomElement(using: &random) else { return }
         let attempt = Attempt(number: number(), floor: chronicle.floor, written: [path])
-        let key = IdempotencyKey(attempt.data, owner: [])
+        let key = IdempotencyKey(attempt.data, owner: .sha256([]))
         chronicle.began(attempt, key: key)
         for _ in 0...delay(2) {
             after(delay(random.oneIn(2) ? 20 : 3_000)) { [self] in

@@ -19,6 +19,8 @@ package struct Credentials: Sendable {
     var areGuessable = false
     /// Whether the principal no longer has the same rights; nil without one.
     var areOutdated: (@Sendable () -> Bool)?
+    /// `keyOwner`, if it was computed for an earlier request of the connection.
+    var knownKeyOwner: Digest?
 
     /// Whether the client has sent credentials. If not, a refusal may have status 401 instead of
     /// 403. Status 401 asks the client for credentials.

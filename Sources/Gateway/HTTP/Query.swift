@@ -14,8 +14,16 @@ package struct Query: Sendable {
     /// - Parameter raw: The text after the question mark, as the client sent it.
     /// - Throws: `bad-parameter` for wrong percent-encoding and invalid UTF-8.
     package init(_ raw: ArraySlice<UInt8>?) throws(Problem) {
+        self = try (raw ?? []).withUnsafeBufferPointer { text throws(Problem) in
+            try Query(parsing: text[...])
+        }
+    }
+
+    private typealias Bytes = Slice<UnsafeBufferPointer<UInt8>>
+
+    private init(parsing raw: Bytes) throws(Problem) {
         var parameters: [(name: String, value: String?)] = []
-        var rest = raw ?? []
+        var rest = raw
         while !rest.isEmpty {
             let part = rest.prefix { $0 != UInt8(ascii: "&") }
             rest = rest[part.endIndex...].dropFirst()
@@ -35,11 +43,11 @@ package struct Query: Sendable {
     /// No parameters.
     init() { parameters = [] }
 
-    private static func decode(_ text: ArraySlice<UInt8>) throws(Problem) -> String {
+    private static func decode(_ text: Bytes) throws(Problem) -> String {
         if text.allSatisfy({ $0 < 0x80 && $0 != UInt8(ascii: "%") && $0 != UInt8(ascii: "+") }) {
-            return String(decoding: text, as: UTF8.self)
+            return String(decoding: UnsafeBufferPointer(rebasing: text), as: UTF8.self)
         }
-        guard let bytes = PercentEncoding.decode(text, plusIsSpace: true),
+        guard let bytes = PercentEncoding.decode(ArraySlice(text), plusIsSpace: true),
             let string = String(validating: bytes, as: UTF8.self)
         else { throw Problem(.badParameter, "The query is not percent-encoded UTF-8.") }
         return string
@@ -82,10 +90,17 @@ package struct Query: Sendable {
 
     /// The parameters as `name=value`, in an order that does not depend on the client.
     func canonical(without ignored: String) -> [[UInt8]] {
-        parameters.filter { $0.name != ignored && $0.name != Self.cacheBuster }.map {
-            Array("\($0.name)=\($0.value ?? "")".utf8)
+        var texts: [[UInt8]] = []
+        for (name, value) in parameters where name != ignored && name != Self.cacheBuster {
+            texts.append(
+                [UInt8](reserving: name.utf8.count + 1 + (value?.utf8.count ?? 0)) { text in
+                    text.put(utf8: name)
+                    text.put("=")
+                    text.put(utf8: value ?? "")
+                })
         }
-        .sorted { $0.precede($1) }
+        if texts.count > 1 { texts.sort { $0.precede($1) } }
+        return texts
     }
 
     @inline(__always) package func contains(_ name: String) -> Bool { index(of: name) != nil }

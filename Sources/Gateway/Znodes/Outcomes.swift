@@ -7,62 +7,6 @@ import Storage
 import Synchronization
 import ZnodeTree
 
-extension IdempotencyKey {
-    /// Reads a client's key. It may be in quotes, as in the IETF's draft of the header.
-    ///
-    /// - Throws: `bad-request`.
-    init(text: ArraySlice<UInt8>, of credentials: Credentials) throws(Problem) {
-        let quote = UInt8(ascii: "\"")
-        let isQuoted = text.count >= 2 && text.first == quote && text.last == quote
-        let key = isQuoted ? text.dropFirst().dropLast() : text
-        guard (1...255).contains(key.count), key.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
-            throw Problem(
-                .badRequest, "An idempotency key has 1 to 255 ASCII characters, and no spaces.")
-        }
-        // The address is not a part of the owner, because a copy may come from another one.
-        let passwords = credentials.identities.filter { $0.scheme == "digest" }
-            .map { Array($0.id.utf8) }.sorted { $0.precede($1) }
-        let name = Array((credentials.principal?.name ?? "").utf8)
-        self.init(Array(key), owner: hash(of: [name] + passwords))
-    }
-
-    /// Reads the header `Idempotency-Key`; nil if it is missing.
-    static func parse(_ headers: HTTPHeaders, _ credentials: Credentials) throws(Problem) -> Self? {
-        let values = headers.values("Idempotency-Key")
-        guard let value = values.first else { return nil }
-        guard values.count == 1 else {
-            throw Problem(.badRequest, "A request can have only one Idempotency-Key.")
-        }
-        return try Self(text: value, of: credentials)
-    }
-}
-
-extension Call {
-    /// A hash of all parts of a write that determine its effect.
-    var fingerprint: [UInt8] {
-        let path = if case .path(let path) = match.target { path.bytes } else { [UInt8]() }
-        let isEnvelope = ZnodeBody.isEnvelope(headers["Content-Type"])
-        var parts = [
-            Array("\(method.rawValue) \(match.resource.address) \(isEnvelope)".utf8), path,
-            Array((session.map { "\($0)" } ?? "").utf8), fence?.path.bytes ?? [], request.body,
-        ]
-        for name: StaticString in ["If-Match", "If-None-Match"] {
-            parts.append(Array(headers.values(name).joined(separator: [UInt8(ascii: ",")])))
-        }
-        return hash(of: parts + query.canonical(without: "timeout"))
-    }
-}
-
-/// 16 bytes of SHA-256. It is different for each way to divide the same bytes into parts.
-private func hash(of parts: [[UInt8]]) -> [UInt8] {
-    var hash = SHA256()
-    for part in parts {
-        hash.update(Array("\(part.count):".utf8))
-        hash.update(part)
-    }
-    return Array(hash.finish().bytes.prefix(16))
-}
-
 /// `/v1/outcomes`, and the answers to copies of a write.
 struct Outcomes: Sendable {
     let node: any NodeInterface

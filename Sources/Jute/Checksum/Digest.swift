@@ -60,9 +60,11 @@ package struct Digest: Hashable, Sendable {
     }
 
     fileprivate init(count: Int, _ write: (Int, UnsafeMutablePointer<UInt8>?) -> Void) {
-        bytes = Array(unsafeUninitializedCapacity: count) { buffer, initialized in
-            write(count, buffer.baseAddress)
-            initialized = count
+        bytes = withUnsafeTemporaryAllocation(of: UInt8.self, capacity: count) { hash in
+            write(count, hash.baseAddress)
+            return [UInt8](reserving: count) {
+                $0.put(UnsafeRawBufferPointer(start: hash.baseAddress, count: count))
+            }
         }
     }
 }
@@ -75,6 +77,19 @@ package struct SHA256 {
 
     package mutating func update(_ bytes: [UInt8]) {
         nettle_sha256_update(&state, bytes.count, bytes)
+    }
+
+    /// Adds the length in decimal, a colon, and the bytes. So the hash differs for each way to divide
+    /// the same bytes into parts.
+    package mutating func update(part: [UInt8]) {
+        withUnsafeTemporaryAllocation(byteCount: 24, alignment: 1) { room in
+            var length = ByteCursor(room)
+            length.put(decimal: Int64(part.count))
+            length.put(":")
+            nettle_sha256_update(
+                &state, length.count, room.assumingMemoryBound(to: UInt8.self).baseAddress)
+        }
+        if !part.isEmpty { update(part) }
     }
 
     package consuming func finish() -> Digest {

@@ -14,9 +14,22 @@ package struct IdempotencyKey: Equatable, Sendable {
     /// - Parameters:
     ///   - key: The client's text.
     ///   - owner: Identifies the client. The keys of different owners have different records.
-    package init(_ key: [UInt8], owner: [UInt8]) {
-        let hash = Digest.sha256(Digest.sha256(owner).bytes + key)
-        path = SystemPath.outcomes.appending(hash.hexadecimal.utf8.prefix(32))
+    package init(_ key: [UInt8], owner: Digest) {
+        var hash = SHA256()
+        hash.update(owner.bytes)
+        hash.update(key)
+        let parent = SystemPath.outcomes.bytes
+        path = hash.finish().bytes.withUnsafeBytes { hash in
+            ZnodePath(
+                bytes: [UInt8](reserving: parent.count + 33) { text in
+                    text.put(bytes: parent)
+                    text.put("/")
+                    text.put(hexadecimal: hash.loadUnaligned(as: UInt64.self).bigEndian)
+                    text.put(
+                        hexadecimal: hash.loadUnaligned(fromByteOffset: 8, as: UInt64.self)
+                            .bigEndian)
+                })
+        }
     }
 
     /// The identity with which a node creates and deletes records. No client can have it, because
@@ -24,6 +37,11 @@ package struct IdempotencyKey: Equatable, Sendable {
     package static let keeper = Identity(scheme: "digest", id: "aviary:records")
     /// The ACL of the records and of their parent.
     package static let acl = [ACL(.all, keeper)]
+
+    /// What all records add to `DataTree.liveBytes`. Their names and values have a fixed length.
+    package static func recordBytes(in tree: borrowing DataTree) -> Int {
+        176 * Int(tree.stat(of: SystemPath.outcomes)?.numChildren ?? 0)
+    }
 
     /// A record in the tree.
     package struct Use: Sendable {
@@ -66,7 +84,13 @@ package struct KeyRecord: Equatable, Sendable {
     /// A hash of the request. It shows whether a request with the same key is a copy.
     package var fingerprint: [UInt8] = []
 
-    var data: [UInt8] { [kind.rawValue, usedVersionCheck ? 1 : 0] + fingerprint }
+    var data: [UInt8] {
+        [UInt8](reserving: 2 + fingerprint.count) { data in
+            data.put(bigEndian: kind.rawValue)
+            data.put(bigEndian: UInt8(usedVersionCheck ? 1 : 0))
+            data.put(bytes: fingerprint)
+        }
+    }
 }
 
 extension KeyRecord {
