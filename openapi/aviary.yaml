@@ -383,6 +383,11 @@ paths:
         `If-None-Match`, the request is held until then. Ephemerals are included, and the system's
         znodes are not.
 
+        With one tag in `If-None-Match`, and `application/merge-patch+json` in `Accept`, the answer may
+        be a merge patch (RFC 7396) from the document with that tag, in the same mode of `values`. Check
+        its `Content-Type`. You get the whole document if the node no longer has your state, if you may
+        not read that state, if a member has become `null`, or if a patch would save little.
+
         If an ACL hides any part, the answer is 403. With `at`, this applies to the ACLs of that
         moment and to the present ones. A document has at most 20,000 znodes, 30 levels and 16 MiB.
       parameters:
@@ -411,6 +416,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Document'}
+            application/merge-patch+json:
+              schema: {type: object}
         '304': {$ref: '#/components/responses/NotModified'}
         '307':
           description: Only another node's history reaches back that far.
@@ -3661,8 +3668,8 @@ components:
       description: >-
         `throttled`: the client has sent too many requests or wrong credentials. `busy`: there are
         too many connections, too many requests are waiting already (`http.waits.max`), or other requests that take long,
-        such as reads of earlier states, have delayed this request for too long. Nothing was
-        applied.
+        such as reads of earlier states, have delayed this request for too long. `too-many-keys`: the
+        idempotency keys of recent writes have used their share of the memory. Nothing was applied.
       headers:
         Retry-After: {schema: {type: integer}}
       content:
@@ -4883,6 +4890,7 @@ components:
         - precondition-required
         - busy
         - throttled
+        - too-many-keys
         - headers-too-large
         - internal
         - needs-aviary-leader

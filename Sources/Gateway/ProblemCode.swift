@@ -243,6 +243,13 @@ package final class ProblemCode: Equatable, Sendable {
         "throttled", 429, "Throttled",
         "The client or the leader has too many requests at the moment.",
         isRetryable: true)
+    package static let tooManyKeys = ProblemCode(
+        "too-many-keys", 429, "Too many idempotency keys",
+        """
+        The idempotency keys of recent writes have used their share of this node's memory. Room returns \
+        as they expire (idempotency.retention). Write less often, put several changes into one \
+        transaction, or give the nodes more memory.
+        """, isRetryable: true)
     package static let headersTooLarge = ProblemCode(
         "headers-too-large", 431, "Header fields too large",
         """
@@ -352,7 +359,7 @@ extension ProblemCode: CaseIterable {
         wouldLoseQuorum, cannotLead,
         zxidDiverged, historyGone, cursorExpired, cursorDiverged, preconditionFailed, tooLarge,
         transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed, misdirected,
-        preconditionRequired, busy, throttled, headersTooLarge, internalError,
+        preconditionRequired, busy, throttled, tooManyKeys, headersTooLarge, internalError,
         needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
         httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, needsUpgrade,
         accessNotReplicated, nameExists, noName, nameInFile, tokensDiffer, notManaged,

@@ -17,13 +17,14 @@ package final class LoneGateway: Sendable {
     /// Its data directory.
     package let folder: String
 
-    private init(_ options: GatewayOptions) throws {
+    private init(_ options: GatewayOptions, _ memory: MemoryPlan) throws {
         folder = NSTemporaryDirectory() + "aviary-gateway-\(UUID().uuidString)"
         var directory = DataDirectory.Configuration(dataDirectory: folder)
         directory.preallocationBytes = 1 << 16
         var settings = NodeSettings(
             id: 1, ensemble: Ensemble(quorum: .majority(voters: [1])), directory: directory)
         settings.timing.tickTime = 200
+        settings.memory = memory
         settings.announcement = Array(#"{"http":"127.0.0.1:1","version":"test"}"#.utf8)
         node = try Node(
             settings, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
@@ -42,10 +43,10 @@ package final class LoneGateway: Sendable {
     ///
     /// - Throws: The error of the test, or `neverReady`.
     package static func run<Result: Sendable>(
-        _ options: GatewayOptions = GatewayOptions(),
+        _ options: GatewayOptions = GatewayOptions(), memoryBytes: Int = .max,
         _ test: (LoneGateway) async throws -> Result
     ) async throws -> Result {
-        let lone = try LoneGateway(options)
+        let lone = try LoneGateway(options, MemoryPlan(totalBytes: memoryBytes))
         do {
             try await lone.node.start()
             try await lone.waitUntilReady()

@@ -84,6 +84,16 @@ import Zab
         #expect(gate.isFullHere == isFull)
     }
 
+    @Test(arguments: [
+        (0, 800, false), (0, 801, true), (1_000, 300, false), (1_000, 301, true),
+        (1_570, 25, false),
+        (1_570, 26, true),
+    ])
+    func `keys get half of the room that the data leave`(data: Int, keys: Int, isRefused: Bool) {
+        let gate = RoomPolicy(1, of: .majority(voters: [1]), memory: MemoryPlan(totalBytes: 6_400))
+        #expect(gate.refuses(keyBytes: keys, of: data + keys) == isRefused)
+    }
+
     /// The files of the kernel, and the memory that a process may use.
     private static let limits: [(files: [String: String], bytes: Int)] = [
         ([:], 8_000 << 10),
@@ -176,7 +186,7 @@ import Zab
 
     @Test func `the record of a key grows, unless its write deletes a znode`() {
         var caller = Caller(identities: [])
-        caller.key = (IdempotencyKey([1], owner: []), fingerprint: [])
+        caller.key = (IdempotencyKey([1], owner: .sha256([])), fingerprint: [])
         let check = TransactionStep(.check(path: "/a", version: 1))
         let delete = TransactionStep(.delete(path: "/a", version: 1))
         #expect(Write.transaction([check]).grows(for: caller))

@@ -98,6 +98,7 @@ private struct WriteRefusals {
             return Problem(
                 .forbidden, "Only a request for the lock can write an entry.", path: path)
         case .needsAviaryLeader: return Problem(.needsAviaryLeader, path: path)
+        case .tooManyKeys: return Problem(.tooManyKeys, path: path)
         case .noSpace: return Problem(.noSpace, path: path)
         }
     }

@@ -31,7 +31,7 @@ final class NodeLoop: NodeHost {
     ) throws(StorageError) {
         let (disk, directory) = (PosixDisk(), settings.directory)
         var settings = settings
-        settings.memory = ProcessMemory().plan
+        settings.memory = settings.memory.limited(to: ProcessMemory().limitBytes)
         for folder in [directory.dataDirectory, directory.logDirectory].compactMap({ $0 }) {
             settings.fit(diskOf: try disk.totalBytes(in: folder))
         }

@@ -5,6 +5,10 @@ package struct MemoryPlan: Sendable {
 
     package init(totalBytes: Int = .max) { self.totalBytes = totalBytes }
 
+    package func limited(to bytes: Int) -> MemoryPlan {
+        MemoryPlan(totalBytes: min(totalBytes, bytes))
+    }
+
     /// The served tree, or an imported one. The rest is for unused space between the znodes, for a
     /// second tree while the node receives a leader's whole state, and for the shares below.
     package var treeBytes: Int { totalBytes / 4 }

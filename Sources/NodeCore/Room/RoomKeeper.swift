@@ -16,6 +16,7 @@ final class RoomKeeper {
     private let fragmentedBytes: @Sendable () -> Int
     /// Limits how often the allocator is asked, because it locks all its arenas to answer.
     private var fragmentationChecks = Throttle()
+    private var keyWarnings: Throttle = Throttle()
 
     init(_ settings: NodeSettings, _ storage: NodeStorage, lanes: any Lanes, logger: Logger) {
         policy = RoomPolicy(settings.id, of: settings.ensemble.quorum, memory: settings.memory)
@@ -35,6 +36,18 @@ final class RoomKeeper {
     /// come from other servers.
     func refusesGrowth(leader: PeerID?) -> Bool {
         policy.refuses(leader: leader, isDiskLow: watch?.room.isLow == true)
+    }
+
+    /// Whether the records of idempotency keys have used their share of the memory.
+    func refusesKeys(in served: ServedTree) -> Bool {
+        let (keys, tree) = served.read { (IdempotencyKey.recordBytes(in: $0), $0.liveBytes) }
+        guard policy.refuses(keyBytes: keys, of: tree) else { return false }
+        if keyWarnings.isDue(after: 600_000, now: lanes.now) {
+            logger.warning(
+                "idempotency keys have used their share of the memory: writes with a key get 429 until old keys expire"
+            )
+        }
+        return true
     }
 
     func setQuorum(_ quorum: QuorumVerifier) { policy.quorum = quorum }

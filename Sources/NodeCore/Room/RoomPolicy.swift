@@ -57,9 +57,19 @@ package struct RoomPolicy {
     /// - Returns: Whether `isMemoryLow` has changed.
     package mutating func note(treeBytes: Int) -> Bool {
         let wasLow = isMemoryLow
-        let bytes = treeBytes + max(0, fragmentedBytes - memory.fragmentedBytes)
-        isMemoryLow = bytes > (wasLow ? memory.treeBytes / 16 * 15 : memory.treeBytes)
+        isMemoryLow =
+            withFragments(treeBytes) > (wasLow ? memory.treeBytes / 16 * 15 : memory.treeBytes)
         return isMemoryLow != wasLow
+    }
+
+    /// Idempotency keys may use half of the room that the data leave. A small share is always theirs,
+    /// so that clients learn the true cause if the data fill the tree.
+    package func refuses(keyBytes: Int, of treeBytes: Int) -> Bool {
+        keyBytes > max(memory.treeBytes - withFragments(treeBytes), memory.treeBytes / 64)
+    }
+
+    private func withFragments(_ treeBytes: Int) -> Int {
+        treeBytes + max(0, fragmentedBytes - memory.fragmentedBytes)
     }
 
     /// How much to keep free for deletes, or for an overdue snapshot. A node that has left does not

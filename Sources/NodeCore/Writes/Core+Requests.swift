@@ -32,7 +32,8 @@ extension Core {
         // Perhaps the deadline has passed while the write was in a queue.
         if now >= deadline { return complete(.unavailable(.busy)) }
         if let refusal = WriteAdmission.refusal(
-            of: write, by: caller, participation, refusesGrowth: refusesGrowth)
+            of: write, by: caller, participation, refusesGrowth: refusesGrowth,
+            refusesKey: caller.key != nil && room.refusesKeys(in: replica.served))
         {
             return complete(refusal)
         }

@@ -26,10 +26,15 @@ package enum WriteAdmission {
 
     /// The answer to a write that this node does not send to a leader.
     static func refusal(
-        of write: Write, by caller: Caller, _ participation: Participation, refusesGrowth: Bool
+        of write: Write, by caller: Caller, _ participation: Participation, refusesGrowth: Bool,
+        refusesKey: Bool
     ) -> WriteOutcome? {
         if participation.lacksRoom || (refusesGrowth && write.grows(for: caller)) {
             return .refused(.init(.noSpace))
+        }
+        // Deletes make room, so they keep their keys.
+        if refusesKey, write.grows(for: caller) {
+            return .refused(.init(.tooManyKeys))
         }
         return participation.isActive ? nil : .unavailable(.stopping)
     }

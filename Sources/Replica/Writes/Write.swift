@@ -296,6 +296,8 @@ package enum WriteOutcome: Sendable {
         /// A disk or the memory has no room for the write: on this node, on the leader, or on too
         /// many voters.
         case noSpace
+        /// The write has a key, and the records of keys have used their share of this node's memory.
+        case tooManyKeys
     }
 
     package enum Unavailability: Sendable {
