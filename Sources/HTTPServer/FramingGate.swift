@@ -55,7 +55,13 @@ struct FramingGate: Sendable {
             guard !field.name.isEmpty, field.name.allSatisfy(isTokenCharacter) else {
                 throw .framing("A header name has an invalid character.")
             }
-            guard field.value.allSatisfy({ $0 >= 0x20 && $0 != 0x7F || $0 == UInt8(ascii: "\t") })
+            // Without an early exit, the compiler tests many bytes at once.
+            let isPrintable = field.value.reduce(UInt8.zero) { max($0, $1 &- 0x20) } < 0x5F
+            guard
+                isPrintable
+                    || field.value.allSatisfy({
+                        $0 >= 0x20 && $0 != 0x7F || $0 == UInt8(ascii: "\t")
+                    })
             else { throw .framing("A header value has a control character.") }
         }
         let hosts = head.fields.count { $0.isNamed("host") }

@@ -35,6 +35,32 @@ package struct HTTPHeaders: Sendable {
         }
     }
 
+    /// Whether both share their storage. That is quick to see, and proves that they are equal.
+    @inline(__always) package func isCopy(of other: borrowing HTTPHeaders) -> Bool {
+        bytes.withUnsafeBytes { $0.baseAddress } == other.bytes.withUnsafeBytes { $0.baseAddress }
+    }
+
+    /// Whether both have the same names in the same order, and differ at most in some values.
+    package func equals(_ other: HTTPHeaders, apartFromValuesOf names: [StaticString]) -> Bool {
+        guard fields.count == other.fields.count else { return false }
+        return bytes.withUnsafeBytes { own in
+            other.bytes.withUnsafeBytes { theirs in
+                func agree(_ one: Range<Int32>, _ two: Range<Int32>) -> Bool {
+                    guard let own = own.baseAddress, let theirs = theirs.baseAddress else {
+                        return false
+                    }
+                    return one.count == two.count
+                        && memcmp(
+                            own + Int(one.lowerBound), theirs + Int(two.lowerBound), one.count) == 0
+                }
+                return zip(fields, other.fields).allSatisfy { field, twin in
+                    agree(field.name, twin.name)
+                        && (agree(field.value, twin.value) || names.contains { matches(field, $0) })
+                }
+            }
+        }
+    }
+
     package mutating func add(_ name: some Collection<UInt8>, _ value: some Collection<UInt8>) {
         let start = Int32(bytes.count)
         bytes.append(contentsOf: name)
@@ -66,6 +92,11 @@ package struct HTTPHeaders: Sendable {
             found.append(value(fields[index]))
         }
         return found
+    }
+
+    /// Whether a field with this name has a value of at least this many bytes.
+    @inline(__always) package func has(_ name: StaticString, withAtLeast count: Int) -> Bool {
+        mayHave(name) && fields.contains { $0.value.count >= count && matches($0, name) }
     }
 
     package func containsName(where matches: (ArraySlice<UInt8>) -> Bool) -> Bool {

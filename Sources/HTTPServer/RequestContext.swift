@@ -26,7 +26,8 @@ package final class RequestContext: Sendable {
         self.isVersion10 = isVersion10
     }
 
-    /// What the handler has concluded from this context.
+    /// What the handler has concluded from this context, or from an earlier one of the connection that
+    /// differs only in its header fields. The handler must check whether these differences matter.
     package var note: (any AnyObject & Sendable)? {
         get { storedNote.withLock { $0 } }
         set { storedNote.withLock { $0 = newValue } }

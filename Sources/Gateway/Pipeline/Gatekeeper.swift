@@ -68,15 +68,28 @@ final class Gatekeeper: Sendable {
         return match
     }
 
-    /// What `recognize` has found for a context, and what else this depends on.
+    /// What `recognize` has found for an earlier request of a connection, and what this depends on.
     private final class Recognition: Sendable {
         typealias Premises = (method: HTTPMethod, hosts: Int, principals: Int)
 
-        let credentials: Credentials
-        let premises: Premises
+        /// These values change from one request of a client to the next. `recognize` must not read them.
+        private static let varyingFields: [StaticString] = [
+            "Idempotency-Key", "Content-Length", "If-None-Match", "If-Match", "Aviary-Min-Zxid",
+            "Request-Timeout",
+        ]
 
-        init(_ credentials: Credentials, _ premises: Premises) {
-            (self.credentials, self.premises) = (credentials, premises)
+        let credentials: Credentials
+        private let headers: HTTPHeaders
+        private let premises: Premises
+
+        init(_ credentials: Credentials, _ headers: HTTPHeaders, _ premises: Premises) {
+            (self.credentials, self.headers, self.premises) = (credentials, headers, premises)
+        }
+
+        func holds(for context: RequestContext, _ premises: Premises) -> Bool {
+            self.premises == premises
+                && (headers.isCopy(of: context.headers)
+                    || headers.equals(context.headers, apartFromValuesOf: Self.varyingFields))
         }
     }
 
@@ -84,7 +97,7 @@ final class Gatekeeper: Sendable {
     /// until the tokens or the members change.
     private func recognize(_ head: HTTPRequestHead) throws(Problem) -> Credentials {
         let premises = (head.method, gate.version, authenticator.version)
-        if let known = head.context.note as? Recognition, known.premises == premises {
+        if let known = head.context.note as? Recognition, known.holds(for: head.context, premises) {
             return known.credentials
         }
         // This result is not kept, because the next request may be for another resource.
@@ -95,8 +108,13 @@ final class Gatekeeper: Sendable {
         // Before the request of a web page, a browser sends a *preflight request* with OPTIONS. A
         // preflight request has no credentials.
         if head.method == .options { return Credentials() }
-        let credentials = try authenticator.identify(head)
-        if !credentials.areGuessable { head.context.note = Recognition(credentials, premises) }
+        var credentials = try authenticator.identify(head)
+        if head.headers.contains("Idempotency-Key") {
+            credentials.knownKeyOwner = credentials.keyOwner
+        }
+        if !credentials.areGuessable {
+            head.context.note = Recognition(credentials, head.headers, premises)
+        }
         return credentials
     }
 

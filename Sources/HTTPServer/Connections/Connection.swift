@@ -338,8 +338,12 @@ extension Connection {
                     subject: $0.subject, otherNames: $0.otherNames, isOfMember: tls.isOfMember)
             }
         }
+        var note: (any AnyObject & Sendable)?
         if let last = context, !raw.repeats(last) || loop.hasTLS && last.certificate != certificate
         {
+            if last.certificate == certificate, last.isVersion10 != raw.isVersion11 {
+                note = last.note
+            }
             context = nil
         }
         let length = try loop.gate.check(raw, like: context)
@@ -348,6 +352,7 @@ extension Connection {
             ?? RequestContext(
                 headers: raw.headers, peerAddress: peerAddress, contentLength: length,
                 certificate: certificate, isVersion10: !raw.isVersion11)
+        if let note { current.note = note }
         if context == nil, raw.hasPlainPath, raw.fieldSizeBytes <= 2 << 10 { context = current }
         let target = raw.hasPlainPath ? target : raw.absoluteTarget?.rest ?? target
         return HTTPRequestHead(method: raw.knownMethod, target: target, context: current)
