@@ -31,6 +31,8 @@ extension DataTree {
         multi txns: [Txn], _ result: inout TxnResult, _ afterStep: () -> Void
     ) {
         result.results.reserveCapacity(txns.count)
+        // A write with an idempotency key has two changes.
+        if txns.count == 2 { result.changes.reserveCapacity(2) }
         let hasFailed = txns.contains { if case .error = $0 { true } else { false } }
         for (position, txn) in txns.enumerated() {
             if !hasFailed {

@@ -68,8 +68,12 @@ package struct RequestCompiler: Sendable {
 
         private func after(_ first: Operation) -> Compiled {
             var longer = self
-            longer.operation = .multi([first] + operations)
-            longer.indices = (indices ?? Array(operations.indices)).map { $0 + 1 }
+            if case .multi(let operations) = operation {
+                longer.operation = .multi([first] + operations)
+                longer.indices = (indices ?? Array(operations.indices)).map { $0 + 1 }
+            } else {
+                (longer.operation, longer.indices) = (.multi([first, operation]), [1])
+            }
             longer.fenceIndex = fenceIndex.map { $0 + 1 }
             return longer
         }

@@ -29,10 +29,10 @@ extension HistoricTransaction {
 
     /// The approximate size in memory.
     var size: TransactionSize {
-        var counted: Set<UnsafePointer<ACL>?> = []
+        var counted = ACLNumbers()
         // Counts each ACL once, because znodes share ACLs, and an ACL may be very large.
         func newBytes(_ acl: [ACL]) -> Int {
-            guard acl != ACL.open, counted.insert(acl.address).inserted else { return 0 }
+            guard acl != ACL.open, counted.add(acl).isNew else { return 0 }
             return acl.reduce(0) {
                 $0 + $1.identity.scheme.utf8.count + $1.identity.id.utf8.count + 48
             }

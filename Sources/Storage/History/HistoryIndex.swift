@@ -36,8 +36,8 @@ struct HistoryIndex: Sendable {
         for index in part.changes.indices {
             let path = part.changes[index].path
             add(to: &places[HistoryKey(path), default: []])
-            if part.changes[index].parent != nil, let parent = path.parent {
-                add(to: &places[HistoryKey(childrenOf: parent), default: []])
+            if part.changes[index].parent != nil, let key = HistoryKey(siblingsOf: path) {
+                add(to: &places[key, default: []])
             }
         }
         return place

@@ -86,19 +86,14 @@ struct HistoryPartReader {
 /// Gives a number to each ACL in a transaction's records, so that each ACL is written only once. An
 /// ACL may take 1 MB, and thousands of znodes may share it.
 private struct ACLsWritten {
-    /// The key is the address of the ACL, because the tree stores equal ACLs only once. The
-    /// transaction keeps the ACL in memory, so the address stays valid.
-    private var numbers: [UnsafePointer<ACL>?: Int32] = [:]
+    private var numbers: ACLNumbers = ACLNumbers()
 
     /// Writes the ACL's number. If the ACL is new, writes the ACL too.
     mutating func write(_ acl: [ACL], to writer: inout JuteWriter) {
         if acl == ACL.open { return writer.write(int: 0) }
-        let address = acl.address
-        if let known = numbers[address] { return writer.write(int: known) }
-        let number = Int32(numbers.count + 1)
-        numbers[address] = number
+        let (number, isNew) = numbers.add(acl)
         writer.write(int: number)
-        writer.write(acl: acl)
+        if isNew { writer.write(acl: acl) }
     }
 }
 

@@ -76,6 +76,15 @@ struct HistoryKey: Hashable, Comparable, Sendable {
         bytes = HistoryKey(path).bytes + [HistoryKey.childrenMark]
     }
 
+    /// Like `init(childrenOf:)` for the parent, without making its path. Nil for the root.
+    init?(siblingsOf path: ZnodePath) {
+        guard !path.isRoot, let slash = path.lastSlash else { return nil }
+        bytes = [UInt8](reserving: slash + 2) { key in
+            path.bytes.withUnsafeBytes { key.put(.init(rebasing: $0[..<max(slash, 1)])) }
+            key.put(bigEndian: HistoryKey.childrenMark)
+        }
+    }
+
     var isOfChildren: Bool { bytes.last == HistoryKey.childrenMark }
 
     var path: ZnodePath { ZnodePath(bytes: isOfChildren ? Array(bytes.dropLast()) : bytes) }

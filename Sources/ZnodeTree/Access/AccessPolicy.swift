@@ -80,7 +80,7 @@ package enum AccessPolicy {
         else { throw .invalidACL }
         var resolved: [ACL] = []
         var seen: Set<ACL> = []
-        for entry in acl where seen.insert(entry).inserted {
+        for entry in acl where acl.count == 1 || seen.insert(entry).inserted {
             guard entry.identity.scheme == "auth" else {
                 guard Self.isValid(entry.identity) else { throw .invalidACL }
                 resolved.append(entry)
@@ -115,9 +115,8 @@ package enum AccessPolicy {
 
     /// Whether the text has the form `user:hash`.
     private static func isNameWithHash(_ text: String) -> Bool {
-        let parts = text.utf8.split(
-            separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
-        return parts.count == 2 && !parts[1].isEmpty
+        var (text, colon) = (text, UInt8(ascii: ":"))
+        return text.withUTF8 { $0.count { $0 == colon } == 1 && $0.last != colon }
     }
 
     /// Whether the text has the form `CN=name,O=organization`: parts with a type and a value.

@@ -29,6 +29,12 @@ package struct RememberedAccess: Sendable {
     package mutating func allows(_ permission: Permissions, by acl: [ACL]) -> Bool {
         // Most znodes have this ACL.
         if acl == ACL.open { return true }
+        // Each write with an idempotency key meets such an ACL. It needs no tables.
+        if acl.count == 1, identities.count <= 8, acl[0].permissions.contains(permission),
+            acl[0].identity.scheme == "digest", identities.contains(acl[0].identity)
+        {
+            return true
+        }
         let client = client ?? AccessPolicy.Client(identities)
         self.client = client
         if client.isSuper { return true }

@@ -42,12 +42,15 @@ extension ZnodeStore {
 
     mutating func link(_ child: UInt32, under parent: UInt32) {
         var slot = Slot.children(of: parent)
-        while self[slot] != ZnodeRecord.none, isAbove(self[slot], child) {
-            slot = isBefore(child, self[slot]) ? .left(of: self[slot]) : .right(of: self[slot])
+        var rest = self[slot]
+        let ownName = name(of: child)
+        while rest != ZnodeRecord.none, isAbove(rest, child) {
+            (slot, rest) =
+                NameOrder.isLess(ownName, name(of: rest))
+                ? (.left(of: rest), self[rest].left) : (.right(of: rest), self[rest].right)
         }
         // The new child takes this place in the treap. Everything that was here is now below the
         // new child: smaller names on its left side, and larger names on its right side.
-        var rest = self[slot]
         self[slot] = child
         var smaller = Slot.left(of: child)
         var larger = Slot.right(of: child)
