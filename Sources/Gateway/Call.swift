@@ -93,10 +93,24 @@ final class Call: Sendable {
     {
         if let stated = try query.duration("timeout") { return stated }
         guard let text = headers["Request-Timeout"] else { return nil }
-        guard let stated = String(ascii: text).flatMap({ Duration(parsing: $0) }) else {
+        guard
+            let stated = plainMilliseconds(text)
+                ?? String(ascii: text).flatMap({ Duration(parsing: $0) })
+        else {
             throw Problem(.badRequest, "Request-Timeout must be a duration, such as 2s or 500ms.")
         }
         return stated
+    }
+
+    /// Reads `1000ms`, which the clients send with each request, without making a string.
+    private static func plainMilliseconds(_ text: ArraySlice<UInt8>) -> Duration? {
+        text.withUnsafeBufferPointer { text in
+            let digits = text.dropLast(2)
+            guard 1...9 ~= digits.count, digits.allSatisfy(isDigit),
+                isSame(text.suffix(2), as: "ms")
+            else { return nil }
+            return .milliseconds(digits.reduce(0) { 10 * $0 + Int($1 - UInt8(ascii: "0")) })
+        }
     }
 
     /// For how long the next step of the request may wait for other members. Even after the

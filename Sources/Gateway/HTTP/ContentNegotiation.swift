@@ -68,7 +68,7 @@ package struct Accept: Sendable {
 
     /// Like `prefersBytes`, without parsing values that are too short for that type, such as curl's.
     static func prefersBytes(_ headers: HTTPHeaders) -> Bool {
-        headers.values("Accept").contains { $0.count >= 24 } && Accept(headers).prefersBytes
+        headers.has("Accept", withAtLeast: 24) && Accept(headers).prefersBytes
     }
 
     /// Whether the client prefers the plain bytes. The default is JSON.

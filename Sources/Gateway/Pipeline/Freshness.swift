@@ -101,7 +101,7 @@ final class Freshness: Sendable {
     }
 
     /// Answers a read that has waited for the replica's thread, and is now on this thread.
-    private func afterWaiting(_ isShort: () -> Bool, _ read: @escaping AnswerMaker) throws(Problem)
+    func afterWaiting(_ isShort: () -> Bool, _ read: @escaping AnswerMaker) throws(Problem)
         -> Reply
     {
         if readsAfterWaiting.isUsedUp || !isShort() { return .lane(.reading, read) }

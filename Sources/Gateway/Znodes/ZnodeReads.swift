@@ -15,25 +15,27 @@ private enum Until: String, CaseIterable {
     case deleted
 }
 
-/// Reads of `/v1/znodes`.
-struct ZnodeReads: Sendable {
+/// Reads of `/v1/znodes`. It is a class, because closures would copy a struct for each request.
+final class ZnodeReads: Sendable {
     let node: any NodeInterface
     let freshness: Freshness
     let past: PastReads
+
+    init(node: any NodeInterface, freshness: Freshness, past: PastReads) {
+        (self.node, self.freshness, self.past) = (node, freshness, past)
+    }
 
     /// `GET` and `HEAD /v1/znodes/{path}`.
     func readZnode(_ call: Call) throws(Problem) -> Reply {
         let path = call.path
         let form = try Representation(headers: call.headers, query: call.query)
         let condition = try ReadCondition(headers: call.headers)
-        if let response = try readAtOnce(path, form, condition, call) { return .now(response) }
+        if let reply = try shortcut(path, form, condition, call) { return reply }
         let until = try call.query.choice("until", Until.self)
         if let point = try call.query.point("at") {
             return try past.readZnode(path, at: point, form, condition, call)
         }
-        let isShort: @Sendable () -> Bool = {
-            node.served.read { $0.stat(of: path)?.dataLength ?? 0 } <= ShortWork.bytes
-        }
+        let isShort: @Sendable () -> Bool = { self.isShort(path) }
         guard let until else {
             // The entity tag of a raw answer depends only on the znode's value. It stays the same
             // when children are created or deleted, so do not wait for such changes.
@@ -42,7 +44,7 @@ struct ZnodeReads: Sendable {
                 call, "znode", [Interest(path, .node, kinds)], isShort: isShort
             ) {
                 occasion throws(Problem) in
-                if condition.knowsAbsence, !occasion.isLast, !node.exists(path) { return nil }
+                if condition.knowsAbsence, !occasion.isLast, !self.node.exists(path) { return nil }
                 return occasion.ifNew(try self.znode(path, form, condition, call))
             }
         }
@@ -52,7 +54,7 @@ struct ZnodeReads: Sendable {
         let seen = Mutex<Zxid?>(nil)
         return try freshness.readOrWait(call, "znode", [interest], isShort: isShort) {
             occasion throws(Problem) in
-            let czxid = node.served.read { $0.stat(of: path)?.czxid }
+            let czxid = self.node.served.read { $0.stat(of: path)?.czxid }
             let before = seen.withLock { exchange(&$0, with: czxid) } ?? czxid
             let isReached = until == .exists ? czxid != nil : czxid == nil || czxid != before
             // If `occasion` is `changed`, the change that the client waits for has happened. The
@@ -62,16 +64,39 @@ struct ZnodeReads: Sendable {
         }
     }
 
-    /// A shortcut for the most frequent request: a small znode, as this node has it now. Gives the
-    /// same answer as the long way, without preparing for a wait.
+    private func isShort(_ path: ZnodePath) -> Bool {
+        node.served.read { $0.stat(of: path)?.dataLength ?? 0 } <= ShortWork.bytes
+    }
+
+    /// For the most frequent requests: a local or linearizable read that does not wait. Gives the same
+    /// answer as the long way.
     ///
     /// - Returns: Nil for any other request.
-    private func readAtOnce(
+    @inline(__always) private func shortcut(
+        _ path: ZnodePath, _ form: Representation, _ condition: ReadCondition, _ call: Call
+    ) throws(Problem) -> Reply? {
+        guard call.wait == nil, !call.headers.contains("Aviary-Min-Zxid") else { return nil }
+        let parameters = call.query.count - (call.query.contains("raw") ? 1 : 0)
+        if parameters == 0, node.standing.hasServed {
+            return try smallZnode(path, form, condition, call).map(Reply.now)
+        }
+        guard parameters == 1, try call.query.text("consistency") == "linearizable" else {
+            return nil
+        }
+        return .current { [self] () throws(Problem) in
+            try freshness.afterWaiting({ isShort(path) }) { [self] () throws(Problem) in
+                if let response = try smallZnode(path, form, condition, call) {
+                    return .now(response)
+                }
+                return .now(try znode(path, form, condition, call))
+            }
+        }
+    }
+
+    /// Nil if the znode is missing or large.
+    private func smallZnode(
         _ path: ZnodePath, _ form: Representation, _ condition: ReadCondition, _ call: Call
     ) throws(Problem) -> HTTPResponse? {
-        guard call.wait == nil, call.query.count == (call.query.contains("raw") ? 1 : 0),
-            !call.headers.contains("Aviary-Min-Zxid"), node.standing.hasServed
-        else { return nil }
         freshness.noteAge(call)
         return try node.served.read { tree throws(Problem) in
             // The answer is written under the lock, so it must not take longer than a lookup or two.
