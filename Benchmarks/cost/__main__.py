@@ -9,13 +9,13 @@ from .baseline import COMMITTED, TOLERANCE, Figures, excesses, mismatches
 from .callgrind import COLUMNS, summary
 from .causes import profile
 from .systems import measure_rows
-from .workloads import WORKS
+from .workloads import USUAL, WORKS
 
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python3 -m Benchmarks.cost", description=__doc__)
     parser.add_argument("binary", type=Path, help="a release build that is not stripped")
-    parser.add_argument("--only", nargs="+", choices=WORKS, default=list(WORKS))
+    parser.add_argument("--only", nargs="+", choices=WORKS, default=USUAL)
     parser.add_argument("--port", type=int, default=30500, help="the first of 16 loopback ports")
     parser.add_argument("--profile", type=Path, help="a folder for one report per row")
     parser.add_argument("--baseline", type=Path, default=COMMITTED, help="compare with this file")
@@ -56,7 +56,8 @@ def main() -> None:
     if options.save:
         new.write(options.save)
     else:
-        judge(baseline, new)
+        judged = {n: row for n, row in new.rows.items() if n in USUAL or n in baseline.rows}
+        judge(baseline, Figures(new.versions, judged))
 
 
 if __name__ == "__main__":

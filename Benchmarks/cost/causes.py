@@ -12,6 +12,7 @@ CAUSES = {
     "memset": r":_*memset",
     "memcpy": r":_*mem(cpy|move)",
     "libmicrohttpd": r"^libmicrohttpd",
+    "TLS, hashes": r"^lib(gnutls|nettle|hogweed|gmp)",
     "allocator": r"^libjemalloc|swift_(slow(Alloc|Dealloc)|(alloc|dealloc)(Object|Class|Box))",
     "retain, release": r"swift_\w*([rR]etain|[rR]elease|isUniquely|weak|unowned)|RefCounts",
     "exclusivity checks": r"swift_(begin|end)Access|AccessSet|SwiftTLSContext",

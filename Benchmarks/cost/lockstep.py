@@ -3,6 +3,7 @@
 import os
 import select
 import socket
+import ssl
 import struct
 import subprocess
 import sys
@@ -12,7 +13,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
-from .workloads import HOST
+from .deployment import HOST
 
 PATIENCE = 120
 
@@ -28,6 +29,8 @@ class Servers:
         self.links: dict[int, dict[int, socket.socket]] = defaultdict(dict)
         self.listener = socket.create_server(str(folder / f"{name}.socket"), family=socket.AF_UNIX)
         self.dumps = 0
+        # For their clients.
+        self.tls: ssl.SSLContext | None = None
         # Threads that sleep where turns.c does not see it. They take part when they report again.
         self.absent: set[socket.socket] = set()
 

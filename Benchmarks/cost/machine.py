@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-LIBRARIES = ("libmicrohttpd", "jemalloc", "libdeflate", "nettle")
+LIBRARIES = ("libmicrohttpd", "jemalloc", "libdeflate", "nettle", "gnutls")
 
 
 def obstacle() -> str | None:

@@ -1,38 +1,49 @@
 """Sends the requests of a row in batches, and counts their cost."""
 
 import re
-import select
-import socket
 import sys
 from collections import defaultdict
-from contextlib import ExitStack
+from collections.abc import Callable
+from contextlib import ExitStack, closing
 
 from .callgrind import Counts, read_dump
+from .client import Client
 from .lockstep import Servers
-from .workloads import HOST, KEYS, OPEN_SESSION, Work
+from .workloads import KEYS, OPEN_SESSION, Work
 
 
-def exchange(servers: Servers, clients: list[socket.socket], requests: list[bytes]) -> list[bytes]:
-    def is_answered() -> bool:
+def advance(servers: Servers, clients: list[Client], step: Callable[[Client], bool]) -> None:
+    """Lets the servers and the clients work in turn, until `step` is true for each client."""
+
+    def is_done() -> bool:
         servers.run()
-        return len(select.select(clients, [], [], 0)[0]) == len(clients)
+        return sum(map(step, clients)) == len(clients)
 
+    servers.wait_until("answers", is_done)
+
+
+def exchange(servers: Servers, clients: list[Client], requests: list[bytes]) -> list[bytes]:
     for client, request in zip(clients, requests, strict=True):
-        client.sendall(request)
-    servers.wait_until("answers", is_answered)
-    return [client.recv(65536) for client in clients]
+        client.send(request)
+    advance(servers, clients, Client.receive)
+    return [client.answer for client in clients]
 
 
-def connect(servers: Servers, work: Work, stack: ExitStack) -> list[socket.socket]:
+def connect(servers: Servers, work: Work, stack: ExitStack) -> list[Client]:
     ports = [servers.ports[process.pid] + work.zookeeper for process in servers.processes]
-    addresses = [(HOST, ports[i % 3 if work.writes else 0]) for i in range(work.connections)]
-    clients = [stack.enter_context(socket.create_connection(each)) for each in addresses]
+    chosen = [ports[i % 3 if work.writes else 0] for i in range(work.connections)]
+    clients = [
+        stack.enter_context(closing(Client(port, servers.tls, zookeeper=work.zookeeper)))
+        for port in chosen
+    ]
+    if servers.tls:
+        advance(servers, clients, Client.shake_hands)
     if work.zookeeper:
         exchange(servers, clients, [OPEN_SESSION] * len(clients))
     return clients
 
 
-def poll(servers: Servers, work: Work, clients: list[socket.socket], batches: int) -> None:
+def poll(servers: Servers, work: Work, clients: list[Client], batches: int) -> None:
     requests = [work.request(key) for key in range(len(clients))]
     for key, answer in enumerate(exchange(servers, clients, requests)):
         tag = re.findall(rb"ETag: (.*)\r", answer)[0]
@@ -43,7 +54,7 @@ def poll(servers: Servers, work: Work, clients: list[socket.socket], batches: in
                 sys.exit(f"{work.title}: the answer is {answer!r}")
 
 
-def send(servers: Servers, work: Work, clients: list[socket.socket], batches: int) -> None:
+def send(servers: Servers, work: Work, clients: list[Client], batches: int) -> None:
     for first in range(0, batches * len(clients), len(clients)):
         requests = [work.request((first + i) % KEYS) for i in range(len(clients))]
         for answer in exchange(servers, clients, requests):
@@ -53,7 +64,33 @@ def send(servers: Servers, work: Work, clients: list[socket.socket], batches: in
         servers.jump()
 
 
+def measure_each(servers: Servers, work: Work, after: Callable[[int], bytes]) -> Counts:
+    """Counts single requests. No timer fires, so work that a node puts off is left out."""
+
+    def ask(request: bytes) -> bytes:
+        [answer] = exchange(servers, clients, [request])
+        if answer[9:10] != b"2":
+            sys.exit(f"{work.title}: the answer is {answer!r}")
+        servers.wait_until("the end of the work", servers.is_asleep)
+        servers.run()
+        return answer
+
+    counts: Counts = defaultdict(float)
+    with ExitStack() as stack:
+        clients = connect(servers, work, stack)
+        for number in range(1 + work.batches):
+            tag = re.search(rb"ETag: (.*)\r", ask(after(number)))
+            servers.dump()
+            ask(work.request(number).replace(b"{tag}", tag[1] if tag else b""))
+            # The first request only warms up.
+            for path in servers.dump() if number else ():
+                read_dump(path, counts, 1 / work.batches)
+    return counts
+
+
 def measure(servers: Servers, work: Work) -> Counts:
+    if work.after:
+        return measure_each(servers, work, work.after)
     counts: Counts = defaultdict(float)
     with ExitStack() as stack:
         clients = connect(servers, work, stack)

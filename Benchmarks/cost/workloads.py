@@ -1,13 +1,19 @@
 """The requests of each row."""
 
+import json
+import random
 import struct
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Literal
 
-HOST = "127.0.0.1"
+from .deployment import CLIENT_FIELDS, GET_QUERY, HOST, PUT_QUERY, TOKEN, message
+
 VALUE = b"x" * 100
 KEYS = 256
-TOKEN = "0123456789abcdef" * 4
+ZNODE = "/v1/znodes/bench/%08d"
+DOCUMENT = "/v1/documents/large"
+CHANCE = random.Random(0)
 BEARER = f"Authorization: Bearer {TOKEN}\r\n"
 
 
@@ -18,6 +24,32 @@ def get(target: str, fields: str = "") -> Callable[[int], bytes]:
 def put(key: int, fields: str = "") -> bytes:
     head = f"PUT /v1/znodes/bench/{key:08} HTTP/1.1\r\nHost: {HOST}:7181\r\n{fields}"
     return f"{head}Content-Length: {len(VALUE)}\r\n\r\n".encode() + VALUE
+
+
+def keyed() -> dict[str, str]:
+    return CLIENT_FIELDS | {"Idempotency-Key": CHANCE.randbytes(16).hex()}
+
+
+def client_get(key: int) -> bytes:
+    return message("GET", ZNODE % key + GET_QUERY, CLIENT_FIELDS)
+
+
+def client_put(key: int) -> bytes:
+    return message("PUT", ZNODE % key + PUT_QUERY, keyed(), VALUE)
+
+
+def read_document(_: int) -> bytes:
+    return message("GET", DOCUMENT + GET_QUERY + "&values=text", CLIENT_FIELDS)
+
+
+def patch(values: int, *, if_match: bool = False) -> Callable[[int], bytes]:
+    def request(first: int) -> bytes:
+        changes = {f"setting_{first + i:05}": CHANCE.randbytes(8).hex() for i in range(values)}
+        fields = keyed() | {"Content-Type": "application/json"}
+        fields |= {"If-Match": "{tag}"} if if_match else {}
+        return message("PATCH", DOCUMENT + "?values=text", fields, json.dumps(changes).encode())
+
+    return request
 
 
 def sized(content: bytes) -> bytes:
@@ -46,15 +78,21 @@ class Work:
     batches: int = 16
     writes: bool = False
     zookeeper: bool = False
-    bare: bool = False
+    # Rows with the same setup share their servers. "document" has TLS too.
+    setup: Literal["bare", "plain", "tls", "document"] = "plain"
+    # Precedes each request, and is not counted. Its ETag replaces `{tag}` in the request.
+    after: Callable[[int], bytes] | None = None
     # Whether each connection asks for one znode again and again, with the tag that it has got.
     polls: bool = False
 
 
-ZNODE = "/v1/znodes/bench/%08d"
+def on_document(title: str, request: Callable[[int], bytes], after: Callable[[int], bytes]) -> Work:
+    return Work(f"10,000 values: {title}", request, 1, 4, setup="document", after=after)
+
+
 WORKS = {
-    "bare": Work("bare libmicrohttpd, prepared answer", get("/ready/the/bench/%08d"), bare=True),
-    "bare9": Work("bare libmicrohttpd, Aviary's answer", get(ZNODE), bare=True),
+    "bare": Work("bare libmicrohttpd, prepared answer", get("/ready/the/bench/%08d"), setup="bare"),
+    "bare9": Work("bare libmicrohttpd, Aviary's answer", get(ZNODE), setup="bare"),
     "get": Work("GET, 64 connections", get(ZNODE)),
     "token": Work("GET with a token, 64", get(ZNODE, BEARER)),
     "poll": Work("unchanged conditional GET, 64", get(ZNODE), polls=True),
@@ -66,4 +104,13 @@ WORKS = {
     "put1": Work("PUT, 1 connection", put, connections=1, batches=192, writes=True),
     "getdata": Work("getData, 64 connections", get_data, zookeeper=True),
     "setdata": Work("setData, 64 connections", set_data, writes=True, zookeeper=True),
+    "client-get": Work("the client's GET with TLS, 64", client_get, setup="tls"),
+    "client-put": Work("the client's PUT with TLS, 64", client_put, writes=True, setup="tls"),
+    "document-patch": on_document("PATCH of two", patch(2), after=patch(1)),
+    "document-match": on_document(
+        "PATCH of one with If-Match, after a read", patch(1, if_match=True), after=read_document
+    ),
+    "document-read": on_document("read with gzip, after a change", read_document, after=patch(1)),
 }
+# The others run only if they are named, and need no baseline.
+USUAL = [name for name, work in WORKS.items() if work.setup != "document"]
