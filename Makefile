@@ -238,9 +238,9 @@ exactly-once: release ## Repeat writes with keys while leaders fail: 500,000, or
 	$(FRESH_SEED)
 	exec $(PYTEST) -s -o faulthandler_timeout=0 Tests/Integration/ensembles/test_exactly_once.py
 
-bench: bench-build ## Compare Aviary with ZooKeeper, etcd and Consul, in docs/reference/performance.md; 40 minutes.
+bench: bench-build ## Compare Aviary with ZooKeeper, etcd and Consul, in docs/reference/performance.md. Options: `BENCH=…`.
 	"$$(scripts/python bench)" Benchmarks/run.py --json docs/reference/performance.json \
-		--page docs/reference/performance.md --plot docs/reference/performance.svg
+		--page docs/reference/performance.md $(BENCH)
 
 bench-quick: bench-build ## Are GET or PUT slower than in the last commit, or `BASE=…`? 3 minutes.
 	earlier=$$(scripts/build-commit $(BASE))

@@ -20,14 +20,14 @@ class Consul(System):
         self.peers = [f"127.0.0.1:{port}" for port in ports[3:6]]
         commands: list[list[str | Path]] = []
         for index in range(3):
-            own = dict(zip(("http", "server", "serf_lan"), ports[index::3], strict=True))
+            own = dict(zip((self.scheme, "server", "serf_lan"), ports[index::3], strict=True))
             settings = {
                 "server": True,
                 "bootstrap_expect": 3,
                 "node_name": f"n{index}",
                 "data_dir": str(self.folder / f"data-{index}"),
                 "bind_addr": "127.0.0.1",
-                "ports": own | {"serf_wan": -1, "dns": -1},
+                "ports": {"http": -1} | own | {"serf_wan": -1, "dns": -1},
                 "retry_join": [f"127.0.0.1:{port}" for port in ports[6:]],
                 "retry_interval": "1s",
                 "disable_update_check": True,
@@ -35,17 +35,20 @@ class Consul(System):
                 "log_level": "error",
             }
             file = self.folder / f"{index}.json"
-            file.write_text(json.dumps(settings))
+            file.write_text(json.dumps(settings | self.more_settings()))
             commands.append([BINARY, "agent", "-config-file", file])
         return commands
 
+    def more_settings(self) -> dict[str, Any]:
+        return {}
+
     def prepare(self) -> None:
         for server in self.servers:
-            url = f"http://{server}/v1/kv/bench"
+            url = f"{self.scheme}://{server}/v1/kv/bench"
             wait_until(url, lambda url=url: http("PUT", url, VALUE.encode()))
 
     def leader(self) -> int:
-        answer = http("GET", f"http://{self.servers[0]}/v1/status/leader")
+        answer = http("GET", f"{self.scheme}://{self.servers[0]}/v1/status/leader")
         return self.peers.index(json.loads(answer))
 
     def read(self, *, linearizable: bool = False) -> list[str]:
@@ -80,7 +83,7 @@ class Consul(System):
             found.append({"all": end - begin, "cpu": self.cpu(process) - cpu})
         return found
 
-    def is_idle(self, process: int) -> bool:
-        before = self.cpu(process)
+    def is_idle(self, *processes: int) -> bool:
+        before = self.cpu(*processes)
         time.sleep(1)
-        return bool(self.cpu(process) - before < 0.1)
+        return bool(self.cpu(*processes) - before < 0.1 * len(processes))

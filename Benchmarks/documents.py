@@ -60,11 +60,11 @@ def fill(system: Any, count: int) -> None:
             send(connection, writing(system.name, f"values{count}", values))
 
 
-def milliseconds(system: Any, count: int, *, changes: bool) -> float:
+def read(system: Any, count: int, *, changes: bool) -> dict[str, float]:
     """The median time of one read. With `changes`, a write comes before each, so no cache helps."""
     folder, times = f"values{count}", []
     with closing(HTTPConnection(system.servers[0])) as connection:
-        for _ in range(25):
+        for _ in range(25 if count <= 1000 else 9):
             if changes:
                 send(connection, writing(system.name, folder, {"0" * 8: f"{time.time_ns():0100}"}))
             begin = time.perf_counter()
@@ -72,4 +72,4 @@ def milliseconds(system: Any, count: int, *, changes: bool) -> float:
             times.append(1e3 * (time.perf_counter() - begin))
     if len(body) < count * len(VALUE):
         raise SystemExit(f"{system.name} has not sent all values")
-    return statistics.median(times)
+    return {"ms": statistics.median(times)}

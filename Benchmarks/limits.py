@@ -23,7 +23,8 @@ from collections import Counter
 from pathlib import Path
 
 from client_port import AviaryPort
-from run import KEYS, number
+from bench import KEYS
+from results import number
 from systems import AVIARY, Aviary, ZooKeeper, load
 
 PLACES = ("kernel", "libraries", "Aviary")

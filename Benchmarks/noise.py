@@ -34,18 +34,13 @@ def spread(values):
     return (middle[-1] - middle[0]) / (statistics.median(values) or 1)
 
 
-def varies(row):
-    """Whether a figure in this row of the table spreads too much."""
-    return any(each["spread"] > TOLERATED_SPREAD for each in row["figures"].values())
-
-
-def alternate(runs, rounds, figure):
+def alternate(runs, rounds, extra, figure):
     """Calls each system's function in turn, in every round, and returns all results by name.
 
-    If the `figure` of a system spreads too much, all systems get two more rounds, at most twice.
+    If the `figure` of a system spreads too much, all systems get two more rounds, up to `extra`.
     """
     found = {name: [] for name in runs}
-    for more in (rounds, 2, 2):
+    for more in (rounds, *[2] * (extra // 2)):
         for _ in range(more):
             for name, run in runs.items():
                 found[name].append(run())

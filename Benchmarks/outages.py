@@ -25,7 +25,7 @@ class Writer:
         self.address = (host, int(port))
         self.done = []
         self.ended = False
-        self.thread = threading.Thread(target=self.run)
+        self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
     def run(self):
@@ -161,7 +161,7 @@ def newest_snapshot(folder):
 
 
 def starts(system, rounds, tail):
-    """Kills and starts a follower several times; returns the seconds and the CPU seconds from each
+    """Kills and starts a follower in each round; returns the seconds and the CPU seconds from each
     start until it serves. It has a snapshot, and `tail` transactions in the log after that."""
     follower = next(index for index in range(3) if index != system.leader())
     folder = system.folder / f"data-{follower}"
@@ -178,7 +178,7 @@ def starts(system, rounds, tail):
     for _ in range(tail // 1000):
         load(system.servers, system.write(), *one_each)
     times = []
-    for _ in range(rounds):
+    for _ in rounds:
         system.kill(follower)
         time.sleep(0.5)
         begin = time.monotonic()

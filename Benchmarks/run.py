@@ -5,9 +5,8 @@ Each system has three nodes on loopback, which are warmed up first. The load run
 machine. The systems do the same work in turn (A-B-A-B), in several rounds. Figures are medians. The
 ratios are more reliable than the figures.
 
-    Benchmarks/run.py [--quick] [--only SECTION ...] [--json FILE] [--page FILE] [--plot FILE]
-
---page replaces the table in a Markdown page, --plot draws the ratios as SVG.
+The files of --json and --page are written after each section. A section that fails does not end the
+run. With --only, the other sections in these files stay. Targets appear only in the output.
 """
 
 import argparse
@@ -23,155 +22,56 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import threading
 import time
+import traceback
 from pathlib import Path
 
+import client_port
 import documents
+import fleet.section
+import idle
 import noise
 import outages
+import page
+import results
+import tls
+from bench import KEYS, Bench, column
+from consul import BINARY as CONSUL_BINARY
 from consul import Consul
+from results import AVIARY, BARE, CONSUL, ETCD, ZOOKEEPER
+from systems import AVIARY as AVIARY_BINARY
 from systems import (
-    RELEASE, ROOT, Aviary, Bare, BareQuorum, BareWithAnswers, Etcd, ZooKeeper, etcd_binary, load,
+    JARS, RELEASE, ROOT, Aviary, Bare, BareQuorum, BareWithAnswers, Etcd, ZooKeeper, etcd_binary,
+    load,
 )
+from waits import raise_descriptor_limit
 
 sys.path.append(str(ROOT / "Tests/Integration"))
 from harness.faults.networks import Network, why_no_networks
 
-KEYS = 1000
-BARE, AVIARY, ZOOKEEPER, ETCD = (each.name for each in (Bare, Aviary, ZooKeeper, Etcd))
-CONSUL = Consul.name
 
+class Sections(Bench):
+    """Each name in `FULL` is a method."""
 
-class Results:
-    """Rows of the table, in order."""
+    tls, fleet, idle = tls.section, fleet.section.section, idle.section
 
-    def __init__(self):
-        self.rows = []
-        # The rows that are added now belong to this group of the plot.
-        self.group = None
-
-    def add(self, work, unit, figures, *targets):
-        """Adds a row: each system's values of all rounds, and the targets for Aviary's median.
-
-        A target is (system or None, "<=" or ">=", factor). The limit is the factor times that
-        system's median, or the factor itself if there is no system.
-        """
-        row = {"work": work, "unit": unit, "group": self.group, "figures": {}, "targets": []}
-        for system, values in figures.items():
-            values = sorted(values)
-            row["figures"][system] = {
-                "median": statistics.median(values), "least": values[0], "most": values[-1],
-                "rounds": len(values), "spread": noise.spread(values),
-            }
-        ours = row["figures"][AVIARY]["median"]
-        for system, relation, factor in targets:
-            if system is not None and system not in figures:
-                continue
-            ratio = ours / row["figures"][system]["median"] if system else ours
-            met = ratio <= factor if relation == "<=" else ratio >= factor
-            row["targets"].append(
-                {"of": system, "is": relation, "factor": factor, "ratio": ratio, "met": met}
-            )
-        self.rows.append(row)
-        print(line(row), flush=True)
-
-
-def number(value):
-    if abs(value) >= 100:
-        return f"{value:,.0f}"
-    return f"{value:.1f}" if abs(value) >= 10 else f"{value:.2f}"
-
-
-HEAD = f"| work | | {AVIARY} | {ZOOKEEPER} | {ETCD} | {CONSUL} | {BARE} | ratio (target) |\n|"
-HEAD += "---|" * 8
-
-
-def line(row):
-    cells = []
-    for system in (AVIARY, ZOOKEEPER, ETCD, CONSUL, BARE):
-        figure = row["figures"].get(system)
-        if not figure:
-            cells.append("")
-        elif figure["least"] == figure["most"]:
-            cells.append(number(figure["median"]))
-        else:
-            spread = f"{number(figure['least'])}–{number(figure['most'])}"
-            cells.append(f"{number(figure['median'])} ({spread})")
-    told = []
-    for target in row["targets"]:
-        of = f" × {target['of']}" if target["of"] else ""
-        sign = {"<=": "≤", ">=": "≥"}[target["is"]]
-        mark = "" if target["met"] else "**missed** "
-        told.append(f"{mark}{number(target['ratio'])}{of} ({sign} {target['factor']})")
-    if noise.varies(row):
-        told.append(f"*varies*, {row['figures'][AVIARY]['rounds']} rounds")
-    return f"| {row['work']} | {row['unit']} | " + " | ".join([*cells, "; ".join(told)]) + " |"
-
-
-class Bench:
     def __init__(self, options, folder):
-        self.options, self.folder = options, folder
-        self.results = Results()
-        self.running = []
+        super().__init__(options, folder)
         self.peaks = {}
-        self.notes = []
 
-    def note(self, problem):
-        """Reports a problem of this run, now and above the table."""
-        print(problem, file=sys.stderr)
-        self.notes.append(problem)
-
-    def start(self, kind, *arguments, **sizes):
-        folder = Path(tempfile.mkdtemp(dir=self.folder))
-        system = kind(folder, *arguments, **sizes)
-        self.running.append(system)
-        return system
-
-    def start_filled(self, keys, **more):
-        """Starts Aviary with this many keys. The leader is the last of its servers."""
-        system = self.start(Aviary, **more)
-        system.create_keys(keys)
-        system.servers = system.leader_last()
-        load(system.servers, system.write(), "--seconds", "2", "--keys", str(KEYS))
-        os.sync()
-        return system
-
-    def end(self, *systems):
-        for system in systems or list(self.running):
-            system.end()
-            self.running.remove(system)
-
-    def measure(self, system, servers, work, connections, *more, seconds=None):
-        seconds = seconds or self.options.seconds
-        before = system.cpu()
-        options = ["--connections", str(connections), "--seconds", str(seconds), "--warmup", "0.3"]
-        found = load(servers, work, *options, "--keys", str(KEYS), *more)
-        found["cpu"] = (system.cpu() - before) / max(1, found["all"])
-        if found["failures"]:
-            self.note(f"In one round of {system.name}, {found['failures']:,} requests failed.")
-        return found
-
-    def alternate(self, runs, figure="rate"):
-        return noise.alternate(runs, self.options.rounds, lambda found: found[figure])
-
-    def add_cpu(self, work, found, *targets):
-        """Adds a row with the CPU time of all servers for one request."""
-        cpu = {name: [each["cpu"] * 1e6 for each in runs] for name, runs in found.items()}
-        self.results.add(f"{work}: CPU for a request", "µs", cpu, *targets)
-
-    # MARK: Sections
+    def protocol(self):
+        client_port.section(self, self.zookeeper)
 
     def floor(self):
         """Measures the machine itself, before each section; not in the table."""
-        seconds = "0.5"
+        seconds = "0.25"
         disk = subprocess.run(
             [RELEASE / "Floor", "disk", self.folder, seconds], capture_output=True, check=True
         )
         loopback = subprocess.run(
             [RELEASE / "Floor", "loopback", seconds], capture_output=True, check=True
         )
-        return {"disk": json.loads(disk.stdout), "loopback": json.loads(loopback.stdout)}
+        return {"disk": json.loads(disk.stdout)["p50"], "loopback": json.loads(loopback.stdout)["p50"]}
 
     def begin(self):
         self.bare, self.aviary = self.start(Bare), self.start(Aviary)
@@ -209,18 +109,18 @@ class Bench:
             rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
             what = f"GET, local, {connections:,} connection" + "s" * (connections > 1)
             if connections == 1:
-                self.results.add(what, "/s", rates)
+                self.add(what, "/s", rates)
             elif connections != 64:
                 half = round(self.peaks["GET"][AVIARY] / 2)
-                self.results.add(what, "/s", rates, (None, ">=", half))
+                self.add(what, "/s", rates, (None, ">=", half))
             else:
                 self.peaks["GET"] = {name: statistics.median(each) for name, each in rates.items()}
                 targets = (ETCD, ">=", 4.5), (ZOOKEEPER, ">=", 1.5)
-                self.results.add(what, "/s", rates, *targets)
+                self.add(what, "/s", rates, *targets, headline="plain GET: no TLS, local")
                 self.add_cpu(what, found, (BARE, "<=", 2))
                 what += ", and the bare server sends Aviary's answer"
                 same = {AVIARY: rates[AVIARY], BARE: [each["rate"] for each in answers]}
-                self.results.add(what, "/s", same)
+                self.add(what, "/s", same)
                 self.add_cpu(what, {AVIARY: found[AVIARY], BARE: answers})
 
     def linearizable(self):
@@ -233,7 +133,7 @@ class Bench:
             }
         )
         rates = {name: [each["rate"] for each in runs] for name, runs in found.items()}
-        self.results.add("GET, linearizable, 64 connections", "/s", rates, (ETCD, ">=", 3.5))
+        self.add("GET, linearizable, 64 connections", "/s", rates, (ETCD, ">=", 3.5))
         self.add_cpu("GET, linearizable, 64 connections", found)
 
     def writes(self):
@@ -253,11 +153,12 @@ class Bench:
             if connections == 1:
                 median = {name: [each["p50"] for each in runs] for name, runs in found.items()}
                 targets = (ETCD, "<=", 0.6), (ZOOKEEPER, "<=", 0.9)
-                self.results.add("PUT, 1 connection, p50", "µs", median, *targets)
+                self.add("PUT, 1 connection, p50", "µs", median, *targets)
                 self.add_cpu("PUT, 1 connection", found)
                 continue
             what = f"PUT, {connections} connections"
-            self.results.add(what, "/s", rates, (ETCD, ">=", 4), (ZOOKEEPER, ">=", 2))
+            headline = "plain PUT: no TLS" if connections == 64 else None
+            self.add(what, "/s", rates, (ETCD, ">=", 4), (ZOOKEEPER, ">=", 2), headline=headline)
             self.add_cpu(what, found, (ZOOKEEPER, "<=", 0.5))
             if connections == 64:
                 self.peaks["PUT"] = {name: statistics.median(each) for name, each in rates.items()}
@@ -277,7 +178,7 @@ class Bench:
         single = statistics.median(each["rate"] for each in found["single"])
         factor = [10 * each["rate"] / single for each in found["many"]]
         what = "znodes set per second: transactions of 10 ÷ single PUTs"
-        self.results.add(what, "×", {AVIARY: factor}, (None, ">=", 4))
+        self.add(what, "×", {AVIARY: factor}, (None, ">=", 4))
 
     def latencies(self):
         """In an open loop, at half of the highest rate of the slower peer."""
@@ -308,10 +209,10 @@ class Bench:
                 beside = values.pop("snapshots")
                 what = f"{work}, {rate:,.0f}/s, {key}"
                 targets = (ETCD, "<=", 1), (ZOOKEEPER, "<=", 1)
-                self.results.add(what, "µs", values, *targets)
+                self.add(what, "µs", values, *targets)
                 values[AVIARY] = beside
                 what += f", while Aviary writes snapshots of {self.options.znodes:,} znodes"
-                self.results.add(what, "µs", values, *targets)
+                self.add(what, "µs", values, *targets)
         self.end(large)
 
     def documents(self):
@@ -321,15 +222,15 @@ class Bench:
             for system in systems:
                 documents.fill(system, count)
             for changes in (False, True):
-                read = functools.partial(documents.milliseconds, count=count, changes=changes)
+                read = functools.partial(documents.read, count=count, changes=changes)
                 runs = {system.name: functools.partial(read, system) for system in systems}
-                found = noise.alternate(runs, self.options.rounds, lambda time: time)
+                found = column(self.alternate(runs, "ms"), "ms")
                 what = f"{count:,} values in one read, " + ("after a change" if changes else "unchanged")
                 targets = [(ETCD, "<=", 0.33), (CONSUL, "<=", 0.33)] if count == 1_000 else []
-                self.results.add(what, "ms", found, *targets)
+                self.add(what, "ms", found, *targets)
             changed[count] = statistics.median(found[AVIARY])
         what = "time to read a changed document: 10,000 values ÷ 1,000"
-        self.results.add(what, "×", {AVIARY: [changed[10_000] / changed[1_000]]}, (None, "<=", 12))
+        self.add(what, "×", {AVIARY: [changed[10_000] / changed[1_000]]}, (None, "<=", 12))
 
     def syncs(self):
         """How many syncs each node makes for 1,000 writes over one connection."""
@@ -357,7 +258,7 @@ class Bench:
             self.end(system)
         # The two nodes with the most syncs are the quorum. Each needs a sync for each write.
         least = min(figures[AVIARY])
-        self.results.add(
+        self.add(
             "syncs of each node of a quorum for 1,000 writes, 1 connection", "", figures
         )
         if least < 1000:
@@ -384,24 +285,24 @@ class Bench:
             found[system.name] = {
                 "bytes": [(after - before) / count for before, after in zip(empty, full)],
                 "fixed": [before / 2**20 for before in empty],
-                "outage": [outages.after(outages.kill, system) for _ in range(self.options.rounds)],
-                "start": outages.starts(system, self.options.rounds, self.options.tail),
+                "outage": [outages.after(outages.kill, system) for _ in self.slow_rounds()],
+                "start": outages.starts(system, self.slow_rounds(), self.options.tail),
             }
             self.end(system)
         figures = {name: each["bytes"] for name, each in found.items()}
         what = f"memory for each of {count:,} znodes of 100 bytes"
-        self.results.add(what, "bytes", figures, (None, "<=", 250))
+        self.add(what, "bytes", figures, (None, "<=", 250), headline=what)
         figures = {name: each["fixed"] for name, each in found.items()}
-        self.results.add("memory of a node before that, with 1,000 znodes", "MiB", figures)
+        self.add("memory of a node before that, with 1,000 znodes", "MiB", figures)
         figures = {name: [1e3 * t for t in each["outage"]] for name, each in found.items()}
         what = f"time without writes after kill -9 of the leader, {count:,} znodes"
-        self.results.add(what, "ms", figures, (None, "<=", 300))
+        self.add(what, "ms", figures, (None, "<=", 300))
         figures = {name: [1e3 * t for t, _ in each["start"]] for name, each in found.items()}
         size = f"{count:,} znodes and {self.options.tail:,} log records"
         what = f"time to start a follower with {size}"
-        self.results.add(what, "ms", figures, (ZOOKEEPER, "<=", 0.3))
+        self.add(what, "ms", figures, (ZOOKEEPER, "<=", 0.3))
         figures = {name: [cpu / t for t, cpu in each["start"]] for name, each in found.items()}
-        self.results.add("cores that this start uses: CPU time ÷ time", "×", figures, (None, ">=", 1.1))
+        self.add("cores that this start uses: CPU time ÷ time", "×", figures, (None, ">=", 1.1))
 
     def failovers(self):
         """The time without writes after the leader has failed. Each server has its own network
@@ -425,11 +326,13 @@ class Bench:
                 (outages.freeze, "freezes", 1000), (outages.cut, "is cut off", 1000),
             ):
                 figures = {system.name: [] for system in systems}
-                for system in systems * self.options.rounds:
+                for system in systems:
                     with system.network.at():
-                        figures[system.name].append(1e3 * outages.after(fault, system))
+                        for _ in self.slow_rounds():
+                            figures[system.name].append(1e3 * outages.after(fault, system))
                 what = f"time without writes when the leader {name}"
-                self.results.add(what, "ms", figures, (None, "<=", limit))
+                headline = what if fault is outages.kill else None
+                self.add(what, "ms", figures, (None, "<=", limit), headline=headline)
 
     def loops(self):
         """GET with more HTTP loops. On a machine with few cores, only the CPU time tells how they
@@ -450,11 +353,11 @@ class Bench:
         self.end(*systems.values())
         for count, runs in found.items():
             what = f"GET, 256 connections, {count} HTTP loop" + "s" * (count > 1)
-            self.results.add(what, "/s", {AVIARY: [each["rate"] for each in runs]})
+            self.add(what, "/s", {AVIARY: [each["rate"] for each in runs]})
             self.add_cpu(what, {AVIARY: runs})
         ratios = [many["cpu"] / one["cpu"] for many, one in zip(found[4], found[1])]
         what = "CPU for a GET: 4 HTTP loops ÷ 1 loop"
-        self.results.add(what, "×", {AVIARY: ratios}, (None, "<=", 1.15))
+        self.add(what, "×", {AVIARY: ratios}, (None, "<=", 1.15))
 
     def growth(self):
         """Compares a large tree with a small one. Two more rows tell the causes apart: the large
@@ -486,7 +389,7 @@ class Bench:
                 ratios = [each["rate"] / other["rate"] for each, other in zip(runs, base)]
                 targets = [(None, ">=", 0.9)] if rows[name] == (large, count) else []
                 what = f"{work} speed: {name} ÷ {KEYS:,} znodes"
-                self.results.add(what, "×", {AVIARY: ratios}, *targets)
+                self.add(what, "×", {AVIARY: ratios}, *targets)
         self.end(large, small, twin)
 
     def nodes(self):
@@ -498,7 +401,9 @@ class Bench:
         rate = 300
         for voters, observers in ((3, 0), (5, 0), (7, 0), (3, 4)):
             systems, leaders = {}, {}
-            for kind in (Aviary, ZooKeeper):
+            # In their first ten seconds, the members poll each other more often.
+            settled = time.monotonic() + 11
+            for kind in (Aviary,) if self.options.short else (Aviary, ZooKeeper):
                 system = self.start(kind, voters=voters, observers=observers)
                 systems[system.name] = system
                 leaders[system.name] = leader = system.leader()
@@ -506,6 +411,7 @@ class Bench:
                 load(system.servers[:1], system.preload(), "--sequential", "--keys", str(KEYS))
                 seconds = str(self.options.warm if kind is ZooKeeper else 2)
                 load(system.servers, system.write(), "--seconds", seconds, "--keys", str(KEYS))
+            time.sleep(max(0, settled - time.monotonic()))
 
             def run(system):
                 leader = leaders[system.name]
@@ -529,7 +435,7 @@ class Bench:
                 figures = {
                     name: [scale * each[key] for each in runs] for name, runs in found.items()
                 }
-                self.results.add(f"PUT, {rate:,}/s, {size}: {what}", unit, figures)
+                self.add(f"PUT, {rate:,}/s, {size}: {what}", unit, figures)
 
     def children(self):
         """Processor time for creating children of one parent, in the tree alone."""
@@ -546,14 +452,15 @@ class Bench:
             told = re.search(r"slowest create of a child: (\S+) seconds", told).group(1)
             slowest.append(1e3 * float(told))
         what = "time to create 1,000,000 children: last 100,000 ÷ first 100,000"
-        self.results.add(what, "×", {AVIARY: growth}, (None, "<=", 2))
+        self.add(what, "×", {AVIARY: growth}, (None, "<=", 2))
         what = "longest time to create one of these children"
-        self.results.add(what, "ms", {AVIARY: slowest}, (None, "<=", 2))
+        self.add(what, "ms", {AVIARY: slowest}, (None, "<=", 2))
 
     def waits(self):
         file = self.folder / "waits.json"
+        options = ["--compare", "--json", file, f"--rounds={self.options.rounds}", "--seconds=1"]
         subprocess.run(
-            [sys.executable, ROOT / "Benchmarks/waits.py", "--compare", "--json", file],
+            [sys.executable, ROOT / "Benchmarks/waits.py", *options],
             stdout=subprocess.DEVNULL, check=True,
         )
         found = json.loads(file.read_text())
@@ -564,111 +471,124 @@ class Bench:
         def figures(key):
             return {name: [1e3 * each[key] for each in runs] for name, runs in rounds.items()}
 
-        self.results.add(what, "ms", figures("all"), (BARE, "<=", 1.2))
-        self.results.add("CPU of the server for these answers", "ms", figures("cpu"))
+        self.add(what, "ms", figures("all"), (BARE, "<=", 1.2))
+        self.add("CPU of the server for these answers", "ms", figures("cpu"))
 
 
 QUICK = ("reads", "linearizable", "writes", "transactions", "latencies", "documents")
-FULL = (*QUICK, "loops", "syncs", "failovers", "million", "growth", "nodes", "children", "waits")
-GROUPS = {
-    "latencies": "Slowest requests at a fixed rate",
-    "failovers": "Failures of the leader",
-    **dict.fromkeys(("loops", "million", "growth", "children", "waits"), "Growth"),
-}
+# These use the systems that `begin` starts.
+SHARING = (*QUICK, "protocol")
+FULL = (
+    "tls", "fleet", "idle", *SHARING, "failovers", "million", "syncs", "waits", "children",
+    "growth", "loops", "nodes",
+)
 
 
-def machine():
+def conditions(options):
+    def version(binary):
+        told = subprocess.check_output([binary, "--version"], text=True)
+        return re.search(r"\d+\.\d+\S*", told)[0]
+
     processor = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
     memory = int(re.search(r"MemTotal:\s+(\d+)", Path("/proc/meminfo").read_text()).group(1))
-    etcd = subprocess.run([etcd_binary(), "--version"], capture_output=True, text=True).stdout
-    return {
-        "cores": os.cpu_count(),
-        "processor": processor.group(1) if processor else platform.machine(),
-        "memoryGiB": round(memory / 2**20, 1),
-        "kernel": platform.release(),
-        "etcd": etcd.split("\n")[0],
-        "date": time.strftime("%Y-%m-%d"),
-    }
-
-
-def introduction(about, floors):
-    """The text above the table."""
-
-    def floor(kind):
-        times = sorted(each[kind]["p50"] for each in floors)
-        return f"{statistics.median(times):.0f} µs ({times[0]:.0f}–{times[-1]:.0f})"
-
-    return "\n".join(
-        [
-            f"{about['cores']} cores of {about['processor']}, {about['memoryGiB']} GiB, Linux "
-            f"{about['kernel']}; {about['etcd']}; ZooKeeper 3.8.0; Consul 1.7.3; {about['date']}; "
-            f"at least {about['rounds']} rounds of {about['seconds']} s.",
-            "",
-            f"On this machine, it takes {floor('disk')} to write and sync a block of 4 KiB, and "
-            f"{floor('loopback')} to send a byte over TCP on loopback and back. Both were measured "
-            f"before each section. The host took {100 * about['steal']:.1f} % of the CPU time away "
-            "(steal time).",
-            *about["notes"],
-        ]
+    [zookeeper] = JARS.glob("zookeeper-[0-9]*.jar")
+    return (
+        f"{os.cpu_count()} cores of {processor[1] if processor else platform.machine()}, "
+        f"{memory / 2**20:.1f} GiB, Linux {platform.release()}; Aviary {version(AVIARY_BINARY)}, "
+        f"ZooKeeper {zookeeper.stem.partition('-')[2]}, etcd {version(etcd_binary())}, "
+        f"Consul {version(CONSUL_BINARY)}. Options: `{'--short ' * options.short}"
+        f"--rounds {options.rounds} --seconds {options.seconds:g} "
+        f"--extra-rounds {options.extra_rounds} --repeat-for {options.repeat_for:g} "
+        f"--warm {options.warm:g}`."
     )
 
 
-def main():
+def arguments():
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("--quick", action="store_true", help="only the most important rows")
-    parser.add_argument("--only", nargs="+", choices=FULL, help="run only these sections")
-    parser.add_argument("--seconds", type=float, help="the length of each measurement")
-    parser.add_argument("--rounds", type=int)
-    parser.add_argument("--znodes", type=int, default=1_000_000)
-    parser.add_argument("--tail", type=int, default=100_000, help="log records after a snapshot")
-    parser.add_argument("--json", type=Path)
-    parser.add_argument("--page", type=Path)
-    parser.add_argument("--plot", type=Path)
-    options = parser.parse_args()
-    options.seconds = options.seconds or (1 if options.quick else 2)
-    options.rounds = options.rounds or (2 if options.quick else 3)
-    options.warm = 5 if options.quick else 15
+    add = parser.add_argument
+    add("--quick", action="store_true", help="only plain requests, in two short rounds")
+    add("--short", action="store_true", help="fewer and shorter rounds; `nodes` without ZooKeeper")
+    add("--only", nargs="+", choices=FULL, help="run only these sections")
+    add("--seconds", type=float, default=2, help="the length of a round")
+    add("--rounds", type=int, default=3)
+    add("--extra-rounds", type=int, default=4, choices=(0, 2, 4), help="for rows that vary")
+    add("--repeat-for", type=float, default=120, help="seconds after which a slow row ends")
+    add("--warm", type=float, default=15, help="seconds of each load that warms ZooKeeper up")
+    add("--znodes", type=int, default=1_000_000)
+    add("--tail", type=int, default=100_000, help="log records after a snapshot")
+    add("--subscribers", type=int, default=5000)
+    add("--json", type=Path)
+    add("--page", type=Path)
+    given = parser.parse_args()
+    if given.page and not given.json:
+        parser.error("--page needs --json")
+    if given.short:
+        parser.set_defaults(seconds=1, extra_rounds=0, repeat_for=8)
+    if given.quick:
+        parser.set_defaults(seconds=1, rounds=2, warm=5)
+    return parser.parse_args()
+
+
+def measure(bench, name, section):
+    """Fills `section`, and returns whether that has worked."""
+    begin, steal = time.monotonic(), noise.Steal()
+    bench.rows, bench.notes = section.rows, section.notes
+    has_worked = False
+    try:
+        if name not in SHARING:
+            bench.end()
+        elif not bench.running:
+            bench.begin()
+        section.floor = bench.floor()
+        getattr(bench, name)()
+        has_worked = True
+    except (Exception, SystemExit):
+        traceback.print_exc()
+    if name not in SHARING or not has_worked:
+        bench.end()
+    section.seconds, section.steal = time.monotonic() - begin, steal.share
+    print(f"== {name}: {'done' if has_worked else 'FAILED'} after {section.seconds:.0f} s\n", flush=True)
+    return has_worked
+
+
+def save(sections, options):
+    ordered = {name: sections[name] for name in FULL if name in sections}
+    if options.json:
+        results.write(ordered, options.json)
+    if options.page:
+        options.page.write_text(page.filled(options.page.read_text(), ordered))
+
+
+def main():
+    options = arguments()
     wanted = set(options.only or (QUICK if options.quick else FULL))
     if "latencies" in wanted:
         # Their rates follow from the highest speeds.
         wanted |= {"reads", "writes"}
-    sections = [each for each in FULL if each in wanted]
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
-    folder = Path(tempfile.mkdtemp(prefix="aviary-bench-"))
-    bench = Bench(options, folder)
-    steal, floors = noise.Steal(), []
+    missing = [name for name in FULL if name in wanted]
+    continues = options.only and options.json and options.json.exists()
+    sections = results.read(options.json) if continues else {}
+    about = conditions(options), time.strftime("%Y-%m-%d %H:%M:%S")
+    print(about[0], flush=True)
+    raise_descriptor_limit()
+    bench = Sections(options, Path(tempfile.mkdtemp(prefix="aviary-bench-")))
     try:
-        print(HEAD, flush=True)
-        for names in ([s for s in sections if s in QUICK], [s for s in sections if s not in QUICK]):
-            if set(names) & set(QUICK):
-                bench.begin()
-            for name in names:
-                floors.append(bench.floor())
-                bench.results.group = GROUPS.get(name, "Speed and CPU time")
-                getattr(bench, name)()
-            bench.end()
+        with contextlib.suppress(KeyboardInterrupt):
+            for name in list(missing):
+                if measure(bench, name, section := results.Section(*about)):
+                    sections[name] = section
+                    save(sections, options)
+                    missing.remove(name)
     finally:
-        bench.end(*bench.running)
-        shutil.rmtree(folder)
-    about = machine() | {"rounds": options.rounds, "seconds": options.seconds, "steal": steal.share}
-    about["notes"] = bench.notes
-    print("\n" + introduction(about, floors))
-    if options.json:
-        found = {"machine": about, "floors": floors, "rows": bench.results.rows}
-        options.json.write_text(json.dumps(found, indent=1, ensure_ascii=False) + "\n")
-    if options.page:
-        text = options.page.read_text()
-        head, _, rest = text.partition("<!-- table -->\n")
-        _, _, tail = rest.partition("<!-- end -->\n")
-        table = "\n".join([introduction(about, floors), "", HEAD, *map(line, bench.results.rows)])
-        options.page.write_text(f"{head}<!-- table -->\n{table}\n<!-- end -->\n{tail}")
-    if options.plot:
-        import plot
-
-        plot.draw(bench.results.rows, options.plot)
+        bench.end()
+        shutil.rmtree(bench.folder)
+    print("Targets:", *sorted(bench.verdicts, key=lambda each: each.startswith("MISSED")), sep="\n")
+    if missing:
+        sys.exit(f"Sections are missing. Run the same command with: --only {' '.join(missing)}")
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     main()

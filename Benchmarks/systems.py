@@ -12,6 +12,7 @@ import re
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import threading
@@ -24,6 +25,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 RELEASE = ROOT / ".build/release"
 AVIARY = Path(os.environ.get("AVIARY_BINARY", RELEASE / "aviary"))
+APPLICATIONS = Path(os.environ.get("AVIARY_APPLICATIONS", ROOT / ".build/applications"))
+# They include ZooKeeper's server; see scripts/install-applications.
+JARS = APPLICATIONS / "spark/jars"
 VALUE = "x" * 100
 JSON_TYPE = ("--header", "Content-Type: application/json")
 
@@ -75,6 +79,7 @@ class System:
     server has its own address there, instead of loopback.
     """
 
+    name: str
     scheme = "http"
 
     def __init__(self, folder, prefix=(), voters=3, observers=0, network=None):
@@ -86,9 +91,16 @@ class System:
         self.commands = self.configure()
         self.prefix = list(prefix)
         self.processes = [None] * len(self.commands)
-        for index in range(len(self.commands)):
-            self.start(index)
-        self.prepare()
+        try:
+            for index in range(len(self.commands)):
+                self.start(index)
+            self.prepare()
+        except BaseException:
+            # The caller never gets this object, so it cannot end the servers.
+            self.end()
+            for log in sorted(self.folder.glob("log-*")):
+                print(f"{self.name}, {log.name}:\n{log.read_text()[-2000:]}", file=sys.stderr)
+            raise
 
     def start(self, index):
         prefix = [each.replace("{}", str(index)) for each in self.prefix]
@@ -107,10 +119,12 @@ class System:
         os.killpg(self.processes[index].pid, signal.SIGKILL)
         self.processes[index].wait()
 
+    def alive(self):
+        return [i for i, process in enumerate(self.processes) if process and process.poll() is None]
+
     def end(self):
-        for index, process in enumerate(self.processes):
-            if process.poll() is None:
-                self.kill(index)
+        for index in self.alive():
+            self.kill(index)
 
     def role(self, index):
         return "participant" if index < self.voters else "observer"
@@ -139,7 +153,7 @@ class System:
 class Bare(System):
     """libmicrohttpd alone, which answers every request with 100 bytes."""
 
-    name = "bare libmicrohttpd"
+    name = "bare server"
     mode = "http"
 
     def configure(self):
@@ -327,10 +341,9 @@ class ZooKeeper(System):
             f";{self.servers[i]}"
             for i, host in enumerate(self.hosts)
         ]
-        jars = Path("/usr/share/java")
-        named = ["zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-nop", "snappy-java"]
-        named += ["metrics-core", "commons-cli", "netty-all"]
-        path = [jars / f"{name}.jar" for name in named] + sorted(jars.glob("netty-*.jar"))
+        # Without a provider for slf4j, it writes no log.
+        named = ["zookeeper", "slf4j-api", "snappy", "metrics-core", "commons-cli", "commons-io"]
+        path = [jar for name in [*named, "netty"] for jar in sorted(JARS.glob(f"{name}-*.jar"))]
         commands = []
         for i in range(count):
             data = self.folder / f"data-{i}"
@@ -390,13 +403,33 @@ class ZooKeeper(System):
         return ["zookeeper", "--operation", "create", "--path", "/bench/{}", "--value", VALUE]
 
     def create_many(self, count):
-        """The same znodes as for Aviary, but with one request for each."""
-        for parent in range(0, count, 10_000):
-            path = f"/{'p' * 5}{parent // 10_000:04}"
-            for work, keys in ((path, 1), (f"{path}/n{{}}", min(count - parent, 10_000))):
-                create = ["zookeeper", "--operation", "create", "--path", work, "--value", VALUE]
-                many = ["--connections", "64", "--depth", "8"] if keys > 64 else []
-                load(self.servers[:1], create, *many, "--sequential", "--keys", str(keys))
+        """The same znodes as for Aviary, in the same transactions."""
+
+        def sized(content):
+            return struct.pack(">i", len(content)) + content
+
+        def create(path):
+            acl = struct.pack(">ii", 1, 31) + sized(b"world") + sized(b"anyone")
+            head = struct.pack(">i?i", 1, False, -1)
+            return head + sized(path.encode()) + sized(VALUE.encode()) + acl + bytes(4)
+
+        def ask(request):
+            connection.sendall(sized(request))
+            return answers.read(int.from_bytes(answers.read(4), "big"))
+
+        host, _, port = self.servers[0].partition(":")
+        connection = socket.create_connection((host, int(port)), timeout=60)
+        with connection, connection.makefile("rb") as answers:
+            ask(struct.pack(">iqiqi16s?", 0, 0, 40_000, 0, 16, bytes(16), False))
+            for first in range(0, count, 1000):
+                parent = f"/{'p' * 5}{first // 10_000:04}"
+                paths = [parent] * (first % 10_000 == 0)
+                paths += [f"{parent}/n{n:08}" for n in range(first, min(count, first + 1000))]
+                multi = struct.pack(">ii", first + 1, 14) + b"".join(map(create, paths))
+                if paths[-1].encode() not in ask(multi + struct.pack(">i?i", -1, True, -1)):
+                    sys.exit(f"ZooKeeper has not created {paths[-1]}")
+        # It keeps its last 500 transactions in memory. Small ones replace the large ones.
+        load(self.servers, self.write(), "--sequential", "--keys", "1000")
 
     def live_heap(self, index):
         """Bytes of the heap after a full collection, from the attach protocol's histogram."""

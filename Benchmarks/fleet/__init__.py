@@ -1,0 +1,1 @@
+"""Thousands of subscribers of one document, in one process."""
