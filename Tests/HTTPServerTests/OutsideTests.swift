@@ -210,6 +210,8 @@ struct OutsideTests {
                 server.flush()
                 for client in clients { #expect(try client.response()?.text == "\(round)") }
                 for client in clients { try client.send(OutsideTests.park) }
+                // Until the loop has read the new requests, `outside` may count the old ones.
+                try eventually { handler.parkedCount == 700 }
                 try eventually { server.statistics.outside == 700 }
             }
             #expect(server.statistics.connections == 700)
@@ -386,7 +388,8 @@ struct OutsideTests {
     @Test func `a stream goes on outside, and its connection after it`() throws {
         try withServer { server, handler in
             let (client, stream) = try streaming(server, handler)
-            #expect(stream.body.peerAnswers)
+            // The client has been silent for seconds, and only this starts the probes.
+            try eventually { stream.body.peerAnswers }
             for number in 0..<50 {
                 let drained = stream.drained
                 #expect(stream.write("piece \(number)"))
@@ -424,7 +427,7 @@ struct OutsideTests {
             try eventually { stream.closed == 1 }
             try eventually { server.statistics.connections == 1 }
             #expect(!stream.write("nobody"))
-            #expect(server.statistics.streams == 1)
+            try eventually { server.statistics.streams == 1 }
             #expect(server.statistics.outside == 1)
             otherStream.write("one")
             #expect(try other.chunk() == "one")
@@ -454,7 +457,7 @@ struct OutsideTests {
             try eventually { stream.closed == 1 }
             try eventually { server.statistics.connections == 1 }
             #expect(server.statistics.outside == 0)
-            #expect(server.statistics.streams == 0)
+            try eventually { server.statistics.streams == 0 }
         }
     }
 

@@ -7,7 +7,8 @@ import Testing
 
     private func withImpatientServer(_ body: (HTTPServer) throws -> Void) throws {
         try withServer({
-            $0.headTimeout = .milliseconds(100)
+            // It also applies to the good requests, whose thread may stall for a second.
+            $0.headTimeout = .milliseconds(1_500)
             $0.bodyTimeout = .milliseconds(1_100)
             $0.bodyBytesPerSecond = 1_000_000
         }) { server, _ in try body(server) }

@@ -53,6 +53,20 @@ actor ElectionServer {
         call { $0.send(bytes, to: peer) }
     }
 
+    /// Sends messages of 524,288 bytes until one has to wait, and then `later`. This takes one turn
+    /// of the loop, because the kernel may find room for the waiting message before the next turn.
+    ///
+    /// - Returns: The number of large messages, with the one that had to wait.
+    func fillSocket(of peer: PeerID, thenSend later: [[UInt8]]) -> Int {
+        var count = 0
+        repeat {
+            count += 1
+            send([UInt8](repeating: UInt8(count), count: 524_288), to: peer)
+        } while haveDelivered
+        for message in later { send(message, to: peer) }
+        return count
+    }
+
     /// For addresses that are known only once all listen.
     func setPeers(_ peers: [PeerID: PeerAddress]) {
         transport.configuration.peers = peers

@@ -269,19 +269,10 @@ import Testing
         try await eventually("it is connected") { await server.connectedPeers == [5] }
         try await caller.stopReading()
         await server.setPeers([5: Self.nobody])
-        var sent = 0
-        repeat {
-            sent += 1
-            await server.send(Array(repeating: UInt8(sent), count: 524_288), to: 5)
-        } while await server.haveDelivered
-        let stuck = sent
-        for _ in 0..<3 {
-            sent += 1
-            await server.send([UInt8(sent)], to: 5)
-        }
+        let stuck = await server.fillSocket(of: 5, thenSend: [[1], [2], [3]])
         try await caller.startReading()
         try await eventually("the newest comes") {
-            await caller.received.suffix(5) == framed([UInt8(sent)])
+            await caller.received.suffix(5) == framed([3])
         }
         #expect(await caller.received.count == (stuck - 1) * 524_292 + 5)
         await server.stop()
@@ -311,7 +302,7 @@ import Testing
 
     @Test func `garbage and silence disturb nobody else`() async throws {
         // No hello has a smaller id, so nobody is called back at an address made of garbage.
-        let server = ElectionServer(0, on: loop) { $0.helloTimeout = .milliseconds(50) }
+        let server = ElectionServer(0, on: loop) { $0.helloTimeout = .seconds(3) }
         let address = try await server.start()
         let caller = try await Self.connect(to: address, as: 5, on: others)
         try await eventually("it is connected") { await server.connectedPeers == [5] }

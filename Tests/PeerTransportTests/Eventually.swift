@@ -43,13 +43,13 @@ struct SplitMix64: RandomNumberGenerator {
     }
 }
 
-/// How many connections are open that were accepted on a port of this machine, by the kernel's
+/// How many connections are open that were accepted on a port of 127.0.0.1, by the kernel's
 /// own table: fields are local address, remote address and state, 01 being "established".
 func establishedConnections(acceptedOn port: Int) -> Int {
     // The file says that it is empty, so it has to be read until it ends.
     guard let file = FileHandle(forReadingAtPath: "/proc/self/net/tcp") else { return -1 }
     let table = String(decoding: file.readDataToEndOfFile(), as: UTF8.self)
-    let suffix = ":" + String(format: "%04X", port)
+    let suffix = "0100007F:" + String(format: "%04X", port)
     return table.split(separator: "\n").count { line in
         let fields = line.split(separator: " ")
         return fields.count > 3 && fields[1].hasSuffix(suffix) && fields[3] == "01"

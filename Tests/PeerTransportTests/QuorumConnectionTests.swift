@@ -180,6 +180,7 @@ import Testing
         let stranger = try await RawSocket.connect(to: address, on: learnerLoop)
         await stranger.tryToWrite(Array("GET / HTTP/1.1\r\nHost: example.org\r\n\r\n".utf8))
         try await eventually("it is closed") { await stranger.isClosed }
+        try await eventually("the leader is told") { await leader.closed[id + 1] != nil }
         guard case .malformed = await leader.closed[id + 1] else {
             Issue.record("closed for another reason")
             return
