@@ -440,7 +440,7 @@ class Sections(Bench):
     def children(self):
         """Processor time for creating children of one parent, in the tree alone."""
         growth, slowest = [], []
-        for _ in range(self.options.rounds):
+        for _ in self.slow_rounds():
             told = subprocess.run(
                 [RELEASE / "TreeBench"], capture_output=True, text=True, check=True
             ).stdout
