@@ -12,7 +12,8 @@ from threading import Thread
 from harness.ports import free_port
 
 PROBLEMS = {"electing": (503, "electing"), "denied": (401, "unauthenticated")}
-LOSSES = ("lost", "dropped", "asleep")
+PROBLEMS["crowded"] = (429, "too-many-keys")
+WRITES_ONLY = ("crowded", "lost", "dropped", "asleep")
 
 
 class Address(socketserver.ThreadingTCPServer):
@@ -47,7 +48,7 @@ class Address(socketserver.ThreadingTCPServer):
             )
         if step == "judging":
             return "node" if is_probe or target.startswith(b"/v1/outcomes/") else "electing"
-        return "node" if is_probe and step in LOSSES else step
+        return "node" if is_probe and step in WRITES_ONLY else step
 
 
 class _Exchange(socketserver.StreamRequestHandler):
@@ -67,7 +68,7 @@ class _Exchange(socketserver.StreamRequestHandler):
             status, code = PROBLEMS[step]
             problem = {"code": code, "status": status, "detail": code, "outcome": "not-applied"}
             fields = "Content-Type: application/problem+json\r\nAviary-Node: 1"
-            self.answer(status, fields, json.dumps(problem | {"retryable": status == 503}))
+            self.answer(status, fields, json.dumps(problem | {"retryable": status != 401}))
         elif step != "dropped":
             del headers["Connection"]
             head = "".join(f"{name}: {value}\r\n" for name, value in headers.items())

@@ -10,13 +10,14 @@ and as `b` from then on.
     stranger    has a certificate of an unknown CA
     electing    is a node without a leader
     denied      is a node that refuses the token
+    crowded     is a node without room for more idempotency keys
     outage      is `electing` until it has refused for longer than the row's timeout
     lost        passes the write on, and loses its answer
     dropped     loses the write on its way
     asleep      is `lost`, while the client's machine sleeps for eleven minutes
     judging     is `electing` for writes, and passes the cancellation of a key on
 
-A probe of /readyz does not use up `lost`, `dropped` or `asleep`.
+A probe of /readyz does not use up `crowded`, `lost`, `dropped` or `asleep`.
 """
 
 from dataclasses import dataclass
@@ -50,6 +51,7 @@ TABLE = [
     # Only these fail at once.
     Row("get", "denied node", "unauthenticated", timeout=600, most_requests=1),
     Row("get", "stranger stranger", "certificate", timeout=600),
+    Row("create", "crowded node", "too-many-keys", timeout=600, most_requests=1),
     # The outcome of a write.
     Row("create", "lost>node", "ok", writes=1),
     Row("create", "dropped>node", "ok", writes=1),

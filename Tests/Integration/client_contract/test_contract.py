@@ -36,7 +36,7 @@ DRIVERS = {
     "swift": [aviary.ROOT / ".build/debug/ContractDriver"],
 }
 STATUSES = {"ok": 0, "unavailable": 69, "applied": 74, "unknown": 74, "lock-lost": 76}
-STATUSES |= {"unauthenticated": 77, "certificate": 77}
+STATUSES |= {"unauthenticated": 77, "certificate": 77, "too-many-keys": 69}
 
 
 def command_line(row, path):
@@ -102,6 +102,7 @@ def play(stage, client, row):
         ]
         variables = aviary.environment() | {"PYTHONPATH": str(aviary.ROOT / "clients/python")}
         variables["AVIARY_ENDPOINTS"] = ",".join(address.url for address in addresses)
+        variables["AVIARY_KEEP_ORDER"] = "1"
         if "asleep" in row.addresses:
             variables |= {"LD_PRELOAD": str(folder / "sleep.so"), "TEST_SLEPT": str(clock)}
         command = command_line(row, path)
@@ -150,6 +151,9 @@ def test_row(plays, row):
         # A job of cron must not pile up during an outage, so the command keeps its status 69.
         told = "unavailable" if str(row) == "lock: outage" else row.told
         assert status == STATUSES[told], errors
+    elif (client, row.told) == ("swift", "too-many-keys"):
+        # This driver prints the error's kind.
+        assert (status, words) == (0, ["unavailable", "not-applied"]), errors
     elif row.told in ("applied", "unknown"):
         assert (status, words[1:]) == (0, [row.told]), errors
     else:
