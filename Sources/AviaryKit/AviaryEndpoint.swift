@@ -11,20 +11,32 @@ public struct AviaryEndpoint: Equatable, Sendable, CustomStringConvertible {
     /// default, and only a loopback host is used without TLS. So a token is never sent over a
     /// network in plain text by mistake.
     public init?(_ text: some StringProtocol, prefersTLS: Bool = false) {
-        let form = /(?:((?i:https?)):\/\/)?(?:\[([\w:.%-]+)\]|([\w.-]+))(?::([0-9]+))?(?:\/v1)?\/?/
-        guard text.allSatisfy(\.isASCII),
-            let (_, start, bracketed, name, digits) = String(text).wholeMatch(of: form)?.output,
-            case let scheme = start?.lowercased(),
-            let port = UInt16(digits ?? (scheme == nil ? "7181" : scheme == "https" ? "443" : "80"))
+        // Compiling a regular expression would slow the start of each command.
+        let text = String(text)
+        let scheme = ["http://", "https://"].first { text.lowercased().hasPrefix($0) }
+        var rest = text.dropFirst(scheme?.count ?? 0)
+        for end in ["/", "/v1"] where rest.hasSuffix(end) { rest.removeLast(end.count) }
+        let hasBrackets = rest.first == "["
+        let marks = hasBrackets ? "_.-:%" : "_.-"
+        let name = rest.dropFirst(hasBrackets ? 1 : 0).prefix {
+            $0.isLetter || $0.isNumber || marks.contains($0)
+        }
+        rest = rest[name.endIndex...]
+        if hasBrackets, rest.popFirst() != "]" { return nil }
+        if rest.isEmpty { rest = scheme == nil ? ":7181" : scheme == "https://" ? ":443" : ":80" }
+        guard text.allSatisfy({ $0.isASCII }), !name.isEmpty, rest.popFirst() == ":",
+            rest.first?.isNumber == true, let port = UInt16(rest)
         else { return nil }
-        let host = String(bracketed ?? name ?? "")
-        // The system may ask the DNS for names such as `a.localhost` and `127.0.0.08`.
-        let isLocal =
-            ["localhost", "::1"].contains(host)
-            || host.wholeMatch(of: /127(\.(0|[1-9][0-9]?|1[0-9][0-9]|2[0-4][0-9]|25[0-5])){3}/)
-                != nil
-        (self.host, self.port) = (host, Int(port))
-        hasTLS = scheme.map { $0 == "https" } ?? (prefersTLS || !isLocal)
+        (host, self.port) = (String(name), Int(port))
+        hasTLS = scheme.map { $0 == "https://" } ?? (prefersTLS || !Self.isLoopback(name))
+    }
+
+    /// The system may ask the DNS for names such as `a.localhost` and `127.0.0.08`.
+    private static func isLoopback(_ host: Substring) -> Bool {
+        if host == "localhost" || host == "::1" { return true }
+        let parts = host.split(omittingEmptySubsequences: false) { $0 == "." }
+        return parts.count == 4 && parts[0] == "127"
+            && parts.allSatisfy { UInt8($0)?.description == String($0) }
     }
 
     /// Parses addresses with commas between them.

@@ -28,16 +28,26 @@ struct Aviary: AsyncParsableCommand {
             \(ClientCommands.exitStatusHelp)
             """,
         version: version,
-        groupedSubcommands: ClientCommands.groups + [
+        groupedSubcommands: named.map { [CommandGroup(name: "Named", subcommands: [$0])] } ?? groups
+    )
+
+    private static let groups: [CommandGroup] =
+        ClientCommands.groups + [
             CommandGroup(
                 name: "Server",
                 subcommands: [
                     InitCommand.self, Join.self, RestoreCommand.self, Serve.self, Local.self,
-                    CertificatesCommand.self, TokenCommand.self,
-                    ConfigCommand.self,
+                    CertificatesCommand.self, TokenCommand.self, ConfigCommand.self,
                     DataCommand.self,
                 ])
-        ])
+        ]
+
+    /// The command in the first argument. The parser gets only this one, because preparing all
+    /// commands and their help would take longer than most of them run.
+    private static var named: (any ParsableCommand.Type)? {
+        let name = CommandLine.arguments.dropFirst().first
+        return groups.flatMap { $0.subcommands }.first { $0._commandName == name }
+    }
 }
 
 /// The entry point. `main` is not asynchronous. With an asynchronous `main`, Dispatch would open

@@ -43,9 +43,10 @@ extension Configuration {
 
     /// Every key with its flag, its default and its meaning.
     static var help: String {
-        reference.flatMap(\.keys).map { key in
+        let placeholder = /-[ng]$/
+        return reference.flatMap(\.keys).map { key in
             let note = key.note ?? key.defaultText.map { "default: \($0)" }
-            let flag = key.flag.replacing(/-[ng]$/) { $0.output.uppercased() }
+            let flag = key.flag.replacing(placeholder) { $0.output.uppercased() }
             return "  \(flag)" + (note.map { " (\($0))" } ?? "") + "\n      \(key.summary)"
         }.joined(separator: "\n")
     }

@@ -42,7 +42,12 @@ struct ConfigurationKey: Sendable {
     /// Converts a key to lower case, and adds a dot between a small letter and a capital:
     /// `http.tls.client.ca` for `http.tls.clientCA`.
     private static func words(of name: String) -> String {
-        name.replacing(/([a-z])([A-Z])/) { "\($0.output.1).\($0.output.2)" }.lowercased()
+        var words = ""
+        for character in name {
+            if character.isUppercase, words.last?.isLowercase == true { words.append(".") }
+            words.append(character)
+        }
+        return words.lowercased()
     }
 }
 
