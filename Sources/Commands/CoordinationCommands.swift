@@ -36,7 +36,7 @@ struct LockCommand: ClientCommand {
             Waits for the lock, runs COMMAND, releases the lock, and ends with COMMAND's exit \
             status. If the lock may be lost, COMMAND gets SIGTERM, and then SIGKILL, before another \
             client can get the lock; the exit status is then 76. Inside COMMAND, `aviary set`, \
-            `create` and `rm` fail when the lock is lost (AVIARY_FENCE). \
+            `create`, `rm`, `apply` and `undo` fail when the lock is lost (AVIARY_FENCE). \
             AVIARY_LOCK_ZXID is larger for each \
             new holder, so other systems can refuse an earlier one.
 

@@ -8,12 +8,12 @@ import Text
 struct CertificatesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "certificates",
-        abstract: "Make a private authority, and certificates for nodes and clients.",
+        abstract: "Make a private CA, and certificates for nodes and clients.",
         discussion: """
             The folder gets these files:
 
-              ca.pem       the authority's certificate, for all nodes and clients
-              ca.key       the authority's key; no node needs it
+              ca.pem       the CA certificate, for all nodes and clients
+              ca.key       the CA's private key; no node needs it
               NODE.pem     the certificate and key of each node
               NODE.cfg     a configuration for each node, with TLS everywhere
               CLIENT.pem   the certificate and key of each client, and of the client `admin`
@@ -43,7 +43,7 @@ struct CertificatesCommand: ParsableCommand {
     var aliases: String = ""
 
     @Option(
-        help: "Days for which the certificates are valid. A new authority is valid for ten years.")
+        help: "Days for which the certificates are valid. A new CA is valid for ten years.")
     var days = 365
 
     @Flag(help: "Replace the named certificates. Without names: all that end within 30 days.")
@@ -97,7 +97,7 @@ struct CertificatesCommand: ParsableCommand {
             if isNewAuthority, nodeNames.isEmpty {
                 warn(
                     """
-                    \(URL(fileURLWithPath: directory).path) had no authority, so this made a NEW one. Your \
+                    \(URL(fileURLWithPath: directory).path) had no CA, so this made a NEW one. Your \
                     nodes do not trust it, and its file tokens lacks their clients. To add a client to \
                     them, name the folder that has their ca.key.
                     """)

@@ -132,7 +132,7 @@ extension ConfigurationKey {
                 "client.portUnification", .flag, \.clients.unifiesPorts, default: "false",
                 "clientPort accepts clients with TLS too"),
         ] + store("ssl.keyStore", \.clients.keyStore, "the certificate and key for these clients")
-        + store("ssl.trustStore", \.clients.trustStore, "the authorities of these clients") + [
+        + store("ssl.trustStore", \.clients.trustStore, "the CA certificates of these clients") + [
             .init(
                 "ssl.clientAuth", .choice(of: Configuration.ClientAuth.allCases),
                 \.clients.clientAuth, default: "need",

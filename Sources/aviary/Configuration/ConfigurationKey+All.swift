@@ -12,7 +12,7 @@ extension ConfigurationKey {
 
     static let groups: [(title: String, keys: [ConfigurationKey])] = [
         ("This node", identity), ("Times", timing), ("Storage", storage), ("HTTP", http),
-        ("Security", security), ("Messages", output), ("History and recovery", history),
+        ("Security", security), ("Logging", output), ("History and recovery", history),
         ("Backups", backup), ("ZooKeeper's clients", clientPort),
         ("Other keys of ZooKeeper", unsupported), ("Deprecated", deprecated),
     ]

@@ -41,7 +41,7 @@ extension ConfigurationKey {
 
     /// The keys of TLS that begin with `prefix`.
     static func unsupportedTLS(_ prefix: String) -> [ConfigurationKey] {
-        let remedy = "use short-lived certificates, or replace the authority"
+        let remedy = "use short-lived certificates, or replace the CA"
         return [
             .init(
                 "\(prefix).ciphersuites", onlySupporting: nil, "other ciphers than the default",

@@ -37,7 +37,7 @@ extension ConfigurationKey {
         .init("http.tls.passwordPath", .path, \.http.passwordPath, "file with that password"),
         .init(
             "http.tls.clientCA", .path, \.http.clientAuthorities,
-            "PEM file with the authorities that sign certificates of clients"),
+            "PEM file with the CA certificates that verify clients"),
         .init(
             "http.tls.clientAuth", .choice(of: Configuration.ClientAuth.allCases),
             \.http.clientAuth, default: "want with http.tls.clientCA, otherwise none",
@@ -59,7 +59,8 @@ extension ConfigurationKey {
                 "quorum.insecure", .flag, \.quorumTLS.isInsecure, default: "false",
                 "allow other machines to connect as members without TLS"),
         ] + store("ssl.quorum.keyStore", \.quorumTLS.keyStore, "this member's certificate and key")
-        + store("ssl.quorum.trustStore", \.quorumTLS.trustStore, "the authorities of the members")
+        + store(
+            "ssl.quorum.trustStore", \.quorumTLS.trustStore, "the CA certificates of the members")
         + [
             .init(
                 "ssl.quorum.hostnameVerification", .flag, \.quorumTLS.checksHosts, default: "true",
