@@ -55,7 +55,12 @@ final class CurlTransfer: @unchecked Sendable {
         let reason =
             code == CURLE_ABORTED_BY_CALLBACK
             ? "the connection was closed" : String(cString: curl_easy_strerror(code))
-        if wasSent { return .failure(.init(stage: .sent, reason: reason)) }
+        if wasSent {
+            var failure = TransportFailure(stage: .sent, reason: reason)
+            failure.isOfOldConnection =
+                code == CURLE_ABORTED_BY_CALLBACK && !isCancelled.load(ordering: .relaxed)
+            return .failure(failure)
+        }
         let refusals = [
             CURLE_PEER_FAILED_VERIFICATION, CURLE_SSL_CACERT_BADFILE, CURLE_SSL_CERTPROBLEM,
         ]

@@ -8,16 +8,19 @@ extension EnsembleClient {
     ///   - nodes: By default those in AVIARY_ENDPOINTS.
     ///   - token: By default AVIARY_TOKEN. `@FILE` names a token file.
     ///   - tokenFile: Replaces `token`, and is read again when it changes.
-    ///   - cacert: The file of the nodes' authority; by default AVIARY_CACERT.
+    ///   - cacert: The file of the nodes' CA certificate; by default AVIARY_CACERT.
     ///   - certificate: A file with the client's certificate and key.
     ///   - timeout: The limit of a call. A write may take 3 s more.
+    ///   - keepsOrder: Subscriptions and registrations try the nodes in the given order, and not in a
+    ///     random one. By default, whether AVIARY_KEEP_ORDER is 1.
     ///   - onTrouble: Hears of outages that are waited out. By default, they go to standard error.
     /// - Throws: `usage` if an address is malformed, or the token file cannot be read.
     public convenience init(
         nodes: [String]? = nil, token: String? = nil, tokenFile: String? = nil,
         cacert: String? = nil,
         certificate: String? = nil,
-        timeout: Duration = .seconds(10), onTrouble: (@Sendable (String) -> Void)? = nil
+        timeout: Duration = .seconds(10), keepsOrder: Bool? = nil,
+        onTrouble: (@Sendable (String) -> Void)? = nil
     ) throws(AviaryError) {
         let environment = ProcessInfo.processInfo.environment.filter { !$0.value.isEmpty }
         let cacert = cacert ?? environment["AVIARY_CACERT"]
@@ -26,6 +29,7 @@ extension EnsembleClient {
             Endpoint.list(list, prefersTLS: cacert != nil || certificate != nil),
             token: tokenFile.map { "@" + $0 } ?? token ?? environment["AVIARY_TOKEN"],
             transport: CurlTransport(cacert: cacert, certificate: certificate), timeout: timeout,
+            keepsOrder: keepsOrder ?? (environment["AVIARY_KEEP_ORDER"] == "1"),
             onTrouble: onTrouble ?? { FileHandle.standardError.write(Data("Aviary: \($0)\n".utf8)) }
         )
     }

@@ -21,6 +21,8 @@ public struct AviaryError: Error, CustomStringConvertible {
     /// Whether the same request may be sent again, and may then succeed.
     var isTemporary: Bool = false
     var contact: Contact = .nothing
+    /// See `TransportFailure.isOfOldConnection`.
+    var isOfOldConnection: Bool = false
 
     var refusesCredentials: Bool { kind == .denied && code != "certificate" }
 
@@ -28,6 +30,8 @@ public struct AviaryError: Error, CustomStringConvertible {
     enum Contact: Comparable { case nothing, silence, page, node }
 
     static let cancelled: AviaryError = AviaryError(.unavailable, "the call was cancelled")
+    static let sessionClosed: AviaryError = AviaryError(
+        .lockLost, code: "session-expired", "the session was closed")
 
     package init(_ kind: Kind, code: String? = nil, _ description: String, outcome: Outcome? = nil)
     {
@@ -79,7 +83,9 @@ public struct AviaryError: Error, CustomStringConvertible {
             "\(path)\(wording?.explanation(of: problem) ?? problem.text) (\(problem.code))",
             outcome: problem.outcome.flatMap(Outcome.init) ?? .unknown)
         contact = .node
-        isTemporary = outcome == .notApplied && problem.retryable == true && kind != .lockBusy
+        // Every node would give these answers, and usually for longer than a call lasts.
+        let isLasting = ["held", "too-many-keys"].contains(problem.code)
+        isTemporary = outcome == .notApplied && problem.retryable == true && !isLasting
     }
 }
 

@@ -45,12 +45,40 @@ public final class AviaryLock: Sendable {
             }
             reason.withLock { $0 = $0 ?? "its entry was deleted or has expired" }
         }
-        defer { watcher.cancel() }
+        defer {
+            // A release ends the read by itself. Cancelling it first would close its connection.
+            Task {
+                _ = await pause(EnsembleClient.allowance)
+                watcher.cancel()
+            }
+        }
         while isHeld {
             guard await pause(.milliseconds(100)) else { return nil }
         }
         session.stopRenewing()
         return loss
+    }
+
+    /// Releases the lock. Keeps the session for the next contender if it certainly owns nothing.
+    func release() async {
+        guard isHeld, session.passOn() else { return await session.close() }
+        let end = ContinuousClock.now + EnsembleClient.allowance
+        // A cancelled task can send nothing.
+        let isDeleted = await Task { await self.deleteEntry() }.value
+        if isDeleted, client.idleSessions.keep(session.lease) { return }
+        await session.lease.close(within: max(end - .now, .seconds(1)))
+    }
+
+    private func deleteEntry() async -> Bool {
+        do throws(AviaryError) {
+            var request = try Request(.DELETE, "locks", at: znode).repeatable()
+            (request.patience, request.hasOneAttempt) = (.seconds(1), true)
+            _ = try await client.send(session.lease.own(request))
+            return true
+        } catch {
+            // Closing the session deletes the entry too.
+            return false
+        }
     }
 }
 

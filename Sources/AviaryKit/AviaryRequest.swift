@@ -23,6 +23,10 @@ public struct AviaryRequest: Sendable {
     var backoff: Backoff = Backoff()
     /// If so, its failure must not claim that nothing was changed.
     var isAboutEarlierWrite: Bool = false
+    /// If so, the caller has a better request for the second attempt.
+    var hasOneAttempt: Bool = false
+    /// Why the request must not be sent.
+    var refusal: AviaryError?
     /// Replaces the body, and is read while it is sent. `onSent` gets the size of each piece.
     package var file: (descriptor: Int32, size: Int?, onSent: @Sendable (Int) -> Void)?
     /// Gets the body of an answer with status 200, piece by piece, instead of `Answer.body`.

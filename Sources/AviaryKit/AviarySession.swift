@@ -2,125 +2,62 @@ import Synchronization
 
 /// Owns ephemeral znodes. It renews itself until it is closed.
 public final class AviarySession: Sendable {
-    private struct Opened: Decodable {
-        let id: String
-        let token: String
-        let timeoutMs: Int
-    }
-
-    private struct State {
-        /// When the last renewal that the leader has confirmed was sent.
-        var renewedAt: ContinuousClock.Instant
-        var renewal: Task<Void, Never>?
-        var ending: AviaryError?
+    private enum Use {
+        /// The session owns one known entry of a lock at most.
+        case entryOnly
+        /// It may own other znodes, which only its end deletes.
+        case unknown
+        /// The lease now belongs to another contender. For this object, the session is closed.
+        case passedOn
     }
 
     public let id: String
     /// The timeout that the node has granted.
     public let timeout: Duration
-    private let token: String
-    private let client: EnsembleClient
-    private let state: Mutex<State>
+    let lease: SessionLease
+    private let use: Mutex<Use> = Mutex(.entryOnly)
 
-    /// Opens a session. If the request is repeated, the unused sessions expire by themselves.
-    /// With `isPatient`, waits for the end of an outage.
-    init(
-        _ client: EnsembleClient, timeout: Duration, isPatient: Bool = false,
-        deadline: ContinuousClock.Instant? = nil
-    )
-        async throws(AviaryError)
-    {
-        let request = try Request(.POST, "/v1/sessions").repeatable().with(encoded: [
-            "timeout": timeout.text
-        ]).ending(at: deadline)
-        let sentAt = ContinuousClock.now
-        let opened: Opened
-        do {
-            opened = try await (isPatient ? client.persist(request) : client.send(request))
-                .decoded()
-        } catch var error {
-            // A session whose token has not arrived can own nothing.
-            error.outcome = .notApplied
-            throw error
-        }
-        (self.client, id, token) = (client, opened.id, opened.token)
-        self.timeout = .milliseconds(opened.timeoutMs)
-        state = Mutex(State(renewedAt: sentAt))
-        if self.timeout < timeout {
-            client.report(
-                "the ensemble has shortened the session timeout to \(self.timeout.components.seconds) s"
-            )
-        }
-        state.withLock { $0.renewal = Task { await self.keepAlive() } }
+    init(_ lease: SessionLease) { (self.lease, id, timeout) = (lease, lease.id, lease.timeout) }
+
+    /// Opens a session.
+    convenience init(_ client: EnsembleClient, timeout: Duration) async throws(AviaryError) {
+        self.init(try await SessionLease(client, timeout: timeout))
     }
 
     /// Makes a request a part of this session.
     public func own(_ request: AviaryRequest) -> AviaryRequest {
-        request.with(header: "Aviary-Session", token)
+        forbidReuse()
+        guard isPassedOn else { return lease.own(request) }
+        var request = request
+        request.refusal = .sessionClosed
+        return request
     }
 
     /// The time until the session could expire.
-    public var remaining: Duration { timeout - (.now - state.withLock { $0.renewedAt }) }
+    public var remaining: Duration { isPassedOn ? .zero : lease.remaining }
 
     /// Why the session is no longer renewed.
-    public var ending: AviaryError? { state.withLock { $0.ending } }
-
-    var isClosed: Bool { state.withLock { $0.renewal == nil } }
-
-    /// Lets the session expire, unless it is closed first.
-    func stopRenewing() { state.withLock { $0.renewal }?.cancel() }
-
-    /// Renews the session once.
-    ///
-    /// - Throws: `lockLost` if the session has ended, and `unavailable` if no node could renew it.
-    func renew(until deadline: ContinuousClock.Instant? = nil) async throws(AviaryError) {
-        var request = own(Request(.POST, "/v1/sessions/\(id)/keepalive")).repeatable()
-        request.patience = timeout / 8
-        request.backoff.longest = min(request.backoff.longest, timeout / 12)
-        let sentAt = ContinuousClock.now
-        _ = try await client.send(request.ending(at: deadline), within: timeout / 3)
-        state.withLock { $0.renewedAt = max($0.renewedAt, sentAt) }
-    }
-
-    private func keepAlive() async {
-        var delay = timeout / 6
-        while await pause(delay) {
-            do {
-                try await renew()
-                delay = timeout / 6
-            } catch {
-                guard error.kind == .unavailable else {
-                    return state.withLock { $0.ending = $0.ending ?? error }
-                }
-                delay = .zero
-            }
-        }
-    }
+    public var ending: AviaryError? { isPassedOn ? .sessionClosed : lease.ending }
 
     /// Ends the session, and so deletes its ephemerals and releases its locks.
-    package func close() async { await close(within: EnsembleClient.allowance) }
+    package func close() async { if !isPassedOn { await lease.close() } }
 
-    func close(within limit: Duration) async {
-        let renewal = state.withLock { state in
-            state.ending =
-                state.ending
-                ?? AviaryError(.lockLost, code: "session-expired", "the session was closed")
-            return state.renewal.take()
+    /// Lets the session expire, unless it is closed first.
+    func stopRenewing() {
+        forbidReuse()
+        if !isPassedOn { lease.stopRenewing() }
+    }
+
+    func forbidReuse() { use.withLock { if $0 == .entryOnly { $0 = .unknown } } }
+
+    /// Gives up the lease. False if the session must be closed instead.
+    func passOn() -> Bool {
+        use.withLock { use in
+            guard use == .entryOnly else { return false }
+            use = .passedOn
+            return true
         }
-        guard let renewal else { return }
-        renewal.cancel()
-        // A cancelled task can send nothing.
-        await Task { await self.delete(within: limit) }.value
     }
 
-    private func delete(within limit: Duration) async {
-        var request = own(Request(.DELETE, "/v1/sessions/\(id)")).repeatable()
-        request.patience = .seconds(1)
-        do {
-            _ = try await client.send(request.ending(at: .now + limit), within: limit)
-        } catch  where error.code != "session-expired" {
-            client.report(
-                "the session could not be closed; it expires after \(timeout.components.seconds) s")
-        } catch {}
-    }
+    private var isPassedOn: Bool { use.withLock { $0 == .passedOn } }
 }

@@ -25,6 +25,8 @@ public struct TransportFailure: Error {
 
     public let stage: Stage
     public let reason: String
+    /// A connection of an earlier request was closed. A new one to the same node may work.
+    package var isOfOldConnection: Bool = false
 
     /// `reason` appears in error messages, after the address.
     public init(stage: Stage, reason: String) { (self.stage, self.reason) = (stage, reason) }
@@ -36,6 +38,8 @@ public struct AviaryAnswer: Sendable {
     public var body: [UInt8]
     /// The node that has answered.
     public internal(set) var endpoint: AviaryEndpoint?
+    /// Whether an earlier copy of the request has had no clear answer, and may still take effect.
+    package var followsLostCopy: Bool = false
 
     /// For a transport, which passes on all header fields.
     public init(status: Int = 0, headers: [(name: String, value: String)] = [], body: [UInt8] = [])

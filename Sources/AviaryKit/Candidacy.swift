@@ -23,7 +23,7 @@ package struct Candidacy: Sendable {
         cutoff = wait.map { .now + ($0 > .zero ? $0 : client.timeout) + .milliseconds(2_500) }
     }
 
-    /// Waits for the lock. The caller releases it by closing its session. Unless `isPatient`, an
+    /// Waits for the lock. The caller releases it, or closes its session. Unless `isPatient`, an
     /// outage at the start ends the call after the client's timeout.
     package func win(
         sessionTimeout: Duration, isPatient: Bool = false,
@@ -32,17 +32,24 @@ package struct Candidacy: Sendable {
     ) async throws(AviaryError) -> AviaryLock {
         var isPatient = isPatient
         while true {
-            let session = try await AviarySession(
-                client, timeout: sessionTimeout, isPatient: isPatient, deadline: cutoff)
+            let idle = client.idleSessions.take(timeout: sessionTimeout)
+            let lease =
+                if let idle { idle } else {
+                    try await SessionLease(
+                        client, timeout: sessionTimeout, isPatient: isPatient, deadline: cutoff)
+                }
+            let session = AviarySession(lease)
             isPatient = true
             onSession(session)
             do {
                 return AviaryLock(client, path, try await acquire(session, onQueue), session)
             } catch {
                 // Only an expiry is a reason to queue again, and not a `close` by the caller.
-                let mayRetry = error.code == "session-expired" && !session.isClosed
+                let hasExpired = error.code == "session-expired" && !lease.isClosed
+                // An idle session may date from before a change of the credentials.
+                let mayRetry = hasExpired || idle != nil && [.denied, .usage].contains(error.kind)
                 let left = cutoff.map { max(.zero, $0 - .now) } ?? EnsembleClient.allowance
-                await session.close(
+                await lease.close(
                     within: min(left + .milliseconds(500), EnsembleClient.allowance))
                 if !mayRetry { throw error }
             }
@@ -54,13 +61,15 @@ package struct Candidacy: Sendable {
     {
         var hasWaited = false
         while true {
-            let request = session.own(request.waiting(hasWaited ? nextWait : .zero))
+            let request = session.lease.own(request.waiting(hasWaited ? nextWait : .zero))
             let answer: Answer
             do {
                 answer = try await client.persist(request.ending(at: cutoff))
             } catch  where hasWaited && error.kind == .unavailable && !Task.isCancelled {
                 throw busy
             }
+            // The lost copy could create an entry after the release.
+            if answer.followsLostCopy { session.forbidReuse() }
             let entry: Entry = try answer.decoded()
             if !hasWaited, let warning = entry.warning { client.report("warning: \(warning)") }
             if answer.status == 201 {
@@ -76,7 +85,7 @@ package struct Candidacy: Sendable {
     /// This process may have been paused since the node has granted the lock.
     private func refresh(_ session: AviarySession) async throws(AviaryError) {
         while session.remaining < session.timeout / 2 {
-            do { try await session.renew(until: cutoff) } catch {
+            do { try await session.lease.renew(until: cutoff) } catch {
                 guard error.kind == .unavailable, nextWait > .zero, !Task.isCancelled else {
                     throw error
                 }

@@ -11,18 +11,21 @@ extension EnsembleClient {
     public func live<Value: Decodable & Sendable>(
         _ path: String, as type: Value.Type = DocumentValue.self, values: DocumentValue.Form = .text
     ) -> AviaryChanges<Value?> {
-        AviaryChanges { tag throws(AviaryError) in
-            let poll = try Request(document: path, values).awaitingChange(of: tag)
-            guard let answer = try await self.read(poll, isPatient: true) else {
-                return (tag == Answer.tagOfMissing ? [] : [nil], Answer.tagOfMissing)
-            }
-            if answer.status == 304 { return ([], tag) }
-            let next = try answer.requiredTag()
+        AviaryChanges { (last: DocumentPoller?) throws(AviaryError) in
+            var poller =
+                if let last { last } else { try DocumentPoller(self.spreading(), path, values) }
+            let answer: Answer?
             do throws(AviaryError) {
-                return ([try JSONTree(answer.body).decoded(as: Value.self, values)], next)
+                answer = try await poller.poll(isPatient: true)
+            } catch  where error.code == "no-node" {
+                return (last?.tag == Answer.tagOfMissing ? [] : [nil], poller)
+            }
+            guard let answer else { return ([], poller) }
+            do throws(AviaryError) {
+                return ([try JSONTree(answer.body).decoded(as: Value.self, values)], poller)
             } catch {
                 self.report("\(path): \(error); waiting for the next change")
-                return ([], next)
+                return ([], poller)
             }
         }
     }
@@ -33,12 +36,13 @@ extension EnsembleClient {
     /// - Returns: The value of the present leader and of each new one; nil while there is none. The
     ///   sequence throws refusals.
     public func leaders(_ path: String) -> AviaryChanges<String?> {
+        let client = spreading()
         // The position is the leader's token, and empty if there is no leader.
-        AviaryChanges { known throws(AviaryError) in
+        return AviaryChanges { (known: String?) throws(AviaryError) in
             let request = try Request(.GET, "elections", at: path, ["consistency": "linearizable"])
             var tag: String?
             while true {
-                let answer = try await self.read(request.awaitingChange(of: tag), isPatient: true)
+                let answer = try await client.read(request.awaitingChange(of: tag), isPatient: true)
                 if answer?.status == 304 { continue }
                 let leader = try answer?.decoded(as: DocumentValue.self)["leader"]
                 let token = leader?["token"]?.text ?? ""
@@ -64,14 +68,17 @@ extension EnsembleClient {
             let events: [ZnodeEvent]
             let next: String
         }
-        return AviaryChanges { cursor throws(AviaryError) in
+        let spread = spreading()
+        return AviaryChanges { (cursor: String?) throws(AviaryError) in
             let request = Request(
                 .GET, "/v1/events",
                 query: [
                     "path": path, "scope": scope.rawValue, "include": "value",
                     "since": cursor ?? since,
                 ])
-            let page: Page = try await self.persist(cursor == nil ? request : request.waiting())
+            // Another node may lack this client's last writes, and would report them as new.
+            let client = cursor ?? since == nil ? self : spread
+            let page: Page = try await client.persist(cursor == nil ? request : request.waiting())
                 .decoded()
             return (page.events, page.next)
         }
@@ -80,14 +87,20 @@ extension EnsembleClient {
 
 /// Asks for the next elements only when the earlier ones are used.
 public struct AviaryChanges<Element: Sendable>: AsyncSequence, AsyncIteratorProtocol, Sendable {
-    typealias Poll =
-        @Sendable (_ position: String?) async throws(AviaryError) -> ([Element], String?)
-
-    private let poll: Poll
-    private var position: String?
+    /// Returns the next elements, and the sequence after them.
+    private var poll: @Sendable () async throws(AviaryError) -> ([Element], Self)
     private var waiting: ArraySlice<Element> = []
 
-    init(_ poll: @escaping Poll) { self.poll = poll }
+    /// `read` returns the elements after a position, and the next position.
+    init<Position: Sendable>(
+        from position: Position? = nil,
+        _ read: @escaping @Sendable (Position?) async throws(AviaryError) -> ([Element], Position)
+    ) {
+        poll = { () throws(AviaryError) in
+            let (elements, next) = try await read(position)
+            return (elements, Self(from: next, read))
+        }
+    }
 
     public func makeAsyncIterator() -> Self { self }
 
@@ -95,8 +108,8 @@ public struct AviaryChanges<Element: Sendable>: AsyncSequence, AsyncIteratorProt
     public mutating func next() async throws -> Element? {
         while waiting.isEmpty, !Task.isCancelled {
             do {
-                let (elements, next) = try await poll(position)
-                (waiting, position) = (elements[...], next)
+                let (elements, rest) = try await poll()
+                (waiting, poll) = (elements[...], rest.poll)
             } catch  where Task.isCancelled {
                 break
             }

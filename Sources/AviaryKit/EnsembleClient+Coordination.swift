@@ -127,7 +127,7 @@ extension EnsembleClient {
         }
         watcher.cancel()
         let loss = lock.loss
-        await lock.session.close()
+        await lock.release()
         guard let loss else { return try result.get() }
         throw AviaryError(
             .lockLost, code: "lock-lost", "\(candidacy.path) is no longer held: \(loss)",

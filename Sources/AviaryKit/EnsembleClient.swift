@@ -19,11 +19,12 @@ public final class EnsembleClient: Sendable {
     var timeout: Duration { statedTimeout ?? .seconds(10) }
     /// Nil for a command without `--timeout`.
     private let statedTimeout: Duration?
-    /// The index of the endpoint that is asked first: the last one that has worked.
-    private let preferred = Atomic(0)
+    private let route: Route
+    private let keepsOrder: Bool
     /// The node that has last served a write, and when.
     private let lastWrite: Mutex<(endpoint: Endpoint, time: ContinuousClock.Instant)?> = Mutex(nil)
     let spellings: NumberSpellings = NumberSpellings()
+    let idleSessions: IdleSessions = IdleSessions()
 
     /// A client with a transport of your own. The module `AviaryClient` has a simpler initializer.
     ///
@@ -32,31 +33,48 @@ public final class EnsembleClient: Sendable {
     ///   - token: The token, or `@FILE` for a file that is read again when it changes.
     ///   - transport: Sends single requests.
     ///   - timeout: The limit of a call. With zero, each address is asked once.
+    ///   - keepsOrder: Subscriptions and registrations use this order too, and not a random one.
     ///   - onTrouble: Hears of outages that are waited out.
     /// - Throws: `usage` if the token file cannot be read.
     public convenience init(
         _ endpoints: [AviaryEndpoint], token: String?, transport: any AviaryTransport,
-        timeout: Duration = .seconds(10), onTrouble: @escaping @Sendable (String) -> Void
+        timeout: Duration = .seconds(10), keepsOrder: Bool = false,
+        onTrouble: @escaping @Sendable (String) -> Void
     ) throws(AviaryError) {
         let token = withoutBlanks(token ?? "")
         let file = token.hasPrefix("@") ? try TokenFile(String(token.dropFirst())) : nil
         self.init(
             endpoints,
             credentials: token.isEmpty || file != nil ? [:] : ["Authorization": "Bearer " + token],
-            tokenFile: file, transport: transport, timeout: timeout, wording: nil, report: onTrouble
-        )
+            tokenFile: file, transport: transport, timeout: timeout, keepsOrder: keepsOrder,
+            wording: nil, report: onTrouble)
     }
 
     package init(
         _ endpoints: [Endpoint], credentials: [String: String], tokenFile: TokenFile? = nil,
         transport: any AviaryTransport,
-        timeout: Duration?, wording: (any Wording)?, report: @escaping @Sendable (String) -> Void,
+        timeout: Duration?, keepsOrder: Bool = false, order: [Int]? = nil,
+        wording: (any Wording)?, report: @escaping @Sendable (String) -> Void,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
     ) {
         (self.endpoints, self.credentials, self.now) = (endpoints, credentials, now)
         (self.transport, self.wording, self.report) = (transport, wording, report)
         (statedTimeout, self.tokenFile) = (timeout, tokenFile)
+        (route, self.keepsOrder) = (Route(order ?? Array(endpoints.indices)), keepsOrder)
     }
+
+    /// A client for one subscription or registration. It shares the connections, and tries the nodes
+    /// in a random order of its own.
+    package func spreading() -> EnsembleClient {
+        if keepsOrder { return self }
+        return EnsembleClient(
+            endpoints, credentials: credentials, tokenFile: tokenFile, transport: transport,
+            timeout: statedTimeout, keepsOrder: true, order: endpoints.indices.shuffled(),
+            wording: wording, report: report, now: now)
+    }
+
+    /// The node that the next request goes to.
+    var preferredEndpoint: Endpoint? { route.round.first.map { endpoints[$0] } }
 
     /// A client for one node, perhaps with another token.
     package func only(_ endpoint: Endpoint, token: String? = nil) -> EnsembleClient {
@@ -78,6 +96,7 @@ public final class EnsembleClient: Sendable {
     public func send(_ request: AviaryRequest, within limit: Duration? = nil)
         async throws(AviaryError) -> AviaryAnswer
     {
+        if let refusal = request.refusal { throw refusal }
         var (request, mayBeApplied) = (request, false)
         if request.key != nil { request.keyExpiry = now() + Self.keyLifetime * 1.5 }
         let isTooLong = request.key != nil && limit ?? timeout > Self.keyLifetime
@@ -87,7 +106,8 @@ public final class EnsembleClient: Sendable {
             limit ?? timeout > .zero ? max(end - .now, .milliseconds(100)) : .zero
         }
         do {
-            let answer = try await firstAnswer(to: request, within: limit, &mayBeApplied)
+            var answer = try await firstAnswer(to: request, within: limit, &mayBeApplied)
+            if mayBeApplied { answer.followsLostCopy = true }
             // The pause may have come while the last copy was connecting.
             if mayBeApplied, answer.header("Idempotency-Replayed") == nil {
                 try requireValidKey(request)
@@ -165,26 +185,30 @@ public final class EnsembleClient: Sendable {
         let lastStart = limit == nil || isOneRound ? cutoff : end
         var (failures, backoff) = (AddressFailures(endpoints), request.backoff)
         for round in 0... {
-            let first = preferred.load(ordering: .relaxed)
-            for index in endpoints.indices.map({ ($0 + first) % endpoints.count }) {
-                let next = (index + 1) % endpoints.count
+            var (waiting, mayReconnect) = (route.round[...], true)
+            while let index = waiting.popFirst() {
                 do throws(AviaryError) {
                     let answer = try await attempt(
                         request, endpoints[index], round: round, until: cutoff)
                     // A node without a leader learns of no changes. So do not wait there again.
                     let isCutOff = answer.header("Aviary-Role") == "looking"
-                    preferred.store(isCutOff ? next : index, ordering: .relaxed)
+                    route.prefer(index)
+                    if isCutOff { route.leave(index) }
                     return answer
                 } catch {
                     if error.outcome != .notApplied { mayBeApplied = true }
                     guard error.isTemporary else {
-                        if error.code != nil { preferred.store(index, ordering: .relaxed) }
+                        if error.code != nil { route.prefer(index) }
                         throw error
                     }
                     if Task.isCancelled { throw .cancelled }
-                    // Otherwise a frozen node would use up the time of each short call.
-                    _ = preferred.compareExchange(
-                        expected: index, desired: next, ordering: .relaxed)
+                    if error.isOfOldConnection, exchange(&mayReconnect, with: false) {
+                        waiting = [index] + waiting
+                    } else {
+                        // Otherwise a frozen node would use up the time of each short call.
+                        route.leave(index)
+                    }
+                    if request.hasOneAttempt { throw error }
                     failures.add(error, at: index)
                     if let refusal = failures.certificateError { throw refusal }
                     if let lastStart, .now >= lastStart - .milliseconds(5) { break }
@@ -209,11 +233,14 @@ public final class EnsembleClient: Sendable {
     package func persist(_ request: Request, isQuiet: Bool = false) async throws(AviaryError)
         -> Answer
     {
-        var (request, hasWarned) = (request, isQuiet)
+        var (request, hasWarned, hasLostCopy) = (request, isQuiet, false)
         while true {
             do {
-                return try await send(request)
+                var answer = try await send(request)
+                if hasLostCopy { answer.followsLostCopy = true }
+                return answer
             } catch  where error.kind == .unavailable && !Task.isCancelled {
+                if error.outcome != .notApplied { hasLostCopy = true }
                 request.backoff = .slowest
                 let delay = request.backoff.next()
                 if let deadline = request.deadline, .now + delay >= deadline { throw error }
@@ -307,6 +334,7 @@ public final class EnsembleClient: Sendable {
         where error.stage == .connecting || error.stage == .sent && request.isRepeatable:
             failure = AviaryError(.unavailable, error.reason)
             failure.isTemporary = true
+            failure.isOfOldConnection = error.isOfOldConnection
             if error.stage == .sent { (failure.outcome, failure.contact) = (.unknown, .silence) }
         case .failure(let error) where request.isRepeatable:
             failure = AviaryError(.unavailable, "\(endpoint): \(error.reason)")

@@ -11,6 +11,7 @@ package struct Registrar: Sendable {
         _ client: EnsembleClient, _ path: String, _ value: [UInt8], sessionTimeout: Duration,
         acl: [ACLEntry]?
     ) throws(AviaryError) {
+        let client = client.spreading()
         (self.client, self.path, self.sessionTimeout) = (client, path, sessionTimeout)
         znode = try AviaryRegistration(client, path, value, acl: acl)
     }

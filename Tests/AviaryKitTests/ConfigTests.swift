@@ -17,7 +17,7 @@ import Testing
 
     func fillCache() async throws {
         let first = try config {
-            $0.headers["Prefer"] == nil ? .state(#"{"n":"5"}"#, zxid: 5) : .down
+            $0.headers["If-None-Match"] == nil ? .state(#"{"n":"5"}"#, zxid: 5) : .down
         }
         try await first.loaded()
         first.close()

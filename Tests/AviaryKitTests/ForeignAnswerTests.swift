@@ -35,7 +35,7 @@ import Testing
                 ? .page(status) : .node(#"{"id":"1","token":"t","timeoutMs":60}"#)
         }
         let session = try await AviarySession(script.client(), timeout: .milliseconds(60))
-        let error = await #expect(throws: AviaryError.self) { try await session.renew() }
+        let error = await #expect(throws: AviaryError.self) { try await session.lease.renew() }
         #expect(error?.kind == .unavailable)
         await session.close()
     }

@@ -28,6 +28,28 @@ import Testing
         #expect(request.hasOwnPace == (left == nil))
     }
 
+    @Test func `a lack of room for keys is told at once`() async throws {
+        let script = Script { request, _ in
+            request.method == .GET ? .node() : .problem(429, "too-many-keys")
+        }
+        let error = try await #require(throws: AviaryError.self) {
+            try await script.client().set("/k")
+        }
+        #expect(error.code == "too-many-keys" && error.kind == .unavailable)
+        #expect(error.outcome == .notApplied)
+        #expect(script.sent == ["PUT a"])
+    }
+
+    @Test func `a node gets one more attempt if an old connection was closed`() async throws {
+        let script = Script { _, host in
+            var failure = TransportFailure(stage: .sent, reason: "closed")
+            failure.isOfOldConnection = true
+            return host == "a" ? .failure(failure) : .node()
+        }
+        _ = try await script.client().send(Self.read)
+        #expect(script.sent == ["GET a", "GET a", "GET b"])
+    }
+
     @Test func `a proxy is named once`() async throws {
         let client = Script { _, _ in .page(502) }.client()
         let error = try await #require(throws: AviaryError.self) {

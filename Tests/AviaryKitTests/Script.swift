@@ -16,11 +16,12 @@ final class Script: AviaryTransport {
     var sent: [String] { log.withLock { $0 } }
 
     /// A client that asks each address once.
-    func client(now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }) -> EnsembleClient
-    {
+    func client(
+        keepsOrder: Bool = true, now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
+    ) -> EnsembleClient {
         EnsembleClient(
             ["a", "b"].compactMap { AviaryEndpoint($0) }, credentials: [:], transport: self,
-            timeout: .zero, wording: nil, report: { _ in }, now: now)
+            timeout: .zero, keepsOrder: keepsOrder, wording: nil, report: { _ in }, now: now)
     }
 
     func send(_ request: AviaryRequest, to endpoint: AviaryEndpoint, patience: Duration) async
@@ -37,8 +38,9 @@ final class Script: AviaryTransport {
 extension Script.Reply {
     static let lost = failure(TransportFailure(stage: .sent, reason: "no answer in time"))
 
-    static func node(_ body: String = "{}") -> Self {
-        .success(AviaryAnswer(status: 200, headers: [("aviary-node", "1")], body: Array(body.utf8)))
+    static func node(_ body: String = "{}", status: Int = 200) -> Self {
+        .success(
+            AviaryAnswer(status: status, headers: [("aviary-node", "1")], body: Array(body.utf8)))
     }
 
     static let down = failure(TransportFailure(stage: .connecting, reason: "refused"))
@@ -47,15 +49,17 @@ extension Script.Reply {
     static let electing = problem(503, "electing")
 
     static func problem(_ status: Int, _ code: String, outcome: String = "not-applied") -> Self {
-        let body = #"{"code":"\#(code)","outcome":"\#(outcome)","retryable":\#(status == 503)}"#
+        let body =
+            #"{"code":"\#(code)","outcome":"\#(outcome)","retryable":\#([429, 503].contains(status))}"#
         return .success(
             AviaryAnswer(status: status, headers: [("Aviary-Node", "1")], body: Array(body.utf8)))
     }
 
     /// `zxid` has one digit, and is also the tag.
-    static func state(_ body: String, zxid: Int = 1) -> Self {
+    static func state(_ body: String, zxid: Int = 1, type: String = "application/json") -> Self {
         let headers = [
             ("Aviary-Node", "1"), ("ETag", "\(zxid)"), ("Aviary-Zxid", "000000010000000\(zxid)"),
+            ("Content-Type", type),
         ]
         return .success(AviaryAnswer(status: 200, headers: headers, body: Array(body.utf8)))
     }

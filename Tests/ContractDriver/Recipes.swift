@@ -12,6 +12,7 @@ struct Recipes {
         case "leaders": try await leaders()
         case "registration": try await registration()
         case "configs": try await configs()
+        case "sessions": try await sessions()
         default: ["unknown-call"]
         }
     }
@@ -27,6 +28,16 @@ struct Recipes {
         try await client.transaction([ZnodeOperation(.put, path + "/a", "x", ifMatch: counter?.tag)]
         )
         return [counter?.text, try await client.get(path + "/b/n")?.text]
+    }
+
+    private func sessions() async throws -> [String?] {
+        let first = try await client.withLeadership(path, value: "a") { $0 }
+        let second = try await client.withLock(path) { $0 }
+        return [
+            first.session.id == second.session.id ? "one-session" : "two-sessions",
+            first.zxid < second.zxid ? "two-entries" : "one-entry",
+            try await client.leader(of: path),
+        ]
     }
 
     private func leaders() async throws -> [String?] {

@@ -10,12 +10,12 @@ struct ConfigFollower<Value: Sendable>: Sendable {
     private let client: EnsembleClient
     private let path: String
     private let fallback: Value
-    private let reads: (confirmed: Request, local: Request)
+    private let localRead: Request
     private let cache: ConfigCache?
     private let decode: @Sendable (JSONTree) throws -> Value
     /// Where the value comes from; nil for the default.
     private var shown: State?
-    private var tag: String?
+    private var poller: DocumentPoller
     private var hasSeenQuorum: Bool = false
     /// What was reported since the last good state.
     private var troubles: Set<String> = []
@@ -25,9 +25,8 @@ struct ConfigFollower<Value: Sendable>: Sendable {
         cache: String?,
         decode: @escaping @Sendable (JSONTree) throws -> Value
     ) throws(AviaryError) {
-        reads = try (
-            Request(document: path, values), Request(document: path, values, isLocal: true)
-        )
+        poller = try DocumentPoller(client, path, values)
+        localRead = try Request(document: path, values, isLocal: true)
         (self.client, self.path, self.fallback, self.decode) = (client, path, fallback, decode)
         self.cache = cache.map {
             ConfigCache(
@@ -48,12 +47,13 @@ struct ConfigFollower<Value: Sendable>: Sendable {
         while !Task.isCancelled {
             do {
                 // The short limit lets the program learn of an outage soon.
-                let limit = tag == nil ? min(client.timeout, .seconds(2)) : .zero
+                let limit = poller.tag == nil ? min(client.timeout, .seconds(2)) : .zero
                 try await poll(within: hasFailed ? nil : limit)
                 (backoff, hasFailed) = (Backoff(), false)
             } catch {
                 if Task.isCancelled { return }
-                (tag, hasFailed) = (nil, true)
+                poller.reset()
+                hasFailed = true
                 await handle(error)
                 _ = await pause(backoff.next())
             }
@@ -63,19 +63,18 @@ struct ConfigFollower<Value: Sendable>: Sendable {
     private var isLoaded: Bool { shared.state.withLock { $0.isLoaded } }
 
     private mutating func poll(within limit: Duration?) async throws(AviaryError) {
-        let answer: Answer
+        let answer: Answer?
         do {
-            answer = try await client.send(reads.confirmed.awaitingChange(of: tag), within: limit)
+            answer = try await poller.poll(within: limit)
         } catch  where error.code == "no-node" {
             if !hasSeenQuorum { useCache("deleted") { try $0.discard() } }
             if !isLoaded, shown.take() != nil { publish(fallback, isCurrent: false) }
-            (tag, hasSeenQuorum) = (Answer.tagOfMissing, true)
+            hasSeenQuorum = true
             shared.state.withLock { ($0.isCurrent, $0.failure) = (false, nil) }
             return report("\(path) does not exist; waiting for it")
         }
         hasSeenQuorum = true
-        if answer.status == 304 { return }
-        tag = try answer.requiredTag()
+        guard let answer else { return }
         let state = try await state(of: answer, from: client)
         if show(state, isCurrent: true) {
             troubles = []
@@ -119,7 +118,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
                 group.addTask {
                     do throws(AviaryError) {
                         return .success(
-                            try await state(of: node.send(reads.local, within: .zero), from: node))
+                            try await state(of: node.send(localRead, within: .zero), from: node))
                     } catch { return .failure(error) }
                 }
             }

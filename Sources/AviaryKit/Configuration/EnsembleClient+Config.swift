@@ -32,7 +32,7 @@ extension EnsembleClient {
         decode: @escaping @Sendable (Document) throws -> Value
     ) throws(AviaryError) -> AviaryConfig<Value> {
         AviaryConfig(
-            try ConfigFollower(self, path, fallback, values, cache: cache) {
+            try ConfigFollower(spreading(), path, fallback, values, cache: cache) {
                 try decode($0.decoded(as: Document.self, values))
             })
     }

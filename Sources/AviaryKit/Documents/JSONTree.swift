@@ -37,7 +37,7 @@ enum JSONTree: Sendable {
         }
     }
 
-    private struct Parser {
+    struct Parser {
         var rest: ArraySlice<UInt8>
 
         var malformed: AviaryError {
@@ -75,12 +75,12 @@ enum JSONTree: Sendable {
             return .literal(text)
         }
 
-        private mutating func take(_ mark: Unicode.Scalar) -> Bool {
+        mutating func take(_ mark: Unicode.Scalar) -> Bool {
             skipBlanks()
             return rest.first == UInt8(ascii: mark) && rest.popFirst() != nil
         }
 
-        private mutating func restOfString() throws(AviaryError) -> String {
+        mutating func restOfString() throws(AviaryError) -> String {
             let (start, quote) = (rest, UInt8(ascii: "\""))
             var hasEscape = false
             while let byte = rest.popFirst() {

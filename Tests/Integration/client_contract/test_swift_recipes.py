@@ -9,6 +9,7 @@ SEEN = {
     "update": "8 8",
     "leaders": "nil a nil",
     "registration": "new new",
+    "sessions": "one-session two-entries nil",
     "configs": "current few-threads",
 }
 

@@ -1,0 +1,104 @@
+/// Reads one state of a document after the other, and never an older one. It asks for patches, and
+/// involves the leader only if the node has not just shown that it is current.
+package struct DocumentPoller: Sendable {
+    /// What the last poll has shown about the node.
+    private enum Evidence {
+        /// There was no poll, or it has failed. A quorum must confirm the state before any wait.
+        case nothing
+        /// No change came. The node may be cut off, which a linearizable read reveals.
+        case silence
+        case change(zxid: String, from: Endpoint?)
+    }
+
+    private let client: EnsembleClient
+    private let reads: (confirmed: Request, local: Request)
+    private var evidence: Evidence = .nothing
+    /// The last state. A missing document has no text.
+    private var known: (tag: String, text: [UInt8]?)?
+
+    package init(_ client: EnsembleClient, confirmed: Request, local: Request) {
+        (self.client, reads) = (client, (confirmed, local))
+    }
+
+    init(_ client: EnsembleClient, _ path: String, _ values: DocumentValue.Form) throws(AviaryError)
+    {
+        try self.init(
+            client, confirmed: Request(document: path, values),
+            local: Request(document: path, values, isLocal: true))
+    }
+
+    var tag: String? { known?.tag }
+
+    /// Makes the next poll return the present state at once, even if it is the same.
+    package mutating func reset() { (known, evidence) = (nil, .nothing) }
+
+    /// Polls once.
+    ///
+    /// - Parameters:
+    ///   - wait: For how long the node may hold the request.
+    ///   - limit: Replaces the timeout of the client.
+    ///   - isPatient: Waits for the end of an outage.
+    /// - Returns: An answer with the whole document; nil if it is unchanged.
+    /// - Throws: `no-node` while the document is missing, a refusal, or `unavailable`.
+    package mutating func poll(
+        wait: Duration = .seconds(10), within limit: Duration? = nil, isPatient: Bool = false
+    ) async throws(AviaryError) -> Answer? {
+        let last = exchange(&evidence, with: .nothing)
+        do throws(AviaryError) {
+            if let answer = try await askNodeAlone(after: last, wait) {
+                evidence = wait > .zero ? .silence : last
+                return try take(answer)
+            }
+            var request = conditional(reads.confirmed)
+            if case .silence = last { request = request.waiting(wait) }
+            let answer =
+                try await isPatient ? client.persist(request) : client.send(request, within: limit)
+            evidence = .silence
+            return try take(answer)
+        } catch  where error.code == "no-node" {
+            (known, evidence) = ((Answer.tagOfMissing, nil), .silence)
+            throw error
+        }
+    }
+
+    /// Nil if a quorum must be asked instead.
+    private func askNodeAlone(after last: Evidence, _ wait: Duration) async throws(AviaryError)
+        -> Answer?
+    {
+        guard case .change(let zxid, let node) = last, node == client.preferredEndpoint else {
+            return nil
+        }
+        var request = conditional(reads.local).with(header: "Aviary-Min-Zxid", zxid).waiting(wait)
+        request.hasOneAttempt = true
+        do {
+            return try await client.send(request)
+        } catch  where error.isTemporary || error.code == "zxid-diverged" {
+            return nil
+        }
+    }
+
+    private func conditional(_ read: Request) -> Request {
+        read.with(header: "If-None-Match", known?.tag).with(
+            header: "Accept", known?.text.map { _ in MergePatch.mediaType + ", application/json" })
+    }
+
+    private mutating func take(_ answer: Answer) throws(AviaryError) -> Answer? {
+        if answer.status == 304 { return nil }
+        var answer = answer
+        let base = known?.text
+        reset()
+        let tag = try answer.requiredTag()
+        if answer.header("Content-Type")?.hasPrefix(MergePatch.mediaType) == true {
+            guard let base else {
+                throw AviaryError(.other, "the answer is a patch, though none was requested")
+            }
+            do { answer.body = try MergePatch.apply(answer.body, to: base) } catch {
+                client.report("a patch cannot be used (\(error)); reading the whole document")
+                return nil
+            }
+        }
+        known = (tag, answer.body)
+        evidence = answer.zxid.map { .change(zxid: $0, from: answer.endpoint) } ?? .silence
+        return answer
+    }
+}

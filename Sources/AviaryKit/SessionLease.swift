@@ -1,0 +1,124 @@
+import Synchronization
+
+/// A session as the ensemble knows it. It renews itself until it is closed.
+final class SessionLease: Sendable {
+    private struct Opened: Decodable {
+        let id: String
+        let token: String
+        let timeoutMs: Int
+    }
+
+    private struct State {
+        /// When the last renewal that the leader has confirmed was sent.
+        var renewedAt: ContinuousClock.Instant
+        var renewal: Task<Void, Never>?
+        var ending: AviaryError?
+    }
+
+    let id: String
+    /// The timeout that the node has granted.
+    let timeout: Duration
+    let requestedTimeout: Duration
+    private let token: String
+    private let client: EnsembleClient
+    private let state: Mutex<State>
+
+    /// Opens a session. If the request is repeated, the unused sessions expire by themselves.
+    /// With `isPatient`, waits for the end of an outage.
+    init(
+        _ client: EnsembleClient, timeout: Duration, isPatient: Bool = false,
+        deadline: ContinuousClock.Instant? = nil
+    )
+        async throws(AviaryError)
+    {
+        let request = try Request(.POST, "/v1/sessions").repeatable().with(encoded: [
+            "timeout": timeout.text
+        ]).ending(at: deadline)
+        let sentAt = ContinuousClock.now
+        let opened: Opened
+        do {
+            opened = try await (isPatient ? client.persist(request) : client.send(request))
+                .decoded()
+        } catch var error {
+            // A session whose token has not arrived can own nothing.
+            error.outcome = .notApplied
+            throw error
+        }
+        (self.client, id, token) = (client, opened.id, opened.token)
+        self.timeout = .milliseconds(opened.timeoutMs)
+        requestedTimeout = timeout
+        state = Mutex(State(renewedAt: sentAt))
+        if self.timeout < timeout {
+            client.report(
+                "the ensemble has shortened the session timeout to \(self.timeout.components.seconds) s"
+            )
+        }
+        state.withLock { $0.renewal = Task { await self.keepAlive() } }
+    }
+
+    /// Makes a request a part of this session.
+    func own(_ request: AviaryRequest) -> AviaryRequest {
+        request.with(header: "Aviary-Session", token)
+    }
+
+    /// The time until the session could expire.
+    var remaining: Duration { timeout - (.now - state.withLock { $0.renewedAt }) }
+
+    /// Why the session is no longer renewed.
+    var ending: AviaryError? { state.withLock { $0.ending } }
+
+    var isClosed: Bool { state.withLock { $0.renewal == nil } }
+
+    /// Lets the session expire, unless it is closed first.
+    func stopRenewing() { state.withLock { $0.renewal }?.cancel() }
+
+    /// Renews the session once.
+    ///
+    /// - Throws: `lockLost` if the session has ended, and `unavailable` if no node could renew it.
+    func renew(until deadline: ContinuousClock.Instant? = nil) async throws(AviaryError) {
+        var request = own(Request(.POST, "/v1/sessions/\(id)/keepalive")).repeatable()
+        request.patience = timeout / 8
+        request.backoff.longest = min(request.backoff.longest, timeout / 12)
+        let sentAt = ContinuousClock.now
+        _ = try await client.send(request.ending(at: deadline), within: timeout / 3)
+        state.withLock { $0.renewedAt = max($0.renewedAt, sentAt) }
+    }
+
+    private func keepAlive() async {
+        var delay = timeout / 6
+        while await pause(delay) {
+            do {
+                try await renew()
+                delay = timeout / 6
+            } catch {
+                guard error.kind == .unavailable else {
+                    return state.withLock { $0.ending = $0.ending ?? error }
+                }
+                delay = .zero
+            }
+        }
+    }
+
+    /// Ends the session, and so deletes its ephemerals and releases its locks.
+    func close(within limit: Duration = EnsembleClient.allowance) async {
+        let renewal = state.withLock { state in
+            state.ending = state.ending ?? .sessionClosed
+            return state.renewal.take()
+        }
+        guard let renewal else { return }
+        renewal.cancel()
+        // A cancelled task can send nothing.
+        await Task { await self.delete(within: limit) }.value
+    }
+
+    private func delete(within limit: Duration) async {
+        var request = own(Request(.DELETE, "/v1/sessions/\(id)")).repeatable()
+        request.patience = .seconds(1)
+        do {
+            _ = try await client.send(request.ending(at: .now + limit), within: limit)
+        } catch  where error.code != "session-expired" {
+            client.report(
+                "the session could not be closed; it expires after \(timeout.components.seconds) s")
+        } catch {}
+    }
+}
