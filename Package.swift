@@ -192,8 +192,8 @@ let package = Package(
         .target(
             name: "Commands",
             dependencies: [
-                "AviaryKit", "CProcess", "JSON", "Jute", "PeerTransport", "Storage", "TLS", "Text",
-                "Yams",
+                "AviaryKit", "CDeflate", "CProcess", "JSON", "Jute", "PeerTransport", "Storage",
+                "TLS", "Text", "Yams",
                 arguments,
                 nioCore, nioHTTP1, nioPosix, .product(name: "Mustache", package: "swift-mustache"),
             ],

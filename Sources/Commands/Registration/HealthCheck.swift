@@ -21,7 +21,8 @@ struct HealthCheck: ParsableArguments, Sendable {
     @Option(help: .init("How many checks in a row must fail.", valueName: "n")) var checkFailures:
         Int = 2
     @Option(
-        help: .init("The authority of an https service.", valueName: "file"), completion: .file())
+        help: .init("The CA certificate of an https service.", valueName: "file"),
+        completion: .file())
     var checkCacert: String = "/etc/ssl/certs/ca-certificates.crt"
 
     var isWanted: Bool { check != nil || checkCommand != nil }
@@ -103,7 +104,8 @@ struct HealthCheck: ParsableArguments, Sendable {
                 endpoint.hasTLS
                 ? try TLSContext(
                     .init(certificate: nil, key: nil, authorities: KeyFile(checkCacert))) : nil
-            switch await Exchange.send(
+            // A healthy service accepts new connections.
+            switch await ConnectionPool(capacity: 0).send(
                 Request(.GET, target), to: endpoint,
                 tls: tls.map { TLSProfile($0, .server(hosts: [endpoint.host])) },
                 patience: checkTimeout.value)

@@ -2,92 +2,55 @@ import AviaryKit
 import Foundation
 import NIOCore
 import NIOHTTP1
-import NIOPosix
 import PeerTransport
 import TLS
 
-/// The transport of the commands. It uses the node's own libraries, and can send and receive files.
-struct SocketTransport: AviaryTransport {
-    let tls: TLSContext?
-    /// False only for a request without secrets, whose answer is checked in another way.
-    var checksServer: Bool = true
-
-    func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
-        -> Exchange.Outcome
-    {
-        let profile = tls.map {
-            TLSProfile($0, checksServer ? .server(hosts: [endpoint.host]) : .none)
-        }
-        return await Exchange.send(request, to: endpoint, tls: profile, patience: patience).mapError
-        {
-            failure in
-            guard failure.stage == .refusedCertificate else { return failure }
-            let reason = failure.reason.trimmingCharacters(in: [" ", "."])
-            return TransportFailure(
-                stage: failure.stage, reason: reason + "; see --cacert and --cert")
-        }
-    }
-}
-
-/// Sends one request to one node, on a new connection. It is the last handler of this connection.
-final class Exchange: ChannelInboundHandler {
+/// One request and its answer. While it runs, it is the last handler of a connection.
+final class Exchange: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPClientResponsePart
     typealias OutboundOut = HTTPClientRequestPart
 
     typealias Failure = TransportFailure
     typealias Outcome = Result<Answer, Failure>
 
-    static func send(
-        _ request: Request, to endpoint: Endpoint, tls: TLSProfile?, patience: Duration
-    ) async -> Outcome {
-        let loop = MultiThreadedEventLoopGroup.singleton.next()
-        let outcome = loop.makePromise(of: Outcome.self)
-        let (host, port) = (endpoint.host, endpoint.port)
-        @Sendable func fail(_ error: any Error) { outcome.succeed(.failure(Failure(error))) }
-        let limit = TimeAmount(min(patience, .seconds(3)))
-        ClientBootstrap(group: loop).connectTimeout(limit).connect(host: host, port: port)
-            .flatMapThrowing { channel in
-                outcome.futureResult.whenComplete { _ in channel.close(promise: nil) }
-                let timer = loop.scheduleTask(in: limit) {
-                    fail(ChannelError.connectTimeout(limit))
-                }
-                func begin() {
-                    timer.cancel()
-                    do {
-                        try channel.pipeline.syncOperations.addHandlers([
-                            IdleStateHandler(allTimeout: TimeAmount(patience)),
-                            HTTPRequestEncoder(),
-                            ByteToMessageHandler(
-                                HTTPResponseDecoder(informationalResponseStrategy: .forward)),
-                            Exchange(request, endpoint, outcome),
-                        ])
-                    } catch {
-                        fail(error)
-                    }
-                }
-                guard endpoint.hasTLS, let tls else { return begin() }
-                try secureClient(channel, serverName: host, tls) { error in
-                    if let error { fail(error) } else { begin() }
-                }
-            }.whenFailure(fail)
-        let cancelled = Outcome.failure(Failure(stage: .sent, reason: "cancelled"))
-        return await withTaskCancellationHandler {
-            (try? await outcome.futureResult.get()) ?? cancelled
-        } onCancel: {
-            outcome.succeed(cancelled)
-        }
-    }
+    /// The state in which an exchange leaves its connection.
+    enum Ending { case reusable, spent, broken }
 
     private let request: Request
     private let endpoint: Endpoint
     private let outcome: EventLoopPromise<Outcome>
     private var stage = Failure.Stage.connecting
     private var answer = Answer()
+    private let isOnOldConnection: Bool
+    private var isFullySent: Bool = false
+    private var isKeptAlive: Bool = false
+    private var ending: Ending = .spent
 
-    private init(_ request: Request, _ endpoint: Endpoint, _ outcome: EventLoopPromise<Outcome>) {
-        self.request = request
-        self.endpoint = endpoint
-        self.outcome = outcome
+    init(
+        _ request: Request, _ endpoint: Endpoint, isOnOldConnection: Bool,
+        _ outcome: EventLoopPromise<Outcome>
+    ) {
+        (self.request, self.endpoint, self.outcome) = (request, endpoint, outcome)
+        self.isOnOldConnection = isOnOldConnection
+    }
+
+    /// Must be called on the channel's event loop.
+    func run(on channel: any Channel, patience: Duration, whenOver: @escaping (Ending) -> Void) {
+        let pipeline = channel.pipeline.syncOperations
+        let timer = IdleStateHandler(allTimeout: TimeAmount(patience))
+        do {
+            try pipeline.addHandler(timer, position: .first)
+            try pipeline.addHandler(self)
+        } catch {
+            fail(Failure(error).reason)
+        }
+        outcome.futureResult.assumeIsolated().whenSuccess { [self] _ in
+            if ending == .reusable {
+                pipeline.removeHandler(timer, promise: nil)
+                pipeline.removeHandler(self, promise: nil)
+            }
+            whenOver(ending)
+        }
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -103,7 +66,9 @@ final class Exchange: ChannelInboundHandler {
             head.headers.add(name: "Content-Length", value: "\(bytes.count)")
             context.write(wrapOutboundOut(.head(head)), promise: nil)
             context.write(wrapOutboundOut(.body(.byteBuffer(.init(bytes: bytes)))), promise: nil)
-            context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
+            context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenSuccess {
+                self.isFullySent = true
+            }
         case (_, let size, _)?:
             // The file is read only when the node accepts it. Until then, another node can be
             // asked.
@@ -133,6 +98,7 @@ final class Exchange: ChannelInboundHandler {
         case .head(let head) where head.status == .continue:
             sendNextPiece(context)
         case .head(let head):
+            isKeptAlive = head.isKeepAlive
             answer = Answer(
                 status: Int(head.status.code), headers: Array(head.headers))
         case .body(let buffer):
@@ -142,6 +108,7 @@ final class Exchange: ChannelInboundHandler {
             stage = .transferring
             sink(Array(buffer.readableBytesView))
         case .end:
+            if isFullySent, isKeptAlive { ending = .reusable }
             outcome.succeed(.success(answer))
         }
     }
@@ -154,22 +121,26 @@ final class Exchange: ChannelInboundHandler {
         // With TLS 1.3, a node refuses the client's certificate only after the client's handshake.
         let failure = Failure(error)
         if failure.stage == .refusedCertificate, stage == .sent { stage = failure.stage }
-        fail(failure.reason)
+        fail(failure.reason, isClosed: true)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
         let hint =
-            endpoint.hasTLS || answer.status != 0 ? "" : " (if the node has TLS, add --cacert)"
-        fail("the connection was closed" + hint)
+            endpoint.hasTLS || isOnOldConnection || answer.status != 0
+            ? "" : " (if the node has TLS, add --cacert)"
+        fail("the connection was closed" + hint, isClosed: true)
     }
 
-    private func fail(_ reason: String) {
-        outcome.succeed(.failure(Failure(stage: stage, reason: reason)))
+    private func fail(_ reason: String, isClosed: Bool = false) {
+        var failure = Failure(stage: stage, reason: reason)
+        failure.isOfOldConnection = isClosed && isOnOldConnection && answer.status == 0
+        ending = .broken
+        outcome.succeed(.failure(failure))
     }
 }
 
 extension Exchange.Failure {
-    fileprivate init(_ error: any Error) {
+    init(_ error: any Error) {
         let reason = describe(connectionError: error)
         let isAboutCertificate = error is TLSError && reason.lowercased().contains("certificate")
         self.init(stage: isAboutCertificate ? .refusedCertificate : .connecting, reason: reason)
