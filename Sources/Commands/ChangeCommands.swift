@@ -57,6 +57,7 @@ struct WatchCommand: ClientCommand {
     @Argument(parsing: .postTerminator, help: "The command, after --.") var command: [String] = []
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let client = client.spreading()
         // At the start, an outage ends the command. Later, it does not.
         var cursor = try await client.presentCursor(for: path.path)
         if document.isWanted { return try await followDocument(client) }
@@ -84,7 +85,7 @@ struct WatchCommand: ClientCommand {
 
     private func followDocument(_ client: EnsembleClient) async throws(AviaryError) {
         var follower = DocumentFollower(client, path.path, values: document.values ?? .text)
-        var state: Document? = try await follower.first(isPatient: true)
+        var state: Document? = try await follower.first()
         while let present = state {
             let text = try document.text(of: present, isCompact: format.json)
             // An empty line shows where a state of several lines ends.
@@ -172,6 +173,7 @@ struct EventsCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let client = client.spreading()
         var cursor = if let since { since } else { try await client.presentCursor(for: path.path) }
         while true {
             let events = try await client.nextEvents(

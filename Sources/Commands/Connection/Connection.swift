@@ -69,7 +69,9 @@ extension Connection {
     }
 
     /// Warns if the user's certificate ends within `warningDays`, or has ended.
-    func client(timeout: Duration?, warningDays: Int = 0) throws(AviaryError) -> EnsembleClient {
+    func client(timeout: Duration?, keepsOrder: Bool = false, warningDays: Int = 0)
+        throws(AviaryError) -> EnsembleClient
+    {
         let nodes = try nodes()
         let settings = TLSContext.Settings(
             certificate: cert.map { KeyFile($0) }, key: key.map { KeyFile($0) },
@@ -91,7 +93,7 @@ extension Connection {
         return EnsembleClient(
             nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
             transport: SocketTransport(tls: tls),
-            timeout: timeout, wording: CommandWording(), report: note)
+            timeout: timeout, keepsOrder: keepsOrder, wording: CommandWording(), report: note)
     }
 
     private func tokenFile(_ secret: String?) -> TokenFile? {

@@ -9,6 +9,9 @@ package struct ConnectionOptions: ParsableArguments {
         help: .init("The nodes (AVIARY_ENDPOINTS; default: 127.0.0.1:7181).", valueName: "a,b,c"))
     var endpoints: String?
 
+    @Flag(help: "Never begin at a random node (AVIARY_KEEP_ORDER=1).")
+    var keepOrder: Bool = false
+
     @Option(help: "A token, or @FILE (AVIARY_TOKEN). Other users can see arguments.")
     var token: String?
 
@@ -84,7 +87,9 @@ package struct ConnectionOptions: ParsableArguments {
 
     func client() throws(AviaryError) -> EnsembleClient {
         warnOfVariables()
-        return try effective().client(timeout: timeout?.value)
+        return try effective().client(
+            timeout: timeout?.value,
+            keepsOrder: keepOrder || environment("AVIARY_KEEP_ORDER") == "1")
     }
 
     /// See `AdministrativeCommand`.
@@ -96,7 +101,9 @@ package struct ConnectionOptions: ParsableArguments {
     /// The variables with which a child process reaches the same ensemble as the same user.
     var childVariables: [String: String] {
         // A command has ended at its start if `effective` fails.
-        ((try? effective()) ?? flags).variables(over: Self.exported)
+        var variables = ((try? effective()) ?? flags).variables(over: Self.exported)
+        if keepOrder { variables["AVIARY_KEEP_ORDER"] = "1" }
+        return variables
     }
 
     static func warnOfWinningVariables() {

@@ -18,6 +18,7 @@ struct DocumentFeed: Sendable {
         _ client: EnsembleClient, _ path: PathArgument, values: Document.Values = .text,
         _ options: FollowOptions
     ) {
+        let client = options.once ? client : client.spreading()
         (self.client, self.path, self.options) = (client, path.path, options)
         follower = DocumentFollower(client, path.path, values: values)
         cache = options.cache.map {
@@ -95,7 +96,7 @@ struct DocumentFeed: Sendable {
     /// Nil if the node does not answer, or lacks the znode. A refusal is a failure.
     private func localState(of node: EnsembleClient) async -> Result<DocumentState?, AviaryError> {
         do {
-            let answer = try await node.send(follower.request(), within: .zero)
+            let answer = try await node.send(follower.localRead, within: .zero)
             return .success(
                 DocumentState(
                     document: try Document(answer), zxid: answer.zxid ?? "",

@@ -5,39 +5,43 @@ import Jute
 
 /// Gives one state of a document after the other, and never an older one.
 struct DocumentFollower: Sendable {
-    private let client: EnsembleClient
+    /// Reads a node's own state.
+    let localRead: Request
     private let path: ZnodePath
-    private let values: Document.Values
+    private var poller: DocumentPoller
+    /// The tag of the last state that was given.
     private var tag: String?
     private(set) var zxid: String?
     /// The last trouble that was reported.
     private var trouble: String?
 
     init(_ client: EnsembleClient, _ path: ZnodePath, values: Document.Values = .text) {
-        (self.client, self.path, self.values) = (client, path, values)
-    }
-
-    func request(needsQuorum: Bool = false) -> Request {
-        Request(
-            .GET, "/v1/documents", path,
-            [
-                "consistency": needsQuorum ? "linearizable" : nil,
-                "values": values == .text ? nil : values.rawValue,
-            ])
+        func read(_ consistency: String?) -> Request {
+            Request(
+                .GET, "/v1/documents", path,
+                ["consistency": consistency, "values": values == .text ? nil : values.rawValue])
+        }
+        (self.path, localRead) = (path, read(nil))
+        poller = DocumentPoller(client, confirmed: read("linearizable"), local: localRead)
     }
 
     /// The state that a quorum confirms.
-    mutating func current(within limit: Duration? = nil) async throws(AviaryError) -> Document {
-        try take(await client.send(request(needsQuorum: true), within: limit))
+    mutating func current(within limit: Duration? = nil, isPatient: Bool = false)
+        async throws(AviaryError) -> Document
+    {
+        poller.reset()
+        guard let answer = try await poller.poll(within: limit, isPatient: isPatient) else {
+            throw AviaryError(.other, "the answer has no document")
+        }
+        return try take(answer)
     }
 
-    /// With `isPatient`, waits for a node and for the znode. Wrong credentials are an error.
-    mutating func first(isPatient: Bool) async throws(AviaryError) -> Document {
-        let request = request(needsQuorum: true)
+    /// Waits for a node and for the znode. Wrong credentials are an error.
+    mutating func first() async throws(AviaryError) -> Document {
         while true {
             do {
-                return try take(await isPatient ? client.persist(request) : client.send(request))
-            } catch  where isPatient && error.code == "no-node" {
+                return try await current(isPatient: true)
+            } catch  where error.code == "no-node" {
                 report("\(path) does not exist; waiting for it")
                 _ = await pause(.milliseconds(500))
             }
@@ -62,24 +66,13 @@ struct DocumentFollower: Sendable {
     }
 
     private mutating func poll(_ wait: Duration) async -> Document? {
-        // After a stale start there is no tag, and a node's own state could be even older.
-        let request =
-            tag == nil
-            ? request(needsQuorum: true)
-            : request().with(header: "If-None-Match", tag)
-                .with(header: "Aviary-Min-Zxid", zxid).waiting(wait)
         do {
-            let answer = try await client.send(request)
+            let answer = try await poller.poll(wait: wait)
             if trouble.take() != nil { note("following \(path) again") }
-            return answer.status == 304 ? nil : try take(answer)
+            guard let answer, answer.tag != tag else { return nil }
+            return try take(answer)
         } catch {
             if Task.isCancelled { return nil }
-            // The ensemble was restored or made anew. Only a quorum can say what is current now.
-            if error.code == "zxid-diverged" || error.kind == .unavailable,
-                let current = await recover()
-            {
-                return current
-            }
             report(
                 (error.kind == .unavailable ? "no node is available" : "\(error)")
                     + "; keeping the last state")
@@ -88,17 +81,7 @@ struct DocumentFollower: Sendable {
         }
     }
 
-    private mutating func recover() async -> Document? {
-        let known = tag
-        // The caller reports the outage.
-        let current = try? await current()
-        return tag == known ? nil : current
-    }
-
     private mutating func take(_ answer: Answer) throws(AviaryError) -> Document {
-        guard answer.tag != nil else {
-            throw AviaryError(.other, "a proxy has removed the ETag of the document")
-        }
         let document = try Document(answer)
         (tag, zxid, trouble) = (answer.tag, answer.zxid, nil)
         return document

@@ -28,6 +28,7 @@ struct RegisterCommand: ClientCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let client = client.spreading()
         let registrar = try Registrar(
             client, path.text, readInput(value ?? ""),
             sessionTimeout: supervision.sessionTimeout.value, acl: acl.entries)

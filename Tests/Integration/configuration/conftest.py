@@ -68,6 +68,7 @@ class Shell:
 
     def use(self, members, name):
         self.variables |= {"AVIARY_ENDPOINTS": endpoints(members), "AVIARY_TOKEN": token_of(name)}
+        self.variables["AVIARY_KEEP_ORDER"] = "1"
         return self
 
     def run(self, *arguments, status=0):

@@ -36,6 +36,7 @@ class Shell:
         self.env = {
             **aviary.environment(),
             "AVIARY_ENDPOINTS": ",".join(f"127.0.0.1:{member.seat.http}" for member in members),
+            "AVIARY_KEEP_ORDER": "1",
             "PATH": f"{aviary.binary().parent}:{os.environ['PATH']}",
         }
 
