@@ -1,0 +1,19 @@
+// The programs of test_fleets.py.
+
+import { Aviary, sleep } from '../../../../clients/javascript/client.js'
+
+const programs = {
+  async follow(client, path, values) {
+    for await (const value of client.live(path, { values })) console.log(JSON.stringify(value))
+  },
+  async contend(client, path, turns) {
+    for (let turn = 0; turn < turns; turn++) await client.lock(path, () => sleep(20))
+    await client.close()
+  },
+}
+
+const [name, count, ...words] = process.argv.slice(2)
+for (let n = 0; n < count; n++) {
+  programs[name](new Aviary(), ...words)
+  await sleep(100)
+}
