@@ -206,6 +206,10 @@ final class EventLoop: @unchecked Sendable {
         return connection
     }
 
+    var isServerFull: Bool {
+        counters.connections.load(ordering: .relaxed) >= counters.connectionLimit
+    }
+
     /// Like `makeRoom`. If this loop has no idle connection, asks the other loops to close one. That
     /// is too late for this client, but makes room for its next attempt.
     private func makeRoomOrAsk() -> Bool {

@@ -71,6 +71,18 @@ import Testing
         }
     }
 
+    @Test func `a health check does not keep the last place`() throws {
+        try withServer({ $0.connectionLimit = 16 }) { server, _ in
+            let check = try Client(port: server.port)
+            #expect(try status(check, "/essential") == 200)
+            let others = try (0..<15).map { _ in try Client(port: server.port) }
+            #expect(try others.allSatisfy { try status($0) == 200 })
+            #expect(try status(check, "/essential") == 200)
+            #expect(try check.isClosed())
+            withExtendedLifetime(others) {}
+        }
+    }
+
     @Test func `the addresses of one IPv6 network count as one`() {
         let networks = ["2001:db8::1", "2001:db8::ffff:2", "2001:db8:0:1::1"].map {
             HTTPRequestHead(
