@@ -34,6 +34,9 @@ package final class PeerClient: Sendable {
         let proof = key().map { PeerProof(time: WallClock.now.milliseconds &+ offset, key: $0) }
         request.proof = proof?.request(for: request.target.utf8, at: peer)
         switch await connections.send(request, to: url) {
+        case .failure(.outdated):
+            // That connection is closed now. The new request needs a new proof.
+            return await ask(request, of: peer, at: url)
         case .failure(let failure):
             return failure.answer
         case .success(let reply):
@@ -68,7 +71,7 @@ extension PeerRequest.Failure {
         switch self {
         case .useless: .useless
         case .refused: .refused
-        case .silence: .silence
+        case .silence, .outdated: .silence
         }
     }
 }

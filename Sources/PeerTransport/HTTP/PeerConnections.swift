@@ -43,13 +43,7 @@ final class PeerConnections: @unchecked Sendable {
             kept.close()
             return connect(request, url, answer)
         }
-        use(kept, request, url, answer) { [self] outcome in
-            switch outcome {
-            case .success: answer.succeed(outcome)
-            // A member may close an idle connection at any time. Only a new one shows that it is gone.
-            case .failure: connect(request, url, answer)
-            }
-        }
+        use(kept, request, url, answer) { answer.succeed($0.mapError { _ in .outdated }) }
     }
 
     private func use(

@@ -36,6 +36,9 @@ package final class PeerPoller: Sendable {
 
     private let path: String
     private let state = Mutex(State())
+    /// Each element makes the poller look for members that are due. It is true if it comes from the timer.
+    private let looks: (stream: AsyncStream<Bool>, continuation: AsyncStream<Bool>.Continuation) =
+        AsyncStream.makeStream()
 
     /// The interval between two requests in a hurry.
     private static let tick = Duration.milliseconds(100)
@@ -54,9 +57,10 @@ package final class PeerPoller: Sendable {
     /// The results for every member, by id.
     package var reports: [PeerID: Report] { state.withLock { $0.reports } }
 
-    /// Polls a member again at the next beat, even if it was just polled.
+    /// Polls a member now, even if it was just polled.
     package func pollSoon(_ peer: PeerID) {
         state.withLock { $0.lastAttempt[peer] = nil }
+        looks.continuation.yield(false)
     }
 
     /// Starts polling: ten times a second while `isInHurry` returns true, otherwise once in each
@@ -73,9 +77,11 @@ package final class PeerPoller: Sendable {
         isInHurry: @escaping @Sendable () -> Bool,
         client: PeerClient = PeerClient()
     ) {
-        let task = Task { [weak self, path, pollInterval] in
+        let task = Task { [weak self, path, pollInterval, looks] in
             await withDiscardingTaskGroup { group in
-                while !Task.isCancelled, let self {
+                looks.continuation.yield(true)
+                for await isBeat in looks.stream {
+                    guard let self else { break }
                     let interval = isInHurry() ? PeerPoller.tick : pollInterval
                     let pause = min(interval, Beat.period)
                     // A member is due if the next look would be clearly too late.
@@ -89,7 +95,7 @@ package final class PeerPoller: Sendable {
                             self.ended(peer, answer, asked: asked)
                         }
                     }
-                    guard await Beat.sleep(for: pause) else { break }
+                    if isBeat { Beat.run(after: pause) { looks.continuation.yield(true) } }
                 }
                 group.cancelAll()
             }

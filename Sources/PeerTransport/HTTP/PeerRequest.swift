@@ -12,6 +12,9 @@ package struct PeerRequest: Sendable {
     /// Why there is no reply; see `PeerAnswer`.
     package enum Failure: Error, Equatable {
         case useless, refused, silence
+        /// A connection of an earlier request has failed. A member may close an idle connection at any
+        /// time, so only a new one shows that it is gone.
+        case outdated
     }
 
     typealias Outcome = Result<Reply, Failure>
