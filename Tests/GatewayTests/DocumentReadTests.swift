@@ -1,6 +1,8 @@
 import GatewayTesting
 import HTTPServer
+import JSON
 import Jute
+import Node
 import Testing
 
 @testable import Gateway
@@ -39,12 +41,38 @@ import Testing
         try await LoneGateway.run(options) { lone in
             let (root, team) = ([Teams.token("root")], [Teams.token("app")])
             await lone.patch(flatDocument(0..<9))
-            await lone.send(.put, "/v1/acl/app/k1", #"{"acl":\#(Teams.acl(["write"]))}"#)
+            await lone.send(.put, "/v1/acl/app/k1", Teams.acl(["write"]))
             #expect(await lone.get(target, team).status == 403)
             let first = await lone.get(target, root)
             await lone.send(.delete, "/v1/znodes/app/k1")
             #expect(await lone.get(target, since(first) + root).text == #"{"k1":null}\#n"#)
             #expect(await lone.get(target, since(first) + team).text == lone.document + "\n")
+        }
+    }
+
+    @Test func `a patch does not confirm a guess of a withdrawn value`() async throws {
+        try await LoneGateway.run(Teams.options) { lone in
+            await lone.patch(flatDocument(0..<9))
+            let first = await lone.get(target)
+            await lone.patch(#"{"k1":null}"#)
+            #expect(await lone.get(target, since(first)).text == #"{"k1":null}\#n"#)
+            #expect(await lone.confirm("forget", #""path":"/app/k1""#).done.status == 200)
+            #expect(await lone.get(target, since(first)).text == lone.document + "\n")
+        }
+    }
+
+    @Test func `earlier states do not displace the present one of another document`() async throws {
+        try await LoneGateway.run(Teams.options) { lone in
+            let cache = RenderingCache(lone.node.served, mostBytes: 100_000)
+            let other = RenderingCache.Key(path: "/other", values: .text)
+            await lone.send(.put, "/v1/znodes/other", String(repeating: "x", count: 30_000))
+            _ = cache.present(other)
+            for number in 0..<9 {
+                await lone.patch(
+                    flatDocument(0..<1, #""\#(String(repeating: "\(number)", count: 3_000))""#))
+                _ = cache.present(.init(path: "/app", values: .text))
+            }
+            #expect(cache.known(other) != nil)
         }
     }
 

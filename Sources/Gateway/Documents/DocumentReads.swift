@@ -28,7 +28,7 @@ struct DocumentReads: Sendable {
                 return node.served.read { SubtreeSurvey(path, in: $0, .short).isWithinLimits }
             }
             guard known.accessWork <= ShortWork.bytes else { return false }
-            if let patch = found.patch(from: base) {
+            if let patch = cache.patch(from: base, to: found) {
                 guard patch.isQuick, patch.base.accessWork <= ShortWork.bytes else { return false }
                 if patch.body(for: call.credentials) != nil { return true }
             }
@@ -42,7 +42,8 @@ struct DocumentReads: Sendable {
             if found.rendering == nil, condition.knowsAbsence, !occasion.isLast { return nil }
             return occasion.ifNew(
                 try answer(
-                    found.rendering, zxid: found.zxid, found.patch(from: base), condition, call))
+                    found.rendering, zxid: found.zxid, cache.patch(from: base, to: found),
+                    condition, call))
         }
     }
 

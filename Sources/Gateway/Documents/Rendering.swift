@@ -13,6 +13,8 @@ final class Rendering: Sendable {
     let tag: EntityTag
     /// How long it takes to check the ACLs, in bytes of `ShortWork`.
     let accessWork: Int
+    /// `ForgottenValues.version` of its tree.
+    let forgottenVersion: Zxid
     private let packed: Mutex<[UInt8]??> = Mutex(nil)
 
     /// Nil if the znode does not exist.
@@ -36,6 +38,7 @@ final class Rendering: Sendable {
         (self.survey, body) = (
             survey, values == .text ? plain : (values == .exact ? exact : nil) ?? text(values)
         )
+        forgottenVersion = ForgottenValues.version(in: tree)
         accessWork = survey.acls.reduce(0) { $0 + 128 * $1.count }
     }
 

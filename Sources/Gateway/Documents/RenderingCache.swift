@@ -18,8 +18,6 @@ final class RenderingCache: Sendable {
         let rendering: Rendering?
         let zxid: Zxid
         var patches: [DocumentPatch] = []
-
-        func patch(from tag: EntityTag?) -> DocumentPatch? { patches.first { $0.base.tag == tag } }
     }
 
     private struct Entry {
@@ -70,6 +68,14 @@ final class RenderingCache: Sendable {
         return Found(rendering: rendering, zxid: tree.lastApplied, patches: entry.patches)
     }
 
+    /// Nil if the state of this tag is not kept, or may have a value that was withdrawn since. A patch
+    /// would confirm a guess of that value.
+    func patch(from tag: EntityTag?, to found: Found) -> DocumentPatch? {
+        guard let patch = found.patches.first(where: { $0.base.tag == tag }) else { return nil }
+        return patch.base.forgottenVersion == served.read { ForgottenValues.version(in: $0) }
+            ? patch : nil
+    }
+
     /// The rendering of a recent view of the served tree, in any mode of values.
     func anyRendering(of path: ZnodePath, in view: DataTree) -> Rendering? {
         for values in Document.Values.allCases {
@@ -109,6 +115,7 @@ final class RenderingCache: Sendable {
     /// - Returns: The seals of the entries that have made room.
     private func keep(_ entry: Entry, as key: Key) -> [SubtreeSeal] {
         state.withLock { state in
+            var entry = entry
             var unused: [SubtreeSeal] = []
             func remove(_ key: Key) {
                 guard let old = state.entries.removeValue(forKey: key) else { return }
@@ -124,6 +131,9 @@ final class RenderingCache: Sendable {
                     state.bytes -= old.patchBytes
                     state.entries[oldest]?.patches = []
                 }
+                while state.bytes > mostBytes / 4 * 3, let last = entry.patches.popLast() {
+                    state.bytes -= last.memoryBytes
+                }
                 for (oldest, _) in byAge
                 where state.bytes > mostBytes / 4 * 3
                     || state.entries.count > Self.mostEntries / 4 * 3
@@ -131,7 +141,6 @@ final class RenderingCache: Sendable {
                     remove(oldest)
                 }
             }
-            var entry = entry
             entry.usedAt = state.uses
             state.entries[key] = entry
             return unused
