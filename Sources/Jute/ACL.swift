@@ -68,6 +68,16 @@ package struct ACL: Hashable, Sendable {
 
     /// `world:anyone` with every permission.
     package static let open = [ACL(.all, .anyone)]
+    /// See `IdempotencyKey.acl`. Each write of the clients contains it, so it is not parsed or encoded again.
+    package static let ofKeyRecords: [ACL] = [
+        ACL(.all, Identity(scheme: "digest", id: "aviary:records"))
+    ]
+
+    fileprivate static let encodedOfKeyRecords: [UInt8] = {
+        var writer = JuteWriter()
+        writer.write(vector: ofKeyRecords) { writer, entry in entry.write(to: &writer) }
+        return writer.bytes
+    }()
 
     package init(from reader: inout JuteReader) throws(JuteError) {
         permissions = Permissions(rawValue: try reader.readInt())
@@ -93,13 +103,15 @@ extension [ACL] {
 
 extension JuteReader {
     package mutating func readACL() throws(JuteError) -> [ACL] {
+        if skip(prefix: ACL.encodedOfKeyRecords) { return ACL.ofKeyRecords }
         // The shortest entry has the permissions and two empty strings, with 4 bytes each.
-        try readVector(minimumSize: 12, ACL.init(from:))
+        return try readVector(minimumSize: 12, ACL.init(from:))
     }
 }
 
 extension JuteWriter {
     package mutating func write(acl: [ACL]) {
+        if acl == ACL.ofKeyRecords { return write(raw: ACL.encodedOfKeyRecords) }
         write(vector: acl) { writer, entry in entry.write(to: &writer) }
     }
 }

@@ -91,9 +91,7 @@ package struct ZnodePath: Hashable, Sendable {
         if name.isEmpty { return false }
         let dot = UInt8(ascii: ".")
         if name.count <= 2, name.allSatisfy({ $0 == dot }) { return false }
-        if name.allSatisfy({ (0x20...0x7E).contains($0) }) {
-            return !name.contains(UInt8(ascii: "/"))
-        }
+        if name.allSatisfy({ $0 &- 0x20 < 0x5F && $0 != UInt8(ascii: "/") }) { return true }
         guard let text = String(validating: name, as: UTF8.self) else { return false }
         return text.unicodeScalars.allSatisfy { scalar in
             switch scalar.value {

@@ -34,9 +34,9 @@ package struct IdempotencyKey: Equatable, Sendable {
 
     /// The identity with which a node creates and deletes records. No client can have it, because
     /// "records" is not the hash of any password.
-    package static let keeper = Identity(scheme: "digest", id: "aviary:records")
+    package static let keeper: Identity = acl[0].identity
     /// The ACL of the records and of their parent.
-    package static let acl = [ACL(.all, keeper)]
+    package static let acl: [ACL] = ACL.ofKeyRecords
 
     /// What all records add to `DataTree.liveBytes`. Their names and values have a fixed length.
     package static func recordBytes(in tree: borrowing DataTree) -> Int {

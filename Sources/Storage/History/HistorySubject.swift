@@ -91,7 +91,7 @@ struct HistoryKey: Hashable, Comparable, Sendable {
 
     /// Hashes all bytes with one call. The standard hash of an array is slow for long paths.
     func hash(into hasher: inout Hasher) {
-        bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
+        bytes.withUnsafeBytes { hasher.combine(path: $0) }
     }
 
     static func < (left: HistoryKey, right: HistoryKey) -> Bool {

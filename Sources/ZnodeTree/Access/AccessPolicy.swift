@@ -71,7 +71,7 @@ package enum AccessPolicy {
     package static func resolve(
         _ acl: [ACL], for identities: [Identity]
     ) throws(ErrorCode) -> [ACL] {
-        if acl == ACL.open { return acl }
+        if acl == ACL.open || acl == ACL.ofKeyRecords { return acl }
         if acl == AccessZnode.acl, identities.contains(AccessZnode.keeper) { return acl }
         guard !acl.isEmpty, acl.count <= Self.mostEntries,
             // Refuse a long scheme, because comparing text with many combining characters takes

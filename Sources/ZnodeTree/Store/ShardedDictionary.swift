@@ -33,6 +33,6 @@ struct BytesKey: Hashable, Sendable {
     }
 
     func hash(into hasher: inout Hasher) {
-        bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
+        bytes.withUnsafeBytes { hasher.combine(path: $0) }
     }
 }
