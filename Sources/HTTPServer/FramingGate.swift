@@ -140,8 +140,6 @@ private func isHexDigit(_ byte: UInt8) -> Bool {
 
 /// Whether a byte may be in a token (RFC 9110, section 5.6.2).
 private func isTokenCharacter(_ byte: UInt8) -> Bool {
-    switch lowercased(byte) {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "-"): true
-    default: isDigit(byte) || "!#$%&'*+.^_`|~".utf8.contains(byte)
-    }
+    (byte | 0x20) &- UInt8(ascii: "a") < 26 || byte == UInt8(ascii: "-") || isDigit(byte)
+        || "!#$%&'*+.^_`|~".utf8.contains(byte)
 }

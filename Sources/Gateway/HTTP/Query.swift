@@ -105,6 +105,10 @@ package struct Query: Sendable {
 
     @inline(__always) package func contains(_ name: String) -> Bool { index(of: name) != nil }
 
+    func has(_ name: String, _ value: String) -> Bool {
+        index(of: name).map { parameters[$0].value == value } == true
+    }
+
     /// Most requests have no parameters, and most names differ in length.
     @inline(__always) private func index(of name: String) -> Int? {
         parameters.indices.first {

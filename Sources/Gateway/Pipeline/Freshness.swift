@@ -110,6 +110,13 @@ final class Freshness: Sendable {
         return reply
     }
 
+    /// Like `afterWaiting`, for a read that gives nil if it is not short. Also nil if the thread is busy.
+    func atOnce(_ read: () throws(Problem) -> HTTPResponse?) throws(Problem) -> HTTPResponse? {
+        guard !readsAfterWaiting.isUsedUp, let response = try read() else { return nil }
+        readsAfterWaiting.use(response.body.count)
+        return response
+    }
+
     // MARK: Waiting for changes
 
     /// Reads the served tree when it is new enough, and lets the request wait for changes.

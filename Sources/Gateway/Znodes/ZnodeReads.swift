@@ -80,14 +80,16 @@ final class ZnodeReads: Sendable {
         if parameters == 0, node.standing.hasServed {
             return try smallZnode(path, form, condition, call).map(Reply.now)
         }
-        guard parameters == 1, try call.query.text("consistency") == "linearizable" else {
+        guard parameters == 1, call.query.has("consistency", "linearizable") else {
             return nil
         }
         return .current { [self] () throws(Problem) in
-            try freshness.afterWaiting({ isShort(path) }) { [self] () throws(Problem) in
-                if let response = try smallZnode(path, form, condition, call) {
-                    return .now(response)
-                }
+            let small = try freshness.atOnce { () throws(Problem) in
+                try smallZnode(path, form, condition, call)
+            }
+            if let small { return .now(small) }
+            return try freshness.afterWaiting({ isShort(path) }) { [self] () throws(Problem) in
+                freshness.noteAge(call)
                 return .now(try znode(path, form, condition, call))
             }
         }
