@@ -46,8 +46,8 @@ struct ConfigFollower<Value: Sendable>: Sendable {
         var (backoff, hasFailed) = (Backoff(), false)
         while !Task.isCancelled {
             do {
-                // The short limit lets the program learn of an outage soon.
-                let limit = poller.tag == nil ? min(client.timeout, .seconds(2)) : .zero
+                // The short limit lets the program learn of an outage soon, but outlasts one frozen node.
+                let limit = poller.tag == nil ? min(client.timeout, .seconds(3)) : .zero
                 try await poll(within: hasFailed ? nil : limit)
                 (backoff, hasFailed) = (Backoff(), false)
             } catch {

@@ -10,8 +10,8 @@ struct DocumentFeed: Sendable {
     private let cache: DocumentCache?
     private var follower: DocumentFollower
 
-    /// For how long a start waits for a quorum before it accepts a stale state.
-    private static let patience: Duration = .seconds(2)
+    /// For how long a start waits for a quorum before it accepts a stale state. It outlasts one frozen node.
+    private static let patience: Duration = .seconds(3)
     private static let advice: String = "--stale or --cache FILE can start without a quorum"
 
     init(

@@ -80,6 +80,7 @@ def test_a_write_whose_connection_dies_is_applied_once(cli, relays, top):
     assert cli.run("ls", top).stdout.split() == ["job0000000000"]
 
 
+@pytest.mark.timing
 def test_a_change_costs_its_own_size(cli, relays, http, top):
     values = {f"v{n}": str(n**12) for n in range(1000)}
     http.put(f"/v1/documents{top}", json.dumps(values)).expect(200)
@@ -106,6 +107,7 @@ def test_patched_and_whole_documents_agree(cli, http, top, values):
         eventually(lambda whole=whole: cli.text("states").endswith(whole), "the state is printed")
 
 
+@pytest.mark.timing
 def test_a_registration_keeps_its_connections(cli, relays, top):
     def wait_for_renewals(count):
         eventually(
@@ -138,3 +140,13 @@ def test_lasting_commands_spread_unless_told_otherwise(cli, relays, http, top, c
     del cli.variables["AVIARY_KEEP_ORDER"]
     assert any(not reaches_first() for _ in range(64))
     assert all(reaches_first("--keep-order") for _ in range(5))
+
+
+@pytest.mark.timing
+def test_one_silent_node_does_not_make_a_start_stale(cli, http, top):
+    http.put(f"/v1/documents{top}", {"a": "1"}).expect(200)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        nodes = f"127.0.0.1:{silent.getsockname()[1]},{cli.variables['AVIARY_ENDPOINTS']}"
+        cli.variables["AVIARY_ENDPOINTS"] = nodes
+        ended = cli.run("exec", top, "--once", "--stale", "--", "printenv", "A")
+    assert (ended.stdout, ended.stderr) == ("1\n", "")

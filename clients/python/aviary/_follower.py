@@ -20,7 +20,8 @@ from ._values import AviaryError, ClosedError, expecting
 
 _REFUSALS = ("unauthenticated", "forbidden")
 # For how long a start waits for a quorum before it accepts a stale state.
-_PATIENCE = 2
+# It outlasts one frozen node.
+_PATIENCE = 3
 
 
 class Follower:
