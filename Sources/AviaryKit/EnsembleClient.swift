@@ -23,6 +23,7 @@ public final class EnsembleClient: Sendable {
     private let keepsOrder: Bool
     /// The node that has last served a write, and when.
     private let lastWrite: Mutex<(endpoint: Endpoint, time: ContinuousClock.Instant)?> = Mutex(nil)
+    let writes: WriteCount
     let spellings: NumberSpellings = NumberSpellings()
     let idleSessions: IdleSessions = IdleSessions()
 
@@ -54,12 +55,13 @@ public final class EnsembleClient: Sendable {
         _ endpoints: [Endpoint], credentials: [String: String], tokenFile: TokenFile? = nil,
         transport: any AviaryTransport,
         timeout: Duration?, keepsOrder: Bool = false, order: [Int]? = nil,
+        writes: WriteCount = WriteCount(),
         wording: (any Wording)?, report: @escaping @Sendable (String) -> Void,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
     ) {
         (self.endpoints, self.credentials, self.now) = (endpoints, credentials, now)
         (self.transport, self.wording, self.report) = (transport, wording, report)
-        (statedTimeout, self.tokenFile) = (timeout, tokenFile)
+        (statedTimeout, self.tokenFile, self.writes) = (timeout, tokenFile, writes)
         (route, self.keepsOrder) = (Route(order ?? Array(endpoints.indices)), keepsOrder)
     }
 
@@ -70,6 +72,7 @@ public final class EnsembleClient: Sendable {
         return EnsembleClient(
             endpoints, credentials: credentials, tokenFile: tokenFile, transport: transport,
             timeout: statedTimeout, keepsOrder: true, order: endpoints.indices.shuffled(),
+            writes: writes,
             wording: wording, report: report, now: now)
     }
 
@@ -284,6 +287,7 @@ public final class EnsembleClient: Sendable {
                 throw AviaryError(foreign: answer, from: endpoint, to: request)
             }
             if isWrite { lastWrite.withLock { [endpoint] in $0 = (endpoint, .now) } }
+            writes.note(request)
             guard answer.status == 307 else { return answer }
             // Another node has an older part of the history. The credentials go there too, so the
             // connection must not be less secure.

@@ -58,6 +58,20 @@ import Testing
         #expect(polls.withLock { $0 } == ["a quorum", "a zxid wait patch"] + later)
     }
 
+    @Test func `after its client's write, a subscriber asks a quorum`() async throws {
+        let last = Mutex("")
+        let client = Script { request, _ in
+            last.withLock { $0 = request.target }
+            return .state("{}")
+        }.client(keepsOrder: false)
+        var poller = try DocumentPoller(client.spreading(), "/app", .text)
+        for (writes, needsQuorum) in [(false, true), (false, false), (true, true), (false, false)] {
+            if writes { _ = try await client.send(Request(.PUT, "/v1/znodes/app")) }
+            _ = try await poller.poll()
+            #expect(last.withLock { $0.contains("linearizable") } == needsQuorum)
+        }
+    }
+
     @Test(arguments: [(true, ["GET a"]), (false, ["GET a", "GET b"])])
     func `only subscriptions spread`(keepsOrder: Bool, expected: [String]) async throws {
         let script = Script { _, _ in .state("{}") }

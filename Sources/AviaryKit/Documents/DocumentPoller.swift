@@ -13,6 +13,8 @@ package struct DocumentPoller: Sendable {
     private let client: EnsembleClient
     private let reads: (confirmed: Request, local: Request)
     private var evidence: Evidence = .nothing
+    /// `WriteCount.value` before the last poll.
+    private var writes: Int = 0
     /// The last state. A missing document has no text.
     private var known: (tag: String, text: [UInt8]?)?
 
@@ -43,7 +45,9 @@ package struct DocumentPoller: Sendable {
     package mutating func poll(
         wait: Duration = .seconds(10), within limit: Duration? = nil, isPatient: Bool = false
     ) async throws(AviaryError) -> Answer? {
-        let last = exchange(&evidence, with: .nothing)
+        var last = exchange(&evidence, with: .nothing)
+        let writesBefore = exchange(&writes, with: client.writes.value)
+        if writesBefore != writes, case .change = last { last = .silence }
         do throws(AviaryError) {
             if let answer = try await askNodeAlone(after: last, wait) {
                 evidence = wait > .zero ? .silence : last

@@ -1,0 +1,15 @@
+import Synchronization
+
+/// How many writes of a client were confirmed. Its subscriptions use other nodes, which may lack them.
+package final class WriteCount: Sendable {
+    private let count: Atomic<Int> = Atomic(0)
+
+    package init() {}
+
+    var value: Int { count.load(ordering: .acquiring) }
+
+    func note(_ confirmed: Request) {
+        guard confirmed.method != .GET, !confirmed.target.hasSuffix("/keepalive") else { return }
+        count.add(1, ordering: .releasing)
+    }
+}
