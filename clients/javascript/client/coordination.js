@@ -52,7 +52,12 @@ function watch({ sender, bell }, { path, target, zxid, until, isDone }, signal) 
   }
   if (!freePolls) return { isPoll: false, ended: listen() }
   freePolls--
-  return { isPoll: true, ended: poll().finally(() => freePolls++) }
+  const ended = poll().finally(() => freePolls++).catch(error => {
+    // A node of version 0.2 cannot wait for one entry.
+    if (error?.code !== 'bad-parameter') throw error
+    return listen()
+  })
+  return { isPoll: true, ended }
 }
 
 /**
