@@ -17,8 +17,8 @@ BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked \
 	-Xswiftc -gline-tables-only
 PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks examples/swift/Sources examples/swift/Package.swift Package.swift
-# Tests that wait for real connections, and tests that depend on real time.
-WAITING_TESTS := ^(HTTPServer|PeerTransport)Tests
+# Tests that wait for real connections or timers, and tests that depend on real time.
+WAITING_TESTS := ^(HTTPServer|PeerTransport|AviaryKit)Tests|SessionUsesTests|backup.that.does.not.end|long.read.does.not.delay
 TIMED_TESTS := ^(Gateway|LocalEnsemble)Tests.(?!DocumentPlan)|Peer(Poller|Proof)Tests|^NodeTests.EnsembleTests
 SLOW_TESTS := ^SimulationTests|^StorageTests.(History|LookBack|Backup)|SnapshotTests|TreeDifferenceTests|BitRotTests|ScaleTests
 # Tests that assert a speed.
@@ -84,6 +84,7 @@ uninstall: ## Remove what `make install` has installed.
 check: lint build ## After a change: the most useful checks, in two minutes.
 	@scripts/install-dependencies basic
 	$(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|$(SLOW_TESTS)'
+	$(UNIT) --filter ^AviaryKitTests
 	.build/debug/Simulate --first 1 --seeds 24
 	$(CONTRACT)
 
@@ -101,7 +102,7 @@ unit-computing:
 
 unit-waiting:
 	@$(UNIT) --filter ^HTTPServerTests $(BRIEF)
-	$(UNIT) --filter ^PeerTransportTests --skip '$(TIMED_TESTS)' $(BRIEF)
+	$(UNIT) --filter '$(WAITING_TESTS)' --skip '^HTTPServerTests|$(TIMED_TESTS)' $(BRIEF)
 
 .PHONY: test-more more-builds more-libraries more-seeds more-debug-seeds more-processes
 test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.

@@ -6,7 +6,7 @@ const program = ts.createProgram([file], { strict: true, target: ts.ScriptTarget
 const checker = program.getTypeChecker()
 const offers = []
 // The client's own parts, which the manual does not offer.
-const internal = ['sender', 'bell', 'prototype']
+const internal = ['sender', 'bell', 'idle', 'prototype']
 
 const isOurs = symbol => symbol?.declarations?.some(each => !each.getSourceFile().hasNoDefaultLib)
 const isPrivate = symbol => ts.getCombinedModifierFlags(symbol.declarations[0]) & ts.ModifierFlags.Private

@@ -477,7 +477,7 @@ class TestTrouble:
             command = run.start(*arguments)
             with server.accept()[0] as probe:
                 assert probe.recv(65_536).startswith(b"GET /readyz")
-                probe.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+                probe.sendall(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
             with server.accept()[0] as connection:
                 yield command, connection.recv(65_536)
 
