@@ -56,9 +56,9 @@ def wait_until(what, condition, seconds=60):
     sys.exit(f"timed out waiting for {what}")
 
 
-def http(method, url, body=None, **headers):
+def http(method, url, body=None, timeout=60, **headers):
     request = urllib.request.Request(url, data=body, method=method, headers=headers)
-    with urllib.request.urlopen(request, timeout=60) as answer:
+    with urllib.request.urlopen(request, timeout=timeout) as answer:
         return answer.read()
 
 

@@ -51,8 +51,11 @@ class Link:
         with socket.socket() as plain:
             plain.settimeout(0)
             plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            async with asyncio.timeout(seconds):
-                await self.loop.sock_connect(plain, (HOST, port))
+            # If only this process was late, the socket is connected.
+            with suppress(TimeoutError):
+                async with asyncio.timeout(seconds):
+                    await self.loop.sock_connect(plain, (HOST, port))
+            plain.getpeername()
             connection = TLS.wrap_socket(plain, do_handshake_on_connect=False)
         self.socket, self.port = connection, port
         self.loop.add_reader(connection.fileno(), self._wake, True)

@@ -20,7 +20,7 @@ from .clients import SESSION_TIMEOUT, Client, ConsulSubscriber, Registration, Su
 
 VALUES = 1000
 # The seconds after which a start or a change has failed.
-PATIENCE = 150
+PATIENCE = 300
 Kind = TypeVar("Kind", bound=Client)
 
 
@@ -42,7 +42,7 @@ class Fleet:
 
     def write(self, changes: dict[str, str]) -> None:
         method, target, body = documents.writing(self.system.name, "fleet", changes)
-        http(method, self.url + target, (body or "").encode())
+        http(method, self.url + target, (body or "").encode(), timeout=PATIENCE)
         self.values |= changes
 
     def memory(self) -> int:
@@ -117,10 +117,14 @@ async def kill_follower(fleet: Fleet, subscribers: list[Subscriber], sessions: i
     other, victim = sorted({0, 1, 2} - {leader}, key=lambda node: served[node])
     elections = await asyncio.to_thread(fleet.elections, [leader, other])
     failures, begin = sum(each.failures for each in subscribers), time.monotonic()
+    cpu = fleet.system.cpu(leader, other)
     fleet.system.kill(victim)
     found = await fleet.change(subscribers, begin)
+    found["recovery cpu"] = fleet.system.cpu(leader, other) - cpu
+    cpu, begin = fleet.system.cpu(leader, other), time.monotonic()
     # A session that was not renewed since then has now expired.
-    await asyncio.sleep(begin + SESSION_TIMEOUT + 3 - time.monotonic())
+    await asyncio.sleep(SESSION_TIMEOUT + 5)
+    found["quiet cores"] = (fleet.system.cpu(leader, other) - cpu) / (time.monotonic() - begin)
     await fleet.pause(begin)
     left = await asyncio.to_thread(http, "GET", f"{fleet.url}/v1/documents/services{GET_QUERY}")
     return found | {
@@ -166,6 +170,8 @@ def section(bench: Bench) -> None:
     bench.add("memory for each subscriber", "KiB", column(ours, "memory", 1 / 1024))
     what = "a follower is killed: time until all subscribers are current"
     bench.add(what, "s", column(ours, "seconds"), (None, "<=", 15), headline=what)
+    bench.add("CPU of the other two nodes in this time", "s", column(ours, "recovery cpu"))
+    bench.add("their load afterwards, without changes", "cores", column(ours, "quiet cores"))
     bench.add("subscribers of this follower", "", column(ours, "moved"))
     bench.add("failed requests of subscribers", "", column(ours, "failures"))
     bench.add(
