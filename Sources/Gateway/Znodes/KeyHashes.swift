@@ -1,6 +1,7 @@
 import HTTPServer
 import Jute
 import Replica
+import TLS
 
 // These hashes are stored, and members of different versions compare them. They must not change.
 
@@ -50,24 +51,35 @@ extension Call {
         let (address, isEnvelope) = (
             match.resource.address, ZnodeBody.isEnvelope(headers["Content-Type"])
         )
-        var hash = SHA256()
-        hash.update(
-            part: [UInt8](reserving: address.utf8.count + 32) { text in
+        // This is the text of `SHA256.update(part:)`. It is cheaper to hash in one piece.
+        var parts: [UInt8] = []
+        parts.reserveCapacity(256 + request.body.count)
+        func add(_ part: [UInt8]) {
+            parts.append(reserving: 24 + part.count) { text in
+                text.put(decimal: Int64(part.count))
+                text.put(":")
+                text.put(bytes: part)
+            }
+        }
+        func add(joining values: [ArraySlice<UInt8>]) {
+            add(values.isEmpty ? [] : Array(values.joined(separator: ",".utf8)))
+        }
+        add(
+            [UInt8](reserving: address.utf8.count + 32) { text in
                 text.put(utf8: method.rawValue)
                 text.put(" ")
                 text.put(utf8: address)
                 isEnvelope ? text.put(" true") : text.put(" false")
             })
-        hash.update(part: path)
-        hash.update(part: session.map { Array("\($0)".utf8) } ?? [])
-        hash.update(part: fence?.path.bytes ?? [])
-        hash.update(part: request.body)
-        func add(_ values: [ArraySlice<UInt8>]) {
-            hash.update(part: values.isEmpty ? [] : Array(values.joined(separator: ",".utf8)))
-        }
-        add(headers.values("If-Match"))
-        add(headers.values("If-None-Match"))
-        for parameter in query.canonical(without: "timeout") { hash.update(part: parameter) }
-        return Array(hash.finish().bytes.prefix(16))
+        add(path)
+        add(session.map { Array("\($0)".utf8) } ?? [])
+        add(fence?.path.bytes ?? [])
+        add(request.body)
+        add(joining: headers.values("If-Match"))
+        add(joining: headers.values("If-None-Match"))
+        for parameter in query.canonical(without: "timeout") { add(parameter) }
+        var hash = bulkSHA256(parts) ?? Digest.sha256(parts).bytes
+        hash.removeLast(16)
+        return hash
     }
 }
