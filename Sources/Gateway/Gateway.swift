@@ -150,6 +150,10 @@ package final class Gateway: HTTPHandler {
         !Resource.traits(of: head).isDisjoint(with: [.essential, .renews])
     }
 
+    package func needsNoPlace(_ head: HTTPRequestHead) -> Bool {
+        head.headers.contains(PeerProof.header)
+    }
+
     package func onlyReads(_ head: HTTPRequestHead) -> Bool {
         Resource.traits(of: head).contains(.onlyReads)
     }

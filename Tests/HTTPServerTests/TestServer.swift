@@ -146,6 +146,10 @@ final class TestHandler: HTTPHandler {
 
     func onlyReads(_ head: HTTPRequestHead) -> Bool { false }
 
+    func needsNoPlace(_ head: HTTPRequestHead) -> Bool {
+        head.rawPath.elementsEqual("/essential".utf8)
+    }
+
     func isEssential(_ head: HTTPRequestHead) -> Bool {
         head.rawPath.elementsEqual("/essential".utf8) || head.headers["x-essential"] != nil
     }

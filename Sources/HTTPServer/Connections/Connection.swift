@@ -308,8 +308,7 @@ extension Connection {
             guard length == 0, loop.handler.isEssential(head) else {
                 return answer(refuse(surplus, head: head))
             }
-        } else if loop.isServerFull, length == 0, loop.handler.isEssential(head) {
-            // This client is also served above the limit, so it leaves its place to others.
+        } else if loop.isServerFull, loop.handler.needsNoPlace(head) {
             endsConnection = true
         }
         if loop.isStopping { return answer(refuse(.stopping, head: head)) }
