@@ -91,7 +91,8 @@ check: lint build ## After a change: the most useful checks, in two minutes.
 test: lint build ## Level 1: lint, unit tests, the HTTP contract, compatibility, a leader's death.
 	@scripts/install-dependencies basic
 	$(TOGETHER) --output-sync unit-computing unit-waiting
-	$(UNIT) --filter '$(TIMED_TESTS)' $(BRIEF)
+	$(UNIT) --filter '$(TIMED_TESTS)' --skip ^LocalEnsembleTests $(BRIEF)
+	$(UNIT) --filter ^LocalEnsembleTests $(BRIEF)
 	$(CONTRACT) $(CLIENT_CONTRACT)
 
 # All tests of one process share a few threads, and delay each other. Those of the HTTP server block
