@@ -11,6 +11,8 @@ from cost.deployment import HOST
 # Real clients check the certificate on machines of their own. Here that would slow the nodes down.
 TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 TLS.check_hostname, TLS.verify_mode = False, ssl.CERT_NONE
+# OpenSSL's default. With a machine's own list, a handshake can need a second key and round trip.
+TLS.set_ecdh_curve("X25519")
 
 
 class Link:

@@ -117,10 +117,11 @@ async def kill_follower(fleet: Fleet, subscribers: list[Subscriber], sessions: i
     other, victim = sorted({0, 1, 2} - {leader}, key=lambda node: served[node])
     elections = await asyncio.to_thread(fleet.elections, [leader, other])
     failures, begin = sum(each.failures for each in subscribers), time.monotonic()
-    cpu = fleet.system.cpu(leader, other)
+    cpu, own = fleet.system.cpu(leader, other), time.process_time()
     fleet.system.kill(victim)
     found = await fleet.change(subscribers, begin)
     found["recovery cpu"] = fleet.system.cpu(leader, other) - cpu
+    found["recovery own"] = time.process_time() - own
     cpu, begin = fleet.system.cpu(leader, other), time.monotonic()
     # A session that was not renewed since then has now expired.
     await asyncio.sleep(SESSION_TIMEOUT + 5)
@@ -171,7 +172,10 @@ def section(bench: Bench) -> None:
     what = "a follower is killed: time until all subscribers are current"
     bench.add(what, "s", column(ours, "seconds"), (None, "<=", 15), headline=what)
     bench.add("CPU of the other two nodes in this time", "s", column(ours, "recovery cpu"))
-    bench.add("their load afterwards, without changes", "cores", column(ours, "quiet cores"))
+    bench.add("CPU of the load generator in this time", "s", column(ours, "recovery own"))
+    bench.add(
+        "load of these nodes afterwards, without changes", "cores", column(ours, "quiet cores")
+    )
     bench.add("subscribers of this follower", "", column(ours, "moved"))
     bench.add("failed requests of subscribers", "", column(ours, "failures"))
     bench.add(
