@@ -116,7 +116,7 @@ class Servers:
         return False
 
     def jump(self) -> None:
-        """Lets each timer fire once, and waits for the end of that work."""
+        """Lets each timer except `Beat` fire once, and waits for the end of that work."""
         self.order(b"j")
         quiet = 0
         for _ in range(1000):

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -108,7 +109,10 @@ int sem_timedwait(sem_t *semaphore, const struct timespec *end) {
 }
 
 int timerfd_settime(int timer, int flags, const struct itimerspec *new, struct itimerspec *old) {
-    if (timer < DESCRIPTORS) isTimer[timer] = 1;
+    // The timer of `Beat` never fires. Its polls race with Dispatch's workers, which take no turns.
+    char thread[16] = "";
+    quietly(SYS_prctl, PR_GET_NAME, thread, 0, 0);
+    if (timer < DESCRIPTORS) isTimer[timer] = memcmp(thread, "NIO-SGLT", 8) != 0;
     return REAL(timerfd_settime)(timer, flags, isFrozen ? &(struct itimerspec){0} : new, old);
 }
 
