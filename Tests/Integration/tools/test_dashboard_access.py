@@ -105,8 +105,13 @@ def test_absent_members_are_named_and_503_keeps_the_sign_in(make_ensemble, setti
     page = open_access(visit, node, token)
     absent.kill()
     press(page, "Revoke alice")
-    press(page, "Revoke")
-    expect(page.get_by_text(f"have not confirmed the change: {absent.id}.")).to_be_visible()
+    with page.expect_response("**/v1/access/alice*") as revocation:
+        press(page, "Revoke")
+    # A running member is listed too if its report is late.
+    unconfirmed = revocation.value.json()["unconfirmed"]
+    assert absent.id in unconfirmed
+    listed = ", ".join(map(str, unconfirmed))
+    expect(page.get_by_text(f"have not confirmed the change: {listed}.")).to_be_visible()
     other.kill()
     node.kill()
     node.start()
