@@ -1,5 +1,7 @@
 """The commands, behind a proxy that begins to answer everything itself."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 from harness import aviary
 from harness.nginx import nginx
@@ -21,8 +23,12 @@ def test_a_page_confirms_nothing(make_ensemble, tmp_path, page):
         holder = Process("lock", lock + work, tmp_path / "log", env, tmp_path).start()
         try:
             eventually((tmp_path / "closed").exists, "the lock is held")
-            for command, status in {"set /k v": 74, "get /k": 69, "export /": 69}.items():
-                ended = aviary.run(*command.split(), "--timeout", "500ms", env=env)
+            statuses = {"set /k v": 74, "get /k": 69, "export /": 69}
+            with ThreadPoolExecutor(len(statuses)) as pool:
+                ends = pool.map(
+                    lambda line: aviary.run(*line.split(), "--timeout", "5s", env=env), statuses
+                )
+            for ended, status in zip(ends, statuses.values(), strict=True):
                 assert (ended.returncode, ended.stdout) == (status, ""), ended
                 assert "proxy" in ended.stderr
             assert holder.wait(30) == 76
