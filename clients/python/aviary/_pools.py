@@ -14,7 +14,7 @@ from ._tasks import post
 from ._values import ClosedError
 
 # httpx would import these in the loop's thread. That fails if gevent patches threads meanwhile.
-for _module in ("httpcore", "anyio._backends._asyncio", "anyio.streams.tls"):
+for _module in ("httpcore", "sniffio", "anyio._backends._asyncio", "anyio.streams.tls"):
     with suppress(ImportError):
         importlib.import_module(_module)
 

@@ -126,3 +126,20 @@ blocks = [Aviary().register(path), Aviary().lock(path + "-lock")]
 for block in blocks:
     block.__enter__()
 """)
+
+
+def test_the_background_thread_imports_nothing(run):
+    """If gevent patches threads during an import, that import's lock is never released."""
+    run("""
+import _thread, sys
+from aviary import Aviary
+main, imported = _thread.get_ident(), set()
+def note(event, arguments):
+    if event == "import" and _thread.get_ident() != main:
+        imported.add(arguments[0])
+sys.addaudithook(note)
+with Aviary() as client:
+    client.set(path + "/n", "1")
+    client.config(path).loaded()
+assert not imported, imported
+""")
