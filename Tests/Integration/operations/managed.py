@@ -12,6 +12,9 @@ from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
 
+# One slow sync would raise an alarm for a minute, and `aviary status` would end with 1.
+NO_DISK_ALARM = {"fsync.warningthresholdms": 60_000}
+
 
 def succeeded(ended):
     assert ended.returncode == 0, ended.stdout + ended.stderr
@@ -92,6 +95,11 @@ class Node:
             ]
 
         eventually(lambda: roles() == [(n, "participant") for n in numbers], f"voters {numbers}")
+
+    def wait_until_current(self):
+        """Unlike /readyz, this cannot be answered under a leader that has been replaced."""
+        target = "/v1/znodes/?consistency=linearizable"
+        eventually(lambda: self.get(target).expect(200), "it has the present leader")
 
     def wait_for_log(self, text):
         eventually(lambda: text in self.process.output(), text)

@@ -3,6 +3,8 @@
 from harness import aviary
 from harness.access import token_of, write_tokens
 
+from .managed import NO_DISK_ALARM
+
 
 def test_a_context_keeps_two_ensembles_apart(make_ensemble, tmp_path):
     def run(*arguments, status=0, **variables):
@@ -13,7 +15,8 @@ def test_a_context_keeps_two_ensembles_apart(make_ensemble, tmp_path):
     addresses = {}
     for name in ("prod", "stage"):
         tokens = write_tokens(tmp_path / f"{name}.tokens", **{name: "write /app"})
-        (node,) = make_ensemble(["aviary"], {"http.tokens": tokens, "cluster.id": name})
+        settings = {"http.tokens": tokens, "cluster.id": name, **NO_DISK_ALARM}
+        (node,) = make_ensemble(["aviary"], settings)
         addresses[name] = f"127.0.0.1:{node.seat.http}"
         run("context", "save", name, "-e", addresses[name], "--token", token_of(name))
         run("set", "/app", name, "--context", name)

@@ -8,6 +8,8 @@ from harness.joining import CHANGEABLE, join, members_command, newcomer
 from harness.tls import Authority
 from harness.waiting import eventually
 
+from .managed import NO_DISK_ALARM
+
 
 def wait_for(member, kind, count=1):
     sample = f'aviary_findings{{kind="{kind}"}} {count}\n'
@@ -25,7 +27,7 @@ def test_a_founder_that_starts_again_with_an_empty_disk(make_ensemble):
     first.write_config([line])
     first.start().wait_ready()
     wait_for(first, "starts-alone", 0)
-    second, _ = (join(newcomer(ensemble, number, CHANGEABLE), first) for number in (2, 3))
+    second, third = (join(newcomer(ensemble, number, CHANGEABLE), first) for number in (2, 3))
     wait_for(second, "starts-alone")
     assert "NOTICE: Node 1 would begin a new" in status(second).stdout
 
@@ -34,6 +36,7 @@ def test_a_founder_that_starts_again_with_an_empty_disk(make_ensemble):
     first.write_config([])
     first.start().wait_ready()
     assert first.http.get("/v1/node").json["setUp"]["faults"] == []
+    ensemble.wait_ready()
     members_command(second, "lead", 2)
     first.stop()
     shutil.rmtree(first.data)
@@ -41,8 +44,15 @@ def test_a_founder_that_starts_again_with_an_empty_disk(make_ensemble):
     assert "aviary join" in aviary.run("serve", "--config", first.config).stderr
 
     first.write_config([line])
+    # Until it has named its own ensemble, a call of the others would bring it back into theirs.
+    for other in (second, third):
+        other.process.pause()
     first.start().wait_ready()
+    eventually(lambda: first.cluster()["name"], "it has begun an ensemble")
+    for other in (second, third):
+        other.process.resume()
     wait_for(second, "other-ensemble")
+    eventually(lambda: second.cluster()["healthy"], "the others have a quorum")
     shown = status(second)
     assert shown.returncode == 1 and "CRITICAL: Node 1 belongs to another ensemble" in shown.stdout
     assert "foreign" in shown.stdout and second.cluster()["failureTolerance"] == 0
@@ -52,7 +62,7 @@ def test_a_founder_that_starts_again_with_an_empty_disk(make_ensemble):
 
 def test_files_of_another_member(make_ensemble, tmp_path):
     authority = Authority(tmp_path / "tls", "--clients", "billing")
-    ensemble = tls.secure(make_ensemble(start=False), authority, authority)
+    ensemble = tls.secure(make_ensemble(settings=NO_DISK_ALARM, start=False), authority, authority)
     asked, other = ensemble[1], ensemble[2]
     lines = authority.tokens.read_text()
     tokens = replace_file(tmp_path / "tokens", "admin admin CN=admin\n")

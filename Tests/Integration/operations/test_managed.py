@@ -125,8 +125,12 @@ def test_removed_members_and_balancers_are_no_members(three, tmp_path):
         eventually(lambda: is_shut_out(connected), "the open connection ends")
     c.process.start()
     a.wait_for_log("belongs to a removed member")
-    assert c.get("/v1/znodes/kept").status == 503
+    assert eventually(lambda: c.get("/v1/znodes/kept"), "its HTTP port is open").status == 503
+    d.wait_until_current()
     d.run("members", "lead", 4)
+    # The handover has waited for one follower, and the removal needs both.
+    for staying in (a, b):
+        staying.wait_until_current()
     d.run("members", "remove", 4)
     d.wait_for_log("was removed from the ensemble")
 
@@ -163,17 +167,19 @@ def test_a_survivor_is_restored_with_its_history(three):
     with a.client(token) as alice:
         secret = alice.put("/v1/znodes/password", "secret").json["zxid"]
         alice.delete("/v1/znodes/password").expect(204)
+        eventually(lambda: a.run("forget", "/password", "--dry-run"), "all members are announced")
         a.run("forget", "/password", "-y")
         session = alice.post("/v1/sessions", {"timeout": "1h"}).json["token"]
         before = alice.put("/v1/znodes/mine?mode=ephemeral", "x", Aviary_Session=session).json[
             "zxid"
         ]
         assert "stop it first" in refused(a.attempt("restore", "-y"))
+        # Two followers could commit the write before the survivor has it in its log.
+        c.process.kill()
         alice.put("/v1/znodes/kept", "two").expect(200)
     a.process.kill()
     assert "answers at" in refused(a.attempt("restore", "-y"))
     b.process.kill()
-    c.process.kill()
     assert "add --yes" in refused(a.attempt("restore"))
     assert "alice" in a.run("restore", "-y")
     a.start().wait_for_voters(1)
@@ -222,7 +228,12 @@ def test_a_tokens_file_and_a_separate_log(nodes, tmp_path):
     a.process.terminate()
     (earlier,) = a.data.glob("set-aside/*")
     assert "was restored before" in a.run("restore", earlier, "-y")
-    assert b.join(a.start()).get("/v1/znodes/kept?raw", token_of("old")).text == "one"
+    a.start()
+    eventually(
+        lambda: [entry["source"] for entry in a.get("/v1/access").json["entries"]] == ["ensemble"],
+        "the founder has taken over its tokens file",
+    )
+    assert b.join(a).get("/v1/znodes/kept?raw", token_of("old")).text == "one"
     assert (
         a.get("/v1/node").json["setUp"]["tokensDigest"]
         == b.get("/v1/node").json["setUp"]["tokensDigest"]

@@ -33,10 +33,14 @@ def test_a_renewal_of_the_wrong_kind_changes_nothing(tmp_path):
 def test_the_backup_of_an_empty_successor_is_not_restored(make_ensemble, tmp_path):
     folder = tmp_path / "backups"
     folder.mkdir()
-    for pattern in ("*.sha256", "ensemble-*/*.sha256"):
+    for _ in range(2):
         (node,) = make_ensemble(["aviary"], {"backup.directory": folder, "backup.interval": "1s"})
+        # A manifest is there before its snapshot, so only the log tells that a backup is complete.
         eventually(
-            lambda p=pattern: list(folder.glob(p)) and (folder / "ensemble").read_text(),
+            lambda n=node: (
+                "backed up the state" in n.process.output()
+                and (folder / "ensemble").read_text() == n.cluster()["name"]
+            ),
             "it has made a backup",
         )
         node.stop()
