@@ -40,6 +40,8 @@ CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basi
 CLIENT_CONTRACT := Tests/Integration/client_contract/test_contract.py
 # A job that only computes runs at a low priority, beside one that mostly waits.
 TOGETHER = $(MAKE) --no-print-directory --jobs 2
+# `nice` would not last: under root, libdispatch resets it in its threads, which start the compiler.
+IDLE := chrt --idle 0
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
 # The versions from which upgrades are tested.
 RELEASES := b223883 2af00509 4cecbe40
@@ -111,7 +113,7 @@ test-more: build ## Level 2: real processes in every area, fixed seeds, and the 
 	$(MAKE) --no-print-directory cost
 
 more-builds:
-	@for product in aviary Simulate; do nice -n 19 $(BUILD_RELEASE) --product "$$product"; done
+	@for product in aviary Simulate; do $(IDLE) $(BUILD_RELEASE) --product "$$product"; done
 
 more-libraries:
 	@scripts/install-dependencies test
@@ -119,10 +121,10 @@ more-libraries:
 	$(SWIFT_TEST) --filter $(JAVA_TESTS)
 
 more-seeds: more-builds
-	@nice -n 19 .build/release/Simulate --first 1 --seeds 750
+	@$(IDLE) .build/release/Simulate --first 1 --seeds 750
 
 more-debug-seeds:
-	@nice -n 19 $(UNIT) --filter ^SimulationTests $(BRIEF)
+	@$(IDLE) $(UNIT) --filter ^SimulationTests $(BRIEF)
 	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
 more-processes: more-builds more-libraries
