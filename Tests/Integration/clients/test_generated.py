@@ -359,13 +359,14 @@ def test_export_import_and_rollback(client, call, path):
     assert call(200, "read_znode", path).data.text == "old"
 
 
-def test_the_root_and_the_state_of_the_ensemble(client, call):
+def test_the_root_and_the_state_of_the_ensemble(client, call, open_session):
     assert call(200, "read_znode", "").data.path == "/"
     assert call(200, "read_acl", "").data[0].id == "anyone"
     assert len(call(200, "read_cluster").data.members) == 3
     assert call(200, "read_node").data.id == 1
     assert call(200, "who_am_i").data.role == "admin"
     assert call(200, "get_recovery").data.state == "healthy"
+    open_session()
     assert call(200, "list_sessions").data.sessions
     assert call(200, "list_snapshots").data.snapshots
     assert "aviary_" in call(200, "read_metrics").data

@@ -79,7 +79,10 @@ def test_every_recipe_is_short_and_has_all_languages():
 
 def test_the_configuration_follows_changes(ensemble, start):
     program = start(CONFIGURATION)
-    _until(lambda: ensemble[1].http.get("/v1/watchers").json["watchers"], "it waits")
+    # After a slow first answer, the program waits at another node.
+    _until(
+        lambda: any(each.http.get("/v1/watchers").json["watchers"] for each in ensemble), "it waits"
+    )
     for value in ("blue", "grün"):
         _write(ensemble, "/config/app", value)
         program.prints(value, timeout=10)

@@ -64,7 +64,7 @@ scenario('updates lose no change', async (a, path) => {
 scenario('transactions create parents', (a, path) => a.transaction(['create', 'put'].map(op => ({ op, path: `${path}/${op}/x` }))))
 
 scenario('a wait ends with held', (a, path) => a.lock(path, async () => {
-  for (const wait of [0, 300]) await rejects(a.lock(path, assert.fail, { wait }), { code: 'held' })
+  for (const wait of [0, 3000]) await rejects(a.lock(path, assert.fail, { wait }), { code: 'held' })
   await until(async () => (await a.children(path)).length === 1)
 }))
 
@@ -81,8 +81,14 @@ scenario('a signal ends a leader and a session', async (a, path) => {
   const [end, leaders] = [new AbortController(), a.leaders(path)]
   const session = await a.session({ signal: end.signal })
   equal((await leaders.next()).value, null)
-  const leading = a.elect(path, 'me', lock => sleep(ever, lock.signal), { signal: end.signal })
+  let isWorking = false
+  const leading = a.elect(path, 'me', lock => {
+    isWorking = true
+    return sleep(ever, lock.signal)
+  }, { signal: end.signal })
   equal((await leaders.next()).value, 'me')
+  // An observer can hear of the result before the candidate does.
+  await until(() => isWorking)
   end.abort()
   await leading
   equal((await leaders.next()).value, null)
@@ -179,24 +185,26 @@ scenario('a configuration keeps the last good value', async (a, path, troubles) 
   config.onChange(value => seen.push(value))
   await rejects(config.loaded({ timeout: 1 }), { code: 'unavailable' })
   equal(config.value, 0)
-  for (const spoil of [() => a.putDocument(path, { n: 'x' }), () => a.delete(path, { recursive: true })]) {
+  for (const [code, spoil] of [['bad-document', () => a.putDocument(path, { n: 'x' })], ['no-node', () => a.delete(path, { recursive: true })]]) {
     await a.putDocument(path, { n: 1 })
     await until(() => config.current)
+    const earlier = troubles.length
     await spoil()
-    await until(() => !config.current)
+    // A slow answer also ends `current`.
+    await until(() => troubles.includes(code, earlier) && !config.current)
     equal(await config.loaded(), 1)
   }
   deepEqual(seen, [1])
-  assert(['callback', 'bad-document', 'no-node'].every(code => troubles.includes(code)))
+  assert(troubles.includes('callback'))
 })
 
-scenario('a patch follows a refused document', async (a, path) => {
+scenario('a patch follows a refused document', async (a, path, troubles) => {
   const padding = 'x'.repeat(1000)
   await a.putDocument(path, { padding, n: '1' })
   const config = a.config(path, { decode: document => Number(document.n) ? document : assert.fail() })
   delete (await config.loaded()).padding
   await a.patchDocument(path, { n: 'bad', more: 'yes' })
-  await until(() => !config.current)
+  await until(() => troubles.includes('bad-document') && !config.current)
   await a.patchDocument(path, { n: '2' })
   await until(() => config.current)
   deepEqual(config.value, { padding, n: '2', more: 'yes' })

@@ -120,7 +120,7 @@ def test_a_refused_fence_is_a_lost_lock(client, path):
 
 
 def test_a_held_lock_leaves_errors_alone(client, path):
-    with pytest.raises(AviaryError, match=r"\(held"), client.lock(path), client.lock(path, wait=1):
+    with pytest.raises(AviaryError, match=r"\(held"), client.lock(path), client.lock(path, wait=3):
         pass
     assert client.children(path) == []
 
