@@ -51,7 +51,8 @@ TABLE = [
     # Only these fail at once.
     Row("get", "denied node", "unauthenticated", timeout=600, most_requests=1),
     Row("get", "stranger stranger", "certificate", timeout=600),
-    Row("create", "crowded node", "too-many-keys", timeout=600, most_requests=1),
+    # After a slow probe, the second address gets the one request.
+    Row("create", "crowded crowded", "too-many-keys", timeout=600, most_requests=1),
     # The outcome of a write.
     Row("create", "lost>node", "ok", writes=1),
     Row("create", "dropped>node", "ok", writes=1),

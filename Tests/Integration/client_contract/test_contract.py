@@ -95,7 +95,7 @@ def play(stage, client, row):
         addresses = [
             stack.enter_context(
                 contextlib.closing(
-                    Address(script, node.seat.http, stranger, clock, (row.timeout or 0) + 1)
+                    Address(script, node.seat.http, stranger, clock, (row.timeout or 0) + 4)
                 )
             )
             for script in row.addresses.split()
@@ -130,8 +130,10 @@ def play(stage, client, row):
             http.delete(znode(f"{path}/{entry}")).expect(204)
         output, errors = process.communicate(timeout=45)
         http.close()
+        # Unlike a read, this waits for a write whose answer the client has not waited for.
+        stat = http.put(znode(path)).expect(200).json["stat"]
         # This also shows that no entry of a lock and no registration is left.
-        assert http.get(znode(path)).json["stat"]["numChildren"] == row.writes, errors
+        assert stat["numChildren"] == row.writes, errors
         assert sum(address.requests for address in addresses) <= row.most_requests
         return process.returncode, output.split(), errors
 
