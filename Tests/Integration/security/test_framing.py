@@ -1,4 +1,4 @@
-"""Requests that libmicrohttpd refuses itself. See docs/internals/security.md, "Framing"."""
+"""Requests that libmicrohttpd refuses itself. See docs/reference/special-cases.md."""
 
 import http.client
 import io
