@@ -6,8 +6,6 @@ from harness import aviary
 from harness.access import bearer, token_of, write_tokens
 from harness.processes import Process
 
-from .members import wait_announced
-
 RIGHTS = {
     "root": "admin",
     "olga": "owner /teams",
@@ -34,7 +32,7 @@ def ensemble(make_shared_ensemble, tmp_path_factory):
     ensemble = make_shared_ensemble(settings=settings_in(tmp_path_factory.mktemp("tokens")))
     for path in ("teams", "shared"):
         ensemble[1].http.put(f"/v1/znodes/{path}").expect(201)
-    return wait_announced(ensemble)
+    return ensemble.wait_announced()
 
 
 @pytest.fixture

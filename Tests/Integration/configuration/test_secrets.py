@@ -9,7 +9,6 @@ from harness.client import acl, tree, znode
 from harness.waiting import eventually
 
 from .conftest import as_user, settings_in
-from .members import wait_announced
 
 EVENTS = "/v1/events?path=/pw&since=oldest&include=value,previous"
 
@@ -41,7 +40,7 @@ def test_slips_with_secrets_are_explained(cli, node, top):
 def test_a_member_that_was_down_forgets_too(make_ensemble, tmp_path, shell):
     ensemble = make_ensemble(settings=settings_in(tmp_path))
     leader, (down, _) = ensemble.leader(), ensemble.followers()
-    wait_announced(ensemble)
+    ensemble.wait_announced()
     stored = leader.http.put(znode("/pw"), "hunter2").zxid
     removed = leader.http.delete(znode("/pw")).expect(204).zxid
     assert (
@@ -75,7 +74,7 @@ def test_a_member_that_was_never_seen_prevents_it(make_ensemble, shell, tmp_path
 def test_a_stated_retention_holds_on_a_quiet_node(make_ensemble):
     ensemble = make_ensemble(["aviary"], {"history.retention.time": "2s"})
     # A later write of the node itself would expire too, and the cursor `last` with it.
-    (node,) = wait_announced(ensemble).wait_sessions()
+    (node,) = ensemble.wait_announced().wait_sessions()
     stored = node.http.put(znode("/pw"), "hunter2").zxid
     last = node.http.put(znode("/pw"), "new").zxid
 

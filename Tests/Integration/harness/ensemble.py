@@ -107,6 +107,18 @@ class Ensemble:
             )
         return self
 
+    def wait_announced(self):
+        """Every node knows each member's version, as exact documents and `forget` require.
+
+        A member writes its record a moment after it has become ready.
+        """
+        records = [f"/v1/znodes/aviary/members/{member.id}" for member in self]
+        eventually(
+            lambda: all(node.http.get(each).status == 200 for node in self for each in records),
+            "all members have announced themselves",
+        )
+        return self
+
     def wait_equal(self, timeout=60):
         """Every node of Aviary that runs has one state at one transaction."""
         eventually(

@@ -10,7 +10,6 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from configuration.members import wait_announced
 from harness import access, aviary, documents, tls
 from harness.client import znode
 from harness.ports import free_port
@@ -188,7 +187,7 @@ def test_the_page_about_backup(make_ensemble, tmp_path, monkeypatch):
 
 
 def test_the_page_about_history(make_ensemble, tmp_path, monkeypatch):
-    ensemble = wait_announced(make_ensemble()).wait_sessions()
+    ensemble = make_ensemble().wait_announced().wait_sessions()
     monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
     monkeypatch.setenv("AVIARY_ENDPOINTS", f"127.0.0.1:{ensemble[1].seat.http}")
     documents.run(ensemble, documents.blocks(HISTORY, language="console"), tmp_path)

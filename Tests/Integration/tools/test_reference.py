@@ -8,7 +8,6 @@ import subprocess
 import sys
 
 import pytest
-from configuration.members import wait_announced
 from harness import aviary, documents, tls
 from harness.aviary import ROOT
 from harness.ports import free_port
@@ -41,7 +40,7 @@ def _rows(text):
 
 @pytest.fixture(scope="module")
 def ensemble(make_shared_ensemble):
-    return wait_announced(make_shared_ensemble()).wait_sessions()
+    return make_shared_ensemble().wait_announced().wait_sessions()
 
 
 class TestTheGenerator:

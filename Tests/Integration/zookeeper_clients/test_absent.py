@@ -10,21 +10,11 @@ from harness.waiting import eventually
 LARGE = {"jute.maxbuffer": 4 << 20}
 
 
-def wait_announced(ensemble):
-    """Members announce themselves after they are ready, and an election delays that."""
-    for member in ensemble:
-        record = znode(f"/aviary/members/{member.id}")
-        eventually(
-            lambda r=record: all(node.http.get(r).status == 200 for node in ensemble),
-            f"all know member {member.id}",
-        )
-
-
 @pytest.mark.parametrize("role", ["observer", "voter"])
 def test_a_member_that_is_down_stays_known(make_ensemble, role):
     observers = [4] if role == "observer" else []
     ensemble = make_ensemble(["aviary"] * 4, LARGE, observers, client_ports=True)
-    wait_announced(ensemble)
+    ensemble.wait_announced()
     announced = ensemble[4].http.get(znode("/aviary/nodes/4")).json["stat"]
     ensemble[4].kill()
     ensemble.wait_ready().leader().http.delete(
