@@ -83,6 +83,11 @@ struct ClientRollTests {
         #expect(ServedAccess.Table(list, now: 0).verdicts[.init(token: "old".utf8)] == .revoked)
     }
 
+    @Test func `the first list waits for its parent`() throws {
+        let next = try list.write(over: DataTree())
+        #expect(next.changesNothing && next.isPartial)
+    }
+
     @Test mutating func `a znode of a client gives no rights, and is deleted first`() throws {
         try add(.init(name: "a", rights: ["admin"]), "one")
         let planted = tree(with: list, acl: [ACL([], .anyone)])

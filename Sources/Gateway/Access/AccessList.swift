@@ -43,6 +43,11 @@ extension AccessList {
             throw Problem(
                 .tooLarge, "The access list is full (768 KiB). Revoke tokens that nobody uses.")
         }
+        guard tree.find(SystemPath.aviary) != nil else {
+            // A new ensemble is ready a moment before its leader's first transaction creates the
+            // parent. An empty transaction waits behind that one.
+            return PlannedWrite(write: PlannedWrite.empty.write, isPartial: true)
+        }
         guard let stat else {
             return PlannedWrite([
                 .create(CreateOperation(path: path, data: data, acl: AccessZnode.acl))
