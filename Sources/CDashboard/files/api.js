@@ -37,6 +37,8 @@ const sendPlain = sender.send.bind(sender)
 sender.send = (target, options) => sendPlain(target, withPassword(options, password))
 /** The key in `sessionStorage`. A proxy can serve several ensembles at one origin. */
 const keptSignIn = 'sign-in ' + home
+/** The user's choice. It outlasts a refusal, which can arrive just before a replaced token. */
+let keepsSignIn = false
 /** When each node has refused the token. Asking it again and again would count as guessing. */
 const refusals = new Map()
 /** Is aborted when the token changes. */
@@ -129,10 +131,11 @@ export async function signIn(token, pair, isKept) {
 }
 
 /** Continues the sign-in with the token that has replaced the user's. */
-export const switchToken = token => reconnect(token, password, {}, Boolean(sessionStorage.getItem(keptSignIn)))
+export const switchToken = token => reconnect(token, password, {}, keepsSignIn)
 
 function resumeSignIn() {
   const kept = JSON.parse(sessionStorage.getItem(keptSignIn))
+  keepsSignIn = Boolean(kept)
   if (kept) [sender.token, password, state.isSignedIn] = [kept.token, kept.pair, true]
 }
 
@@ -141,6 +144,7 @@ export const signOut = () => reconnect(null, null, { user: { role: 'none' }, nod
 function reconnect(token, pair, changes, isKept = false) {
   sender.token = token
   password = pair
+  keepsSignIn = isKept
   if (isKept) sessionStorage.setItem(keptSignIn, JSON.stringify({ token, pair }))
   else sessionStorage.removeItem(keptSignIn)
   refusals.clear()

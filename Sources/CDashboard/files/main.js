@@ -63,7 +63,7 @@ function showBar() {
 let refusalDialog = null
 
 function askForToken(refusal) {
-  if (document.querySelector('dialog')) return
+  if (document.querySelector('dialog[open]')) return
   const isOpen = !refusal && !state.isSignedIn && hasRole('write')
   const hint = isOpen
     ? 'This node lets you make changes without a token, so you can leave this empty.'

@@ -76,12 +76,25 @@ def test_tokens_are_taken_over_added_replaced_and_revoked(make_ensemble, setting
     assert [whoami(node, token).status for token in tokens] == [401, 401]
 
 
+def hold_answer_to_post(route, held):
+    if route.request.method != "POST":
+        route.fallback()
+        return
+    answer = route.fetch()
+    held.append(lambda: route.fulfill(response=answer))
+
+
 def test_replacing_and_revoking_your_own_token(make_ensemble, settings, visit):
     node = make_ensemble(("aviary",), settings)[1]
     node.http.put("/v1/access", **BOB).expect(200)
     page = open_access(visit, node, token_of("bob"))
     press(page, "Replace bob")
+    # The page's next poll is refused before the new token arrives.
+    held = []
+    page.route("**/v1/access", lambda route: hold_answer_to_post(route, held))
     press(page, "Replace")
+    eventually(lambda: page.evaluate("!sessionStorage.length") and held, "the old token is dropped")
+    held[0]()
     take_token(page)
     whoami(node, token_of("bob")).expect(401)
     page.reload()
