@@ -24,7 +24,11 @@ struct RegisterCommand: ClientCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func validate() throws {
-        if !health.isWanted { try supervision.requireCommand() }
+        guard health.isWanted || !supervision.command.isEmpty else {
+            throw ValidationError(
+                "The command is missing: add -- COMMAND, or --check for a server that already runs."
+            )
+        }
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
