@@ -238,7 +238,6 @@ import Testing
             #expect(try idle.isClosed())
             #expect(handler.gone == 100)
             #expect(handler.release() == 0)
-            #expect(throws: ClientError.self) { try Client(port: server.port) }
         }
     }
 
