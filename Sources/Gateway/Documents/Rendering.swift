@@ -24,7 +24,7 @@ final class Rendering: Sendable {
         var hasTypes = false
         func text(_ values: Document.Values) -> [UInt8] {
             guard survey.isWithinLimits else { return [] }
-            var writer = SubtreeWriter(tree: tree, values: values)
+            let writer = SubtreeWriter(tree: tree, values: values)
             defer { hasTypes = writer.hasTypes }
             return JSONWriter.line(reserving: survey.bytes + 6 * survey.znodes + 16) {
                 writer.writeMembers(of: top, to: &$0)
@@ -57,14 +57,18 @@ final class Rendering: Sendable {
 }
 
 /// Writes znodes as JSON. A survey has limited the depth of the recursion.
-private struct SubtreeWriter {
+///
+/// It is a class, because its closures would copy a struct, with the tree, for each znode.
+private final class SubtreeWriter {
     let tree: DataTree
     let values: Document.Values
     /// Whether a note gives some leaf another type than its text does.
     var hasTypes: Bool = false
 
-    mutating func writeMembers(of znode: ZnodeID, to json: inout JSONWriter) {
-        let (tree, note) = (tree, tree.note(of: znode))
+    init(tree: DataTree, values: Document.Values) { (self.tree, self.values) = (tree, values) }
+
+    func writeMembers(of znode: ZnodeID, to json: inout JSONWriter) {
+        let note = tree.note(of: znode)
         if note == nil, tree.stat(of: znode).dataLength > 0 {
             json.key(".")
             writeValue(of: znode, noted: nil, to: &json)
@@ -87,10 +91,9 @@ private struct SubtreeWriter {
         }
     }
 
-    private mutating func writeValue(
+    private func writeValue(
         of znode: ZnodeID, noted: DocumentNote.LeafType?, to json: inout JSONWriter
     ) {
-        let values = values
         let isNoted = tree.withData(of: znode) { stored in
             var data = stored ?? .init(start: nil, count: 0)
             var type = noted.flatMap { $0.fits(Array(data)) ? $0 : nil }
