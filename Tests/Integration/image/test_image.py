@@ -42,6 +42,8 @@ class Container:
         # As in Docker, a new volume begins with the image's files and their owner.
         source = buildah("mount", container) + target
         subprocess.run(["cp", "-a", source, folder / volume], check=True)
+        # Otherwise buildah chooses at random between this volume and an empty one of its own.
+        buildah("config", f"--volume={target}-", container)
         self._run = [
             *("nsenter", f"--net=/run/netns/{namespace}"),
             # All processes of a command end with it.
