@@ -320,8 +320,7 @@ let package = Package(
             name: "ConfigurationTests",
             dependencies: [
                 "aviary", "ClientProtocol", "Gateway", "Jute", "Node", "NodeCore", "Simulation",
-                "Storage",
-                "Zab",
+                "Storage", "TLS", "Zab",
             ],
             swiftSettings: strict),
         .testTarget(

@@ -117,7 +117,7 @@ extension LoginCode {
 }
 
 /// Converts certificates between the formats PEM and DER.
-enum PEM {
+package enum PEM {
     private static let (head, tail): (String, String) = (
         "-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"
     )
@@ -128,6 +128,11 @@ enum PEM {
             .dropFirst().compactMap {
                 Base64.decode($0.utf8.prefix { $0 != UInt8(ascii: "-") }.filter { $0 > 0x20 })
             }
+    }
+
+    /// The file without its keys, so that it can be published.
+    package static func publicPart(of file: [UInt8]) -> [UInt8] {
+        certificates(in: file).flatMap(text)
     }
 
     static func text(_ certificate: [UInt8]) -> [UInt8] {

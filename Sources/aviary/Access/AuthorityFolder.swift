@@ -1,3 +1,4 @@
+import Commands
 import Storage
 import TLS
 import Text
@@ -30,6 +31,7 @@ struct AuthorityFolder {
         return try CertificateAuthority(pair())
     }
 
+    /// The pair's certificate is public, so it leaves out a key that ca.pem also contains.
     func pair() throws -> CertificateAuthority.Pair {
         guard let certificate = try disk.content(of: path("ca.pem")),
             let key = try disk.content(of: path("ca.key"))
@@ -37,10 +39,9 @@ struct AuthorityFolder {
             throw TLSError(
                 "\(directory) needs both ca.pem and ca.key: name the folder where you keep them")
         }
-        let clean: [[UInt8]] = [certificate, key].map {
-            Array(SavedText.lines(of: $0).joined(separator: [0x0A])) + [0x0A]
-        }
-        let pair = CertificateAuthority.Pair(certificate: clean[0], key: clean[1])
+        let pair = CertificateAuthority.Pair(
+            certificate: PEM.publicPart(of: certificate),
+            key: Array(SavedText.lines(of: key).joined(separator: [0x0A])) + [0x0A])
         do { _ = try CertificateAuthority(pair) } catch { throw TLSError("\(directory): \(error)") }
         return pair
     }

@@ -81,6 +81,18 @@ def test_init_keeps_the_data_of_a_single_node_and_join_refuses_them(nodes):
     assert "do not belong" in refused(b.attempt("join", a.invitation(), *b.place))
 
 
+def test_a_key_in_the_file_of_the_ca_is_never_published(nodes, tmp_path):
+    a, given = nodes[0], tmp_path / "given"
+    succeeded(aviary.run("certificates", given, "--nodes", "a"))
+    certificate = (given / "ca.pem").read_text()
+    (given / "ca.pem").write_text(certificate + (given / "ca.key").read_text())
+    a.run("init", *a.place, "--ca", given)
+    assert (a.folder / "ca.pem").read_text() == certificate
+    # Version 0.4 saved the whole file.
+    shutil.copy(given / "ca.pem", a.data / "ca")
+    assert a.start().get("/v1/cluster/ca").text == certificate
+
+
 def test_invitations_and_a_login(founded, tmp_path):
     a, b, c, _ = founded
     code = a.invitation()
