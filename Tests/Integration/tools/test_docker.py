@@ -321,6 +321,32 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
         assert json.loads(image.run(f"{curl} {urls[1]}/cluster"))["notices"] == []
         eventually(lambda: image.run("ls /tmp/backups1/*.sha256"), "there is a backup")
         assert not any("not used" in pod.output() for pod in pods.values())
+
+        # The page's restore, after the loss of two volumes. Pod 1 is newer than its backup.
+        late = json.loads(image.run(f"{curl} -X PUT -d late {urls[1]}/znodes/value"))["zxid"]
+        for n in ordinals:
+            image.run(f"kill $(cat /run/pod{n}.pid)")
+            pods[n].wait(POD["spec"]["terminationGracePeriodSeconds"])
+        heading = "Restoring pods that have lost their quorum"
+        _, restore, copy, _ = blocks("docs/operations/install.md", heading, "sh")
+        inside = f'mount --bind /tmp/data$0 {mounts["data"]}; {as_container([])} "$@"'
+        image.run(f"""
+            kubectl() {{
+                while [[ $2 != -- ]]; do shift; done
+                unshare --mount sh -ec {shlex.quote(inside)} "${{1#aviary-}}" "${{@:3}}"
+            }}
+            cd /tmp
+            rm -r data2/* data3/*
+            {restore.text}
+            {copy.text}
+            test -d data1/replaced-*/version-2
+        """)
+        for pod in pods.values():
+            pod.start()
+        for n in ordinals:
+            wait_for("readinessProbe", n)
+            assert image.run(f"{curl} {urls[n]}/znodes/value?raw") == "late"
+        assert json.loads(image.run(f"{curl} -X PUT {urls[2]}/znodes/value"))["zxid"] > late
     finally:
         for pod in pods.values():
             pod.kill()
