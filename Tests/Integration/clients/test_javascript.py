@@ -63,6 +63,16 @@ def test_calls(node):
     node("calls.mjs")
 
 
+def test_writes_need_no_global_crypto_which_node_18_lacks(node):
+    program = """
+        delete globalThis.crypto
+        const aviary = new (await import('aviary-client')).Aviary()
+        await aviary.updateDocument('/plain', () => ({ color: 'red' }))
+        console.log((await aviary.get('/plain/color')).text)
+    """
+    assert node("--input-type=module", "--eval", program) == "red\n"
+
+
 @pytest.mark.parametrize("platform", ["browser", "node"])
 @pytest.mark.parametrize("form", ["esm", "cjs", "iife"])
 def test_a_bundle_works(project, node, platform, form):

@@ -46,7 +46,8 @@ export function parse(text) {
  * @returns {string}
  */
 export function stringify(given, { spellings, canDelete } = {}) {
-  const [marker, places] = [crypto.getRandomValues(new Uint32Array(4)).join('-') + ':', new Map()]
+  const marker = [Math.random(), Math.random()].map(each => each.toString(36).slice(2)).join('-') + ':'
+  const places = new Map()
   return JSON.stringify(given, function (name, value) {
     const place = places.has(this) ? places.get(this) + JSON.stringify(name) : ''
     const spelling = spellings?.get(place)

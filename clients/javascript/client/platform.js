@@ -9,7 +9,14 @@ export const environment = process?.env ?? {}
 export const readyFiles = process?.getBuiltinModule?.('fs')
 
 /**
- * The name is a variable, so that bundlers do not look for the module.
+ * Loads a module of Node. The name is a variable, so that bundlers do not look for the module.
+ * @param {string} name
  * @returns {Promise<any>}
  */
-export const loadFiles = async (name = 'node:fs') => readyFiles ?? import(/* webpackIgnore: true */ /* @vite-ignore */ name)
+const load = name => import(/* webpackIgnore: true */ /* @vite-ignore */ name)
+
+/** @returns {Promise<any>} */
+export const loadFiles = async () => readyFiles ?? load('node:fs')
+
+/** @returns {Promise<Crypto>} For Node 18, which has no global `crypto`. */
+export const loadCrypto = async () => (await load('node:crypto')).webcrypto

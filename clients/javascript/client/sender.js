@@ -1,7 +1,7 @@
 import { AviaryError, expecting } from './error.js'
 import { exchange } from './exchange.js'
 import { warnOfUnknown } from './options.js'
-import { environment } from './platform.js'
+import { environment, loadCrypto } from './platform.js'
 import { allowance, isTemporary, isWorthTrying, longestWrite, oldestKey, patienceIn, pauseAfter } from './retries.js'
 import { Slots } from './slots.js'
 import { abortAfter, following, sleep, stopwatch } from './time.js'
@@ -95,7 +95,8 @@ export class Sender {
   /** @param {string} target @param {Request} request @returns {Promise<Answer>} */
   async send(target, request = {}) {
     if (!request.once) return this.rounds(target, request)
-    const key = crypto.getRandomValues(new Uint32Array(4)).join('-')
+    const random = globalThis.crypto ?? await loadCrypto()
+    const key = random.getRandomValues(new Uint32Array(4)).join('-')
     const timeout = Math.min(request.timeout ?? this.timeout, longestWrite)
     const keyed = { ...request, timeout, repeatable: true, headers: { ...request.headers, 'Idempotency-Key': key } }
     const age = stopwatch()
