@@ -1,5 +1,6 @@
 """A client for Aviary: `Aviary` blocks, and `AsyncAviary` is for asyncio. Durations are seconds."""
 
+from . import _yaml
 from ._blocking import Aviary
 from ._client import AsyncAviary
 from ._config import AsyncConfig, Config
@@ -26,3 +27,5 @@ __all__ = [
     "Written",
     "Znode",
 ]
+
+_yaml.register_numbers()

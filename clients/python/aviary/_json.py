@@ -1,6 +1,7 @@
 """JSON whose numbers keep their text from a read to a write."""
 
 import json
+import numbers
 from typing import Any, Self
 
 
@@ -11,7 +12,9 @@ class Number(float):
 
     def __new__(cls, text: str | float) -> Self:
         number = super().__new__(cls, text)
-        number.text = str(text)
+        # `statistics` makes its results from fractions, whose text is no JSON number.
+        is_fraction = isinstance(text, numbers.Rational) and not isinstance(text, int)
+        number.text = repr(float(text)) if is_fraction else str(text)
         return number
 
     def __repr__(self) -> str:

@@ -1,0 +1,36 @@
+"""Python programs for 0.3 got plain floats. They give the same results with today's numbers."""
+
+import subprocess
+import sys
+
+import pytest
+from harness import aviary
+
+PROGRAM = """
+import json, statistics, yaml
+from aviary._json import Number, dumps, loads
+
+def results(document):
+    yield from (yaml.dump(document), yaml.safe_dump(document))
+    for name in ("mean", "fmean", "harmonic_mean", "median", "stdev", "pvariance", "variance"):
+        result = getattr(statistics, name)(list(document.values()))
+        yield str(result), dumps(result)
+
+text = '{"a":0.50,"b":0.10,"c":1E2,"d":0.25}'
+assert type(loads(text)["a"]) is Number and dumps(loads(text)) == text
+for now, before in zip(results(loads(text)), results(json.loads(text))):
+    assert now == before, (now, before)
+"""
+
+
+@pytest.mark.parametrize(
+    "program",
+    [
+        "import aviary" + PROGRAM,
+        "import yaml; yaml.add_representer(set, print)" + PROGRAM,
+        "import sys; sys.modules['yaml'] = None; import aviary",
+    ],
+    ids=["client first", "PyYAML first", "no PyYAML"],
+)
+def test_statistics_and_yaml(program):
+    subprocess.run([sys.executable, "-c", program], cwd=aviary.ROOT / "clients/python", check=True)
