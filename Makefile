@@ -17,18 +17,6 @@ BUILD_RELEASE := $(BUILD_PLAIN) -Xswiftc -enforce-exclusivity=unchecked \
 	-Xswiftc -gline-tables-only
 PREFIX ?= /usr/local
 SOURCES := Sources Tests Benchmarks examples/swift/Sources examples/swift/Package.swift Package.swift
-# Tests that wait for real connections or timers, and tests that depend on real time.
-WAITING_TESTS := ^(HTTPServer|PeerTransport|AviaryKit)Tests|SessionUsesTests|backup.that.does.not.end|long.read.does.not.delay
-TIMED_TESTS := ^(Gateway|LocalEnsemble)Tests.(?!DocumentPlan)|Peer(Poller|Proof)Tests|^NodeTests.EnsembleTests
-SLOW_TESTS := ^SimulationTests|^StorageTests.(History|LookBack|Backup)|SnapshotTests|TreeDifferenceTests|BitRotTests|ScaleTests
-# Tests that assert a speed.
-SPEED_TESTS := WatchdogTests|VanishedPeerTests/|LongMarksTests|WaitTableTests.*cost.as.much
-# What `swift test` runs. Started directly, it does not lock .build against other jobs.
-SWIFT_TEST := .build/debug/aviaryPackageTests.xctest --testing-library swift-testing
-JAVA_TESTS := JavaPropertiesTests
-UNIT := $(SWIFT_TEST) --skip '$(SPEED_TESTS)|$(JAVA_TESTS)'
-# Leaves out the tests that pass, so that a failure is near the end of the output.
-BRIEF := 2>&1 | sed -uE '/^[^ ]*(◇|✔[^ ]* (Test [^r]|Suite))/d'
 PYTEST = "$$(scripts/python)" -m pytest
 INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
@@ -39,7 +27,6 @@ CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basi
 	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
 CLIENT_CONTRACT := Tests/Integration/client_contract/test_contract.py
 # A job that only computes runs at a low priority, beside one that mostly waits.
-TOGETHER = $(MAKE) --no-print-directory --jobs 2
 # `nice` would not last: under root, libdispatch resets it in its threads, which start the compiler.
 IDLE := chrt --idle 0
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
@@ -85,29 +72,16 @@ uninstall: ## Remove what `make install` has installed.
 .PHONY: check
 check: lint build ## After a change: the most useful checks, in two minutes.
 	@scripts/install-dependencies basic
-	$(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|$(SLOW_TESTS)'
-	$(UNIT) --filter ^AviaryKitTests
+	scripts/unit-tests
 	.build/debug/Simulate --first 1 --seeds 24
 	$(CONTRACT)
 
 test: lint build ## Level 1: lint, unit tests, the HTTP contract, compatibility, a leader's death.
 	@scripts/install-dependencies basic
-	$(TOGETHER) --output-sync unit-computing unit-waiting
-	$(UNIT) --filter '$(TIMED_TESTS)' --skip ^LocalEnsembleTests $(BRIEF)
-	$(UNIT) --filter ^LocalEnsembleTests $(BRIEF)
+	scripts/unit-tests
 	$(CONTRACT) $(CLIENT_CONTRACT)
 
-# All tests of one process share a few threads, and delay each other. Those of the HTTP server block
-# these threads for a minute, which is longer than other tests wait.
-.PHONY: unit-computing unit-waiting
-unit-computing:
-	@nice $(UNIT) --skip '$(WAITING_TESTS)|$(TIMED_TESTS)|^SimulationTests' $(BRIEF)
-
-unit-waiting:
-	@$(UNIT) --filter ^HTTPServerTests $(BRIEF)
-	$(UNIT) --filter '$(WAITING_TESTS)' --skip '^HTTPServerTests|$(TIMED_TESTS)' $(BRIEF)
-
-.PHONY: test-more more-builds more-libraries more-seeds more-debug-seeds more-processes
+.PHONY: test-more more-builds more-packages more-libraries more-seeds more-debug-seeds more-processes
 test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.
 	@$(MAKE) --no-print-directory --jobs 3 more-processes more-seeds more-debug-seeds
 	$(MAKE) --no-print-directory cost
@@ -115,16 +89,17 @@ test-more: build ## Level 2: real processes in every area, fixed seeds, and the 
 more-builds:
 	@for product in aviary Simulate; do $(IDLE) $(BUILD_RELEASE) --product "$$product"; done
 
-more-libraries:
+more-packages:
 	@scripts/install-dependencies test
-	scripts/with-each-library $(UNIT) --filter HTTPServerTests $(BRIEF)
-	$(SWIFT_TEST) --filter $(JAVA_TESTS)
+
+more-libraries: more-packages
+	@scripts/with-each-library scripts/unit-tests HTTPServerTests
 
 more-seeds: more-builds
 	@$(IDLE) .build/release/Simulate --first 1 --seeds 750
 
-more-debug-seeds:
-	@$(IDLE) $(UNIT) --filter ^SimulationTests $(BRIEF)
+more-debug-seeds: more-packages
+	@$(IDLE) scripts/unit-tests --if AVIARY_TEST_MORE
 	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
 more-processes: more-builds more-libraries
@@ -142,8 +117,8 @@ test-long: release ## Long faults, real timeouts and floods. `TESTS='-k …'` se
 .PHONY: test-timing
 test-timing: build release ## Tests that assert a speed. They need an idle machine.
 	@scripts/install-dependencies test
-	$(SWIFT_TEST) --filter '$(SPEED_TESTS)'
-	scripts/with-each-library $(SWIFT_TEST) --filter '^HTTPServerTests.($(SPEED_TESTS))'
+	scripts/unit-tests --if AVIARY_TEST_SPEED
+	scripts/with-each-library scripts/unit-tests --if AVIARY_TEST_SPEED
 	$(INTEGRATION) -m timing Tests/Integration
 
 .PHONY: test-fresh
@@ -153,7 +128,7 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	.build/release/Simulate --seeds $(or $(SEEDS),750)
 	.build/debug/Fuzz --seconds 60
 	$(FRESH_SEED)
-	$(UNIT) --filter 'BackupTests|CheckTests|ProbeTests'
+	swift test --skip-build --no-parallel --filter 'BackupTests|CheckTests|ProbeTests'
 	$(INTEGRATION) $(WORKERS) 2 -m 'not timing and not applications' \
 		$$(grep -lE 'harness\.seed|random\.(random|uniform)\(' Tests/Integration/*/test_*.py)
 
@@ -178,7 +153,7 @@ test-applications: release ## Kafka, Patroni, Spark, Traefik, Vault, Kerberos an
 test-sanitizers: ## The HTTP server's and the gateway's tests, under the address and thread sanitizers.
 	@scripts/install-dependencies run
 	for sanitizer in $(or $(SANITIZERS),address thread); do
-		scripts/sanitize "$$sanitizer" --skip '$(SPEED_TESTS)'
+		scripts/sanitize "$$sanitizer"
 	done
 
 .PHONY: test-image

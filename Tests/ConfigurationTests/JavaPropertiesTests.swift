@@ -5,8 +5,8 @@ import Text
 
 @testable import aviary
 
-/// Needs a JDK, so it belongs to the second level.
-@Suite struct JavaPropertiesTests {
+@Suite(.enabled(if: getenv("AVIARY_TEST_MORE") != nil, "needs a JDK"))
+struct JavaPropertiesTests {
     /// Prints each file's keys and values, trimmed as ZooKeeper trims them.
     private static let program = """
         import java.io.*;

@@ -1,12 +1,14 @@
 import Gateway
 import GatewayTesting
+import Glibc
 import HTTPServer
 import JSON
 import Testing
 
 /// Swift normalizes text before it compares it, which takes the square of the length for a run of
 /// combining marks: one request of 60 KB held up a node for a minute.
-@Suite struct LongMarksTests {
+@Suite(.enabled(if: getenv("AVIARY_TEST_SPEED") != nil, "asserts a speed"))
+struct LongMarksTests {
     private static func marks(_ count: Int) -> String {
         "a" + String(repeating: "\u{301}", count: count / 2)
             + String(repeating: "\u{323}", count: count / 2)

@@ -3,7 +3,8 @@ import HTTPServer
 import Testing
 
 /// A client behind a cable that is pulled: a network namespace whose link goes down.
-@Suite(.serialized) struct VanishedPeerTests {
+@Suite(.serialized, .enabled(if: getenv("AVIARY_TEST_SPEED") != nil, "asserts a speed"))
+struct VanishedPeerTests {
     @Test(
         .enabled(if: Namespace.isPossible, "needs root, iproute2 and network namespaces"),
         arguments: [true, false])

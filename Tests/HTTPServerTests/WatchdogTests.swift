@@ -4,7 +4,8 @@ import Testing
 
 /// libmicrohttpd's own epoll thread stalls when a multiple of 128 connections is ready at once,
 /// and later versions lost ready connections while another was suspended.
-@Suite(.serialized) struct WatchdogTests {
+@Suite(.serialized, .enabled(if: getenv("AVIARY_TEST_SPEED") != nil, "asserts a speed"))
+struct WatchdogTests {
     @Test(arguments: [1, 64, 127, 128, 129, 255, 256, 257, 384, 512, 1_000])
     func `clients in lock step are all answered within a second`(count: Int) throws {
         try withServer { server, handler in

@@ -1,3 +1,4 @@
+import Glibc
 import Simulation
 import Testing
 
@@ -5,7 +6,8 @@ import Testing
 /// `make sim` runs many new ones.
 ///
 /// One seed at a time: hundreds of them at once would leave nothing of the machine to other tests.
-@Suite(.serialized) struct NodeSimulationTests {
+@Suite(.serialized, .enabled(if: getenv("AVIARY_TEST_MORE") != nil, "takes minutes"))
+struct NodeSimulationTests {
     /// Seeds that have found something once. When the simulation changes they stand for another run each:
     /// what finds the same mistake again is in `Tests/Mutations`.
     private static let found: [UInt64] = [

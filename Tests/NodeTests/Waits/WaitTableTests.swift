@@ -1,3 +1,4 @@
+import Glibc
 import Jute
 import Node
 import Testing
@@ -37,7 +38,8 @@ struct Changes {
 
 @Suite struct WaitTableTests {
     /// 4,000 waits and a transaction of 80,000 operations held the leader up for 20 seconds.
-    @Test func `many changes of one znode cost as much as one`() {
+    @Test(.enabled(if: getenv("AVIARY_TEST_SPEED") != nil, "asserts a speed"))
+    func `many changes of one znode cost as much as one`() {
         var changes = Changes()
         var table = WaitTable()
         _ = changes.create("/a")
