@@ -25,7 +25,6 @@ QUICK := -m 'not long and not timing and not old_binary and not applications and
 CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
 	$(WORKERS) 2 $(QUICK) Tests/Integration/{contract,compatibility} \
 	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
-CLIENT_CONTRACT := Tests/Integration/client_contract/test_contract.py
 # A job that only computes runs at a low priority, beside one that mostly waits.
 # `nice` would not last: under root, libdispatch resets it in its threads, which start the compiler.
 IDLE := chrt --idle 0
@@ -70,16 +69,17 @@ uninstall: ## Remove what `make install` has installed.
 	@scripts/install --remove "$(DESTDIR)$(PREFIX)"
 
 .PHONY: check
-check: lint build ## After a change: the most useful checks, in two minutes.
-	@scripts/install-dependencies basic
-	scripts/unit-tests
-	.build/debug/Simulate --first 1 --seeds 24
+check: lint test ## After a change: lint, the first level of tests, and some seeds.
+	@.build/debug/Simulate --first 1 --seeds 24
+
+.PHONY: test-packages
+test: test-packages build ## Level 1: unit tests, the HTTP contract, compatibility, a leader's death.
+	@scripts/unit-tests
 	$(CONTRACT)
 
-test: lint build ## Level 1: lint, unit tests, the HTTP contract, compatibility, a leader's death.
+# This comes before the build, so that sudo's question or a refusal does not come minutes later.
+test-packages:
 	@scripts/install-dependencies basic
-	scripts/unit-tests
-	$(CONTRACT) $(CLIENT_CONTRACT)
 
 .PHONY: test-more more-builds more-packages more-libraries more-seeds more-debug-seeds more-processes
 test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.
@@ -103,10 +103,10 @@ more-debug-seeds: more-packages
 	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
 more-processes: more-builds more-libraries
-	@$(INTEGRATION) $(WORKERS) 4 $(QUICK) --ignore $(CLIENT_CONTRACT) Tests/Integration
+	@$(INTEGRATION) $(WORKERS) 4 $(QUICK) Tests/Integration
 
 .PHONY: test-all
-test-all: test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
+test-all: lint test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
 test-all: test-applications test-sanitizers test-image
 
 .PHONY: test-long

@@ -4,13 +4,13 @@ import functools
 import os
 import random
 import shutil
-import subprocess
 from pathlib import Path
 
 import pytest
 from harness import CANNOT, zookeeper
 from harness.ensemble import Ensemble
 from harness.faults.networks import NetworkedEnsemble, why_no_networks
+from harness.libraries import compile_library
 from harness.processes import kill_all, take_faults
 from harness.seed import SEED
 
@@ -116,13 +116,8 @@ def browser():
 @pytest.fixture(scope="session")
 def faults(tmp_path_factory):
     """The library that makes disks and clocks obey: harness/faults/preload.c."""
-    compiler = shutil.which("clang") or shutil.which("gcc")
-    if compiler is None:
-        pytest.skip("there is no C compiler to make the faults with")
-    library = tmp_path_factory.mktemp("faults") / "faults.so"
     source = Path(__file__).parent / "harness/faults/preload.c"
-    subprocess.run([compiler, "-shared", "-fPIC", "-O1", "-o", library, source], check=True)
-    return library
+    return compile_library(source, tmp_path_factory.mktemp("faults") / "faults.so")
 
 
 @pytest.fixture

@@ -24,6 +24,7 @@ from pathlib import Path
 import pytest
 from harness import aviary
 from harness.client import children, znode
+from harness.libraries import compile_library
 from harness.waiting import eventually
 
 from .script import Address
@@ -76,9 +77,7 @@ def command_line(row, path):
 @pytest.fixture(scope="module")
 def stage(make_shared_ensemble, tmp_path_factory):
     folder = tmp_path_factory.mktemp("contract")
-    subprocess.run(
-        ["cc", "-shared", "-fPIC", "-o", folder / "sleep.so", HERE / "sleep.c"], check=True
-    )
+    compile_library(HERE / "sleep.c", folder / "sleep.so")
     aviary.run("certificates", folder, "--nodes", "stranger").check_returncode()
     stranger = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     stranger.load_cert_chain(folder / "stranger.pem")
