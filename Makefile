@@ -21,7 +21,7 @@ PYTEST = "$$(scripts/python)" -m pytest
 INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
 WORKERS := --dist loadfile --numprocesses
-QUICK := -m 'not long and not timing and not old_binary and not applications and not image'
+QUICK := -m 'not long and not timing and not old_binary and not applications and not image and not clean'
 CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
 	$(WORKERS) 2 $(QUICK) Tests/Integration/{contract,compatibility} \
 	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
@@ -107,7 +107,7 @@ more-processes: more-builds more-libraries
 
 .PHONY: test-all
 test-all: lint test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
-test-all: test-applications test-sanitizers test-image
+test-all: test-applications test-sanitizers test-image test-clean
 
 .PHONY: test-long
 test-long: release ## Long faults, real timeouts and floods. `TESTS='-k …'` selects some.
@@ -161,6 +161,13 @@ test-image: ## Build docker/Dockerfile with buildah, and run three nodes from it
 	@scripts/install-dependencies image
 	swift package resolve
 	"$$(scripts/python basic)" -m pytest -s -m image -o faulthandler_timeout=0 Tests/Integration/image
+
+.PHONY: test-clean
+test-clean: ## Run the README's commands with the last commit, on minimal Debian 12 and 13. Needs root.
+	@scripts/install-dependencies clean
+	swift package resolve
+	"$$(scripts/python basic)" -m pytest -s -m clean -o faulthandler_timeout=0 $(TESTS) \
+		Tests/Integration/clean
 
 .PHONY: cost
 cost: release ## Count what a request costs, and fail at 5 % above the baseline. Options: `COST=…`.

@@ -59,6 +59,8 @@ def blocks(page, heading=None, language=None):
 
 def on(ensemble, text):
     """The text with the addresses of this ensemble in place of those of `make run`."""
+    if ensemble is None:
+        return text
 
     def port(match):
         return f"127.0.0.1:{ensemble[int(match[1])].seat.http}"
@@ -66,7 +68,7 @@ def on(ensemble, text):
     return re.sub(r"127\.0\.0\.1:718([1-3])\b", port, text)
 
 
-def run(ensemble, shown, folder, timeout=120):
+def run(ensemble, shown, folder, timeout=120, shell=lambda script: ["bash", "-c", script]):
     """Runs the commands of `console` blocks in one shell, in a folder of their own.
 
     Fails where an output is not what the page shows. There `…` stands for anything, and what is
@@ -76,7 +78,7 @@ def run(ensemble, shown, folder, timeout=120):
     assert commands
     script = "".join(f"{on(ensemble, command)}\nprintf '\\n{_END}\\n'\n" for command, _ in commands)
     ended = subprocess.run(
-        ["bash", "-c", script],
+        shell(script),
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         check=False,

@@ -1,0 +1,1 @@
+"""The README's commands, on systems that have nothing else."""
