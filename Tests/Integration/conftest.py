@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from harness import CANNOT, zookeeper
+from harness import CANNOT, aviary, zookeeper
 from harness.ensemble import Ensemble
 from harness.faults.networks import NetworkedEnsemble, why_no_networks
 from harness.libraries import compile_library
@@ -18,7 +18,7 @@ _failed = pytest.StashKey[bool]()
 
 
 def pytest_report_header():
-    return f"AVIARY_SEED={SEED}"
+    return f"AVIARY_SEED={SEED} AVIARY_BINARY={aviary.chosen_binary()}"
 
 
 def pytest_runtest_setup(item):
@@ -73,6 +73,8 @@ def _ensembles(request, folder):
         made.append(ensemble)
         if start:
             ensemble.start().wait_ready()
+            if not ensemble.javas:
+                ensemble.wait_announced()
         return ensemble
 
     yield make
@@ -132,7 +134,7 @@ def make_faulty_ensemble(make_ensemble, faults):
             environment["TEST_FAULT_SYNC"] = str(member.folder / "sync")
             environment["TEST_FAULT_SNAPSHOT"] = str(member.folder / "snapshot")
             environment["TEST_FAULT_CLOCK"] = str(member.folder / "clock")
-        return ensemble.start().wait_ready() if start else ensemble
+        return ensemble.start().wait_ready().wait_announced() if start else ensemble
 
     return make
 

@@ -1,5 +1,6 @@
 """Aviary's executable, and one member of an ensemble that runs it."""
 
+import functools
 import os
 import re
 import subprocess
@@ -14,9 +15,16 @@ from .wire import ClientPort
 ROOT = Path(__file__).resolve().parents[3]
 
 
+@functools.cache
+def chosen_binary():
+    """`AVIARY_BINARY`, or the newer of the debug and the optimized executable."""
+    built = [ROOT / ".build" / kind / "aviary" for kind in ("debug", "release")]
+    newer = max(built, key=lambda path: path.stat().st_mtime if path.exists() else 0)
+    return Path(os.environ.get("AVIARY_BINARY", newer))
+
+
 def binary():
-    """`AVIARY_BINARY`, or what `make release` leaves."""
-    path = Path(os.environ.get("AVIARY_BINARY", ROOT / ".build/release/aviary"))
+    path = chosen_binary()
     assert os.access(path, os.X_OK), f"{path} is not there: build it, or set AVIARY_BINARY"
     return path
 
@@ -170,10 +178,20 @@ class AviaryMember(ClientPort):
 
     def view(self, timeout=30):
         """What the node tells an administrator of itself."""
-        token = re.search(r"^http\.token=(.*)$", self.config.read_text(), re.MULTILINE)
-        headers = {"Authorization": f"Bearer {token[1]}"} if token else {}
         with self.client(timeout=timeout) as client:
-            return client.get("/v1/node", **headers).expect(200).json
+            return client.get("/v1/node", **self._authorization()).expect(200).json
+
+    def announced_members(self):
+        """The numbers of the members whose records it has."""
+        with self.client(timeout=5) as client:
+            answer = client.get("/v1/children/aviary/members", **self._authorization(or_file=True))
+        return set(map(int, answer.expect(200).json["children"]))
+
+    def _authorization(self, or_file=False):
+        tokens = re.findall(r"^http\.token=(.*)$", self.config.read_text(), re.MULTILINE)
+        if or_file and not tokens:
+            tokens = (self.data / "admin-token").read_text().split()
+        return {"Authorization": f"Bearer {tokens[0]}"} if tokens else {}
 
     def log_files(self):
         """Its transaction logs, oldest first."""

@@ -110,11 +110,11 @@ class Ensemble:
     def wait_announced(self):
         """Every node knows each member's version, as exact documents and `forget` require.
 
-        A member writes its record a moment after it has become ready.
+        A member writes its record a moment after it has become ready, and after the leader has
+        written what signs the tokens of sessions.
         """
-        records = [f"/v1/znodes/aviary/members/{member.id}" for member in self]
         eventually(
-            lambda: all(node.http.get(each).status == 200 for node in self for each in records),
+            lambda: all(node.announced_members() >= {each.id for each in self} for node in self),
             "all members have announced themselves",
         )
         return self
