@@ -2,4 +2,5 @@
 export const environment: Record<string, string | undefined>;
 /** The module `fs`, which Node 20.16 and later give without waiting. */
 export const readyFiles: any;
-export function loadFiles(name?: string): Promise<any>;
+export function loadFiles(): Promise<any>;
+export function loadCrypto(): Promise<Crypto>;
