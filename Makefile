@@ -30,7 +30,7 @@ CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basi
 IDLE := chrt --idle 0
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
 # The versions from which upgrades are tested.
-RELEASES := b223883 2af00509 4cecbe40
+RELEASES := b223883 2af00509 4cecbe40 e01a2121
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run

@@ -53,7 +53,9 @@ class System:
         mounts += ["mount --rbind /dev dev", "mount --rbind /sys sys"]
         for path, source in self.mounts.items():
             mounts += [f"mkdir -p .{path}", f"mount --bind -r {shlex.quote(str(source))} .{path}"]
-        variables = {name: os.environ[name] for name in filter(_SOURCE_VARIABLES.fullmatch, os.environ)}
+        variables = {
+            name: os.environ[name] for name in filter(_SOURCE_VARIABLES.fullmatch, os.environ)
+        }
         variables |= {"HOME": "/root", "PATH": debian.PATH}
         if user != "root":
             variables |= {"HOME": f"/home/{user}", "PATH": "/usr/bin:/bin:/swift/usr/bin"}

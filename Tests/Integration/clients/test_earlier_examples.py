@@ -23,7 +23,9 @@ def ensemble(make_shared_ensemble):
 
 def colors(ensemble):
     for color in ("green", "red"):
-        ensemble[1].http.put(znode("/app/color", parents=True), color, **bearer(token_of("boss"))).expect(200, 201)
+        ensemble[1].http.put(
+            znode("/app/color", parents=True), color, **bearer(token_of("boss"))
+        ).expect(200, 201)
         yield color
 
 

@@ -9,6 +9,7 @@ from contextlib import closing
 from http.client import HTTPConnection
 
 from harness import aviary
+from harness.access import admin_token, bearer
 from harness.waiting import eventually
 
 from .offers import shape
@@ -49,6 +50,7 @@ def requests(member):
     for part in (_znodes, _transactions, _past, _sessions, _administration, _first_release):
         part(call)
     _documents(call)
+    _fourth_release(call)
     return call.seen + list(_stream(member, call.values["first"]))
 
 
@@ -190,6 +192,33 @@ def _first_release(call):
     call("GET /v1/restore")
 
 
+def _fourth_release(call):
+    call("PUT /v1/documents/exact?values=exact", {"version": "1.10", "on": False, "list": [1]})
+    call("GET /v1/documents/exact?values=exact")
+    call("GET /v1/znodes/exact/list?raw=json&_=1")
+    call.values["secret"] = call("PUT /v1/znodes/password?raw", "secret").zxid
+    call("DELETE /v1/znodes/password")
+    tag = call("POST /v1/forget", {"path": "/password", "dryRun": True}).etag
+    call("POST /v1/forget", {"path": "/password"}, If_Match=tag)
+    call("GET /v1/znodes/password?at={secret}")
+    call("GET /v1/cluster/ca")
+
+
+def access(member):
+    """Comes last, because replicated access changes who may do what."""
+    call = Caller(member.http)
+    token = bearer(admin_token(member))
+    call("PUT /v1/access", **token)
+    for _ in ("added", "refused"):
+        call(
+            "POST /v1/access", {"name": "web", "rights": ["read:/app"], "expiresIn": "1h"}, **token
+        )
+    call("GET /v1/access", **token)
+    for _ in ("revoked", "refused"):
+        call("DELETE /v1/access/web", **token)
+    return call.seen
+
+
 # After `|`, the output is for programs although it is not JSON.
 _COMMANDS = """
     set /cli/a blue --json
@@ -228,6 +257,8 @@ _COMMANDS = """
     exec /doc -- printenv DB_HOST |
     find /doc host |
     du /doc --json
+    whoami --json
+    get /exact --recursive --values exact --json
     members list --json
     config check {config}
     config check {config} --tick-time never
@@ -271,7 +302,7 @@ def metrics(member):
 
 def settle(ensemble):
     """Waits until the leader's reports on the members are complete. Returns the leader."""
-    leader = ensemble.start().wait_ready().wait_sessions().leader()
+    leader = ensemble.start().wait_ready().wait_sessions().wait_announced().leader()
     eventually(
         lambda: all(each["version"] and each["disk"] for each in leader.cluster()["members"]),
         "the leader has heard from all members",

@@ -11,7 +11,7 @@ from pathlib import Path
 from harness import aviary, earlier
 from harness.ensemble import Ensemble
 
-from . import declared, functions, program
+from . import declared, examples, functions, managed, program
 from .offers import text_of
 
 
@@ -27,6 +27,7 @@ def collect(ensemble):
         "request": program.requests(leader),
         "command": program.commands(leader, ensemble.folder / "earlier/1"),
         "metric": program.metrics(leader),
+        "access": program.access(leader),
     }
     return {(f"{part} {name}", fact) for part, offers in parts.items() for name, fact in offers}
 
@@ -48,6 +49,9 @@ def _enable_all_metrics(ensemble):
 
 def main(release, checkout=aviary.ROOT):
     (earlier.FOLDER / f"{release}.functions").write_text(text_of(functions.collect(Path(checkout))))
+    examples.record(release)
+    with tempfile.TemporaryDirectory() as folder:
+        managed.record(release, Path(folder))
     with tempfile.TemporaryDirectory() as folder:
         ensemble = Ensemble(Path(folder), ["aviary"] * 3, client_ports=True)
         try:

@@ -38,10 +38,10 @@ def environment():
     return {**others, "AVIARY_LOG_FORMAT": "text"}
 
 
-def run(*arguments, cwd=None, timeout=30, env=None, wrapper=()):
+def run(*arguments, cwd=None, timeout=30, env=None, wrapper=(), executable=None):
     """Runs the executable to its end. `wrapper` is a command that starts it."""
     return subprocess.run(
-        [*wrapper, binary(), *arguments],
+        [*wrapper, executable or binary(), *arguments],
         cwd=cwd,
         env={**environment(), **(env or {})},
         stdin=subprocess.DEVNULL,

@@ -124,12 +124,12 @@ def _make(version, executable, folder):
     (folder / "expected.json").write_text(json.dumps(expected))
     FOLDER.mkdir(exist_ok=True)
     with tarfile.open(FOLDER / f"{version}.tar.gz", "w:gz", compresslevel=9) as archive:
-        archive.add(folder / "expected.json", "expected.json", filter=_anonymous)
+        archive.add(folder / "expected.json", "expected.json", filter=anonymous)
         for member in ensemble:
-            archive.add(member.data, str(member.id), filter=_anonymous)
+            archive.add(member.data, str(member.id), filter=anonymous)
 
 
-def _anonymous(info):
+def anonymous(info):
     info.uid = info.gid = 0
     info.uname = info.gname = ""
     return info

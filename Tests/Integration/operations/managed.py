@@ -51,10 +51,10 @@ def shorten_certificate(data, days):
 
 
 class Node:
-    def __init__(self, folder):
-        self.folder, self.data, self.port = folder, folder / "data", free_port()
-        self.election = free_port()
-        self.place = ("--address", f"127.0.0.1:{free_port()}:{self.election}")
+    def __init__(self, folder, ports=None):
+        self.folder, self.data = folder, folder / "data"
+        self.port, self.quorum, self.election = ports or (free_port() for _ in range(3))
+        self.place = ("--address", f"127.0.0.1:{self.quorum}:{self.election}")
         self.place += ("--http-port", str(self.port))
         command = [aviary.binary(), "serve", "--config", folder / "aviary.cfg"]
         self.process = Process(
@@ -62,7 +62,8 @@ class Node:
         )
 
     def attempt(self, *arguments):
-        return aviary.run(*map(str, arguments), "--dir", self.folder)
+        words = (*map(str, arguments), "--dir", self.folder)
+        return aviary.run(*words, executable=self.process.command[0])
 
     def run(self, *arguments):
         return succeeded(self.attempt(*arguments))

@@ -1,0 +1,60 @@
+"""A managed ensemble of an earlier release goes on, with all that its users have saved."""
+
+import os
+
+import pytest
+from harness import CANNOT, aviary, earlier
+
+from . import managed
+
+RELEASES = sorted(file.name.partition(".")[0] for file in earlier.FOLDER.glob("*.managed.tar.gz"))
+
+
+@pytest.fixture
+def site(tmp_path):
+    with managed.opened(tmp_path) as site:
+        yield site
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_folders_the_login_and_the_cache_work(site, release):
+    expected = site.unpack(release)
+    assert site.cached_version() == "1.10"
+    *members, new = site.nodes
+    for node in members:
+        node.process.start()
+    for node in members:
+        managed.check(node, expected)
+        assert "by SNAP" not in node.process.output()
+    assert "alice" in site.as_user("whoami", "--context", "prod")
+    assert "alice" in site.as_user("login", expected["login"])
+    new.join(members[1]).wait_for_voters(1, 2, 3, 4)
+    managed.check(new, expected, has_history=False)
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_backup_is_restored(site, release):
+    expected = site.unpack(release)
+    old, *_, new = site.nodes
+    new.run("restore", old.folder / "backups", "--ca", old.data / "ca", *new.place, "-y")
+    managed.check(new.start(), expected, has_history=False)
+
+
+@pytest.mark.old_binary
+def test_running_members_are_replaced_one_by_one(site):
+    executable = os.environ["AVIARY_OLD_BINARY"]
+    if aviary.run("invite", "--help", executable=executable).stdout.count("aviary invite") == 0:
+        pytest.skip(f"{CANNOT} run a managed ensemble of a release before 0.4")
+    *members, new = site.nodes
+    for node in members:
+        earlier.runs(node, executable)
+    managed.found(*members)
+    expected = managed.fill(members[0])
+    new.join(members[0]).wait_for_voters(1, 2, 3, 4)
+    for node in members:
+        node.process.terminate()
+        earlier.runs(node, aviary.binary())
+        node.start().run("set", "/upgraded", node.folder.name)
+        for each in members:
+            managed.check(each, expected)
+            assert each.run("get", "/upgraded") == node.folder.name
