@@ -21,6 +21,8 @@ package struct Certificate: Equatable, Sendable {
     package let key: String
     /// Whether its key is an RSA key with fewer than 2,048 bits.
     let isWeak: Bool
+    /// Whether it may sign certificates. Version 1 of the format cannot forbid that.
+    let isAuthority: Bool
 
     /// The first certificate of a PEM file; nil if it has none that can be read.
     package init?(pem: [UInt8]) {
@@ -57,6 +59,9 @@ package struct Certificate: Equatable, Sendable {
         var bits: UInt32 = 0
         let algorithm = gnutls_x509_crt_get_pk_algorithm(certificate, &bits)
         isWeak = algorithm == GNUTLS_PK_RSA.rawValue && bits < 2_048
+        isAuthority =
+            gnutls_x509_crt_get_ca_status(certificate, nil) > 0
+            || gnutls_x509_crt_get_version(certificate) == 1
     }
 
     /// Whether `hosts` has exactly these names and addresses, however an address is written.

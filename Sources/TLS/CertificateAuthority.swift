@@ -1,8 +1,8 @@
 internal import CGnuTLS
 internal import Glibc
 
-/// A private authority that signs certificates for members and clients. All keys are ECDSA keys on
-/// the curve P-256.
+/// A private authority that signs certificates for members and clients. The keys that it makes are
+/// ECDSA keys on the curve P-256.
 package final class CertificateAuthority {
     /// A certificate and its private key, in the format PEM.
     package struct Pair: Sendable {
@@ -25,7 +25,7 @@ package final class CertificateAuthority {
     private var certificate: gnutls_x509_crt_t?
     private var key: gnutls_x509_privkey_t?
 
-    /// Opens an authority that `create` has made.
+    /// Opens an authority that `create` or another tool has made.
     package init(_ pair: Pair) throws(TLSError) {
         let subject = "the authority's certificate or key"
         try check(gnutls_x509_crt_init(&certificate), subject)
@@ -34,6 +34,9 @@ package final class CertificateAuthority {
             pair.certificate.withDatum {
                 gnutls_x509_crt_import(certificate, $0, GNUTLS_X509_FMT_PEM)
             }, subject)
+        if String(decoding: pair.key, as: UTF8.self).contains("ENCRYPTED") {
+            throw TLSError("ca.key has a password: `openssl pkey` writes a copy without one")
+        }
         try check(
             pair.key.withDatum { gnutls_x509_privkey_import(key, $0, GNUTLS_X509_FMT_PEM) }, subject
         )
@@ -151,9 +154,8 @@ package final class CertificateAuthority {
             // The validity begins an hour ago, because the clocks of machines differ.
             gnutls_x509_crt_set_activation_time(certificate, now - 3_600),
             gnutls_x509_crt_set_expiration_time(certificate, now + days * 86_400),
-            setKeyID(of: key, in: certificate, by: gnutls_x509_crt_set_subject_key_id),
-            setKeyID(
-                of: signer?.key ?? key, in: certificate, by: gnutls_x509_crt_set_authority_key_id),
+            setKeyID(of: key, in: certificate),
+            copyKeyID(ofIssuer: signer?.certificate ?? certificate, to: certificate),
         ]
         for code in codes + extend(certificate) { try check(code, subject) }
         try check(
@@ -184,13 +186,46 @@ package final class CertificateAuthority {
         } while [UInt8](taking: secret).count != 32
     }
 
-    private static func setKeyID(
-        of key: gnutls_x509_privkey_t?, in certificate: gnutls_x509_crt_t?,
-        by set: (gnutls_x509_crt_t?, UnsafeRawPointer?, Int) -> Int32
-    ) -> Int32 {
+    private static func setKeyID(of key: gnutls_x509_privkey_t?, in certificate: gnutls_x509_crt_t?)
+        -> Int32
+    {
         var id = [UInt8](repeating: 0, count: 64)
         var size = id.count
         let code = gnutls_x509_privkey_get_key_id(key, 0, &id, &size)
-        return code < 0 ? code : set(certificate, id, size)
+        return code < 0 ? code : gnutls_x509_crt_set_subject_key_id(certificate, id, size)
+    }
+
+    /// Tools compute the identifier of a key in different ways, so only a copy finds the issuer.
+    private static func copyKeyID(
+        ofIssuer issuer: gnutls_x509_crt_t?, to certificate: gnutls_x509_crt_t?
+    ) -> Int32 {
+        var id = [UInt8](repeating: 0, count: 256)
+        var size = id.count
+        let code = gnutls_x509_crt_get_subject_key_id(issuer, &id, &size, nil)
+        if code == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE { return 0 }
+        return code < 0 ? code : gnutls_x509_crt_set_authority_key_id(certificate, id, size)
+    }
+}
+
+extension CertificateAuthority.Pair {
+    /// Signs a certificate for these hosts, and makes a handshake with it.
+    ///
+    /// - Throws: Why a member with this CA would be refused.
+    package func rehearse(for hosts: [String]) throws(TLSError) {
+        let trial = try CertificateAuthority(self).issue(
+            "trial", for: .member(hosts: hosts), days: 1)
+        guard let own = Certificate(pem: certificate), own.isAuthority else {
+            throw TLSError("ca.pem is no CA certificate: it lacks basicConstraints=CA:TRUE")
+        }
+        guard own.expiry > time(nil) else { throw TLSError("the CA certificate has expired") }
+        let settings = TLSContext.Settings(
+            certificate: KeyFile("a new certificate", content: trial.certificate + trial.key),
+            authorities: KeyFile("ca.pem", content: certificate))
+        do throws(TLSError) {
+            try TLSProfile(TLSContext(settings), .server(hosts: nil)).checkOwnCertificate()
+        } catch {
+            let names = hosts.isEmpty ? "" : " for " + hosts.joined(separator: ", ")
+            throw TLSError("a certificate of this CA\(names) is refused: \(error)")
+        }
     }
 }

@@ -28,7 +28,9 @@ struct AuthorityFolder {
             try write("ca.key") { pair.key }
             try write("ca.pem") { pair.certificate }
         }
-        return try CertificateAuthority(pair())
+        let pair = try pair()
+        try pair.rehearse(for: [])
+        return try CertificateAuthority(pair)
     }
 
     /// The pair's certificate is public, so it leaves out a key that ca.pem also contains.

@@ -147,7 +147,7 @@ struct NodePlan {
         key: [UInt8]? = nil,
         prepareData: () throws -> Void
     ) throws {
-        _ = try CertificateAuthority(authority)
+        try authority.rehearse(for: configuration.certifiedHosts)
         try home.makeFolder(configuration.dataDirectory)
         try home.makeFolder(configuration.dataLogDirectory)
         // Another folder may be on a disk that is not mounted.
