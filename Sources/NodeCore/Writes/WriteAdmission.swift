@@ -1,6 +1,8 @@
+import Jute
 import Replica
 package import Storage
 package import Zab
+import ZnodeTree
 
 /// Whether a client's write may enter, on either port.
 package enum WriteAdmission {
@@ -29,13 +31,19 @@ package enum WriteAdmission {
         of write: Write, by caller: Caller, _ participation: Participation, refusesGrowth: Bool,
         refusesKey: Bool
     ) -> WriteOutcome? {
-        if participation.lacksRoom || (refusesGrowth && write.grows(for: caller)) {
+        if participation.lacksRoom || (refusesGrowth && needsRoom(write, of: caller)) {
             return .refused(.init(.noSpace))
         }
         // Deletes make room, so they keep their keys.
-        if refusesKey, write.grows(for: caller) {
+        if refusesKey, needsRoom(write, of: caller) {
             return .refused(.init(.tooManyKeys))
         }
         return participation.isActive ? nil : .unavailable(.stopping)
+    }
+
+    /// The access list has a limit of its own. Its changes shut out the client that has filled the
+    /// ensemble, and admit larger machines.
+    private static func needsRoom(_ write: Write, of caller: Caller) -> Bool {
+        write.grows(for: caller) && !caller.identities.contains(AccessZnode.keeper)
     }
 }
