@@ -1920,6 +1920,16 @@ paths:
                         created: {type: [integer, 'null'], format: int64, description: In milliseconds since 1970.}
                         expires: {type: [integer, 'null'], format: int64, description: In milliseconds since 1970; null for never.}
                         expired: {type: boolean}
+                  invitations:
+                    description: The invitations with which a node can still join.
+                    type: array
+                    items:
+                      type: object
+                      required: [id, maker, expires]
+                      properties:
+                        id: {type: string}
+                        maker: {type: [string, 'null'], description: The administrator's name; null if it is unknown.}
+                        expires: {type: integer, format: int64, description: In milliseconds since 1970.}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -2057,6 +2067,10 @@ paths:
                 required: [name, unconfirmed]
                 properties:
                   name: {type: string}
+                  invitations:
+                    description: The ids of the open invitations that have ended with the name.
+                    type: array
+                    items: {type: string}
                   unconfirmed:
                     description: The members that have not confirmed the end of a token within three seconds.
                     type: array
@@ -2126,6 +2140,7 @@ paths:
                 type: object
                 required: [secret, expires, nodes, ca]
                 properties:
+                  id: {type: string, description: The name by which it can be cancelled.}
                   secret: {type: string}
                   expires: {type: integer, format: int64, description: In milliseconds since 1970.}
                   nodes:
@@ -2136,6 +2151,38 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/cluster/invitations/{name}:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+      - name: name
+        in: path
+        required: true
+        description: The `id` of the invitation, as `GET /v1/access` lists it.
+        schema: {type: string}
+    delete:
+      tags: [access]
+      operationId: cancelInvitation
+      summary: Cancel an invitation; for administrators.
+      description: |
+        An invitation that has added a member gets 409 `member-exists`.
+      security: [{}, {admin: []}]
+      responses:
+        '204':
+          description: The invitation has ended.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}

@@ -329,7 +329,7 @@ package final class ProblemCode: Equatable, Sendable {
     package static let nameExists = ProblemCode(
         "name-exists", 409, "Name exists", "A client with this name exists.")
     package static let noName = ProblemCode(
-        "no-name", 404, "No such name", "No client has this name.")
+        "no-name", 404, "No such name", "No client or invitation has this name.")
     package static let nameInFile = ProblemCode(
         "name-in-file", 409, "Name is in a file",
         "The name comes from a node's own file, which the ensemble cannot change.")

@@ -158,6 +158,9 @@ extension Resource {
             "/v1/cluster/invitations", metric: "invitations",
             .post({ $0.invitations.invite }, [], [.json, .administrative, .unconditional])),
         Resource(
+            "/v1/cluster/invitations/{name}", parameter: .text, metric: "invitation",
+            .delete({ $0.invitations.cancel }, [], [.administrative, .unconditional])),
+        Resource(
             "/v1/cluster/join", metric: "join",
             .post({ $0.invitations.join }, ["dryRun"], [.json, .open, .unconditional])),
         Resource(

@@ -83,6 +83,24 @@ struct ClientRollTests {
         #expect(ServedAccess.Table(list, now: 0).verdicts[.init(token: "old".utf8)] == .revoked)
     }
 
+    @Test(
+        arguments: [("alice", ["bob"]), ("bob", ["alice"]), ("web", ["alice", "bob", nil])]
+            as [(String, [String?])])
+    mutating func `invitations end with their maker, and unknown ones with any administrator`(
+        revoked: String, left: [String?]
+    ) throws {
+        for (name, role) in [("alice", "admin"), ("bob", "admin"), ("web", "write")] {
+            try add(.init(name: name, rights: [role]), name)
+        }
+        for maker in ["alice", "bob", nil] {
+            list.members.invite(maker ?? "", by: maker, until: 100, now: 0)
+        }
+        list = try #require(AccessList(in: tree(with: list, acl: AccessZnode.acl)))
+        let ended = list.endInvitations(of: revoked, now: 0)
+        #expect(list.members.openInvitations(at: 0).map(\.maker) == left)
+        #expect(ended.count == 3 - left.count)
+    }
+
     @Test func `the first list waits for its parent`() throws {
         let next = try list.write(over: DataTree())
         #expect(next.changesNothing && next.isPartial)
@@ -107,7 +125,7 @@ struct MemberRollTests {
         members = try Membership(parsing: Array("server.1=a:1:2\nserver.2=b:1:2".utf8))
         roll.addFounder(1, key: "a")
         roll.addFounder(2, key: "b")
-        for secret in ["one", "two"] { roll.invite(secret, until: 100, now: 0) }
+        for secret in ["one", "two"] { roll.invite(secret, by: nil, until: 100, now: 0) }
     }
 
     @discardableResult
@@ -143,6 +161,20 @@ struct MemberRollTests {
         #expect(refusals.allSatisfy { $0 == "bad-invitation" })
         let list = AccessList(members: roll, settings: ["a": "b"])
         #expect(AccessList(in: tree(with: list, acl: AccessZnode.acl)) == list)
+    }
+
+    @Test mutating func `only an unused invitation is listed and cancelled`() throws {
+        let ids = roll.openInvitations(at: 0).map(\.id)
+        try join("one", key: "c", host: "c")
+        #expect(
+            roll.openInvitations(at: 0).map(\.id) == [ids[1]]
+                && roll.openInvitations(at: 100).isEmpty)
+        let refusals = [
+            code { try roll.cancelInvitation(ids[0]) }, code { try roll.cancelInvitation(ids[1]) },
+            code { try roll.cancelInvitation(ids[1]) },
+            code { try join("two", key: "d", host: "d") },
+        ]
+        #expect(refusals == ["member-exists", nil, "no-name", "bad-invitation"])
     }
 
     @Test mutating func `a removed member loses its key, its invitation and its number`() throws {

@@ -20,7 +20,7 @@ struct AccessCommand: AsyncParsableCommand {
 
     struct List: AdministrativeCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show the names and their rights.")
+            abstract: "Show the names and their rights, and the open invitations.")
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
@@ -37,6 +37,13 @@ struct AccessCommand: AsyncParsableCommand {
                 ]
             }
             output(table: [["NAME", "RIGHTS", "KIND", "SOURCE", "EXPIRES"]] + rows)
+            let invitations = list[all: "invitations"].map {
+                [$0[cell: "id"], $0[cell: "maker"], TimeText.local($0["expires"]?.integer ?? 0)]
+            }
+            if !invitations.isEmpty {
+                output(line: "")
+                output(table: [["INVITATION", "MADE BY", "EXPIRES"]] + invitations)
+            }
             if list["replicated"] != .bool(true) {
                 note(
                     "this is one node's tokens file. `aviary access enable` lets the ensemble keep the tokens."
@@ -133,7 +140,7 @@ struct AccessCommand: AsyncParsableCommand {
 
     struct Revoke: AdministrativeCommand {
         static let configuration = CommandConfiguration(
-            abstract: "End all tokens and certificates of a name.")
+            abstract: "End all tokens, certificates and invitations of a name.")
         @Argument(help: "The name, as `aviary access list` shows it.") var name: String
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
@@ -146,6 +153,9 @@ struct AccessCommand: AsyncParsableCommand {
             let target = "/v1/access/" + Request.escaped(name.utf8).replacing("/", with: "%2f")
             let answer = try await client.send(Request(.DELETE, target)).json()
             format.json ? output(json: answer) : output(line: "Revoked \(name).")
+            for id in answer[all: "invitations"].compactMap(\.string) {
+                note("the invitation \(id) has ended too")
+            }
             warnOfUnconfirmed(answer)
         }
     }

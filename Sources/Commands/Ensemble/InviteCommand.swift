@@ -13,15 +13,38 @@ struct InviteCommand: AdministrativeCommand {
 
               sudo aviary invite
               sudo aviary invite | ssh b sudo aviary join - --address b.example.org
+              sudo aviary invite --cancel 3fa85f64c0de
             """)
 
     @Option(
         help: .init("For how long the invitation is valid (default: 1h).", valueName: "duration"))
     var expires: DurationArgument?
+    @Option(
+        help: .init(
+            "End this invitation instead. `aviary access list` shows the open ones.",
+            valueName: "id"))
+    var cancel: String?
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    func validate() throws {
+        guard let cancel else { return }
+        if expires != nil { throw ValidationError("Use --cancel or --expires, not both.") }
+        guard !cancel.isEmpty, cancel.utf8.allSatisfy({ hexValue($0) != nil }) else {
+            throw ValidationError(
+                "--cancel needs the id that `aviary access list` shows, not the invitation itself.")
+        }
+    }
+
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        guard let cancel else { return try await invite(client) }
+        _ = try await client.send(Request(.DELETE, "/v1/cluster/invitations/" + cancel))
+        format.json
+            ? output(JSONWriter.line { $0.member("id", cancel) })
+            : output(line: "Cancelled the invitation \(cancel).")
+    }
+
+    private func invite(_ client: EnsembleClient) async throws(AviaryError) {
         let request = Request(.POST, "/v1/cluster/invitations").with {
             $0.member("expiresIn", ifPresent: expires.map { "\($0.value.milliseconds)ms" })
         }
@@ -36,6 +59,7 @@ struct InviteCommand: AdministrativeCommand {
             return output(
                 JSONWriter.line { json in
                     json.member("invitation", code.text)
+                    json.member("id", answer["id"]?.string)
                     json.member("expires", end)
                 })
         }

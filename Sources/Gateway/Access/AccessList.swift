@@ -14,6 +14,19 @@ package struct AccessList: Equatable, Sendable {
     package var settings: [String: String] = [:]
 
     static let mostBytes: Int = 768 << 10
+
+    /// Call this before the credentials of the name are removed.
+    ///
+    /// - Returns: The ids of the open invitations that have ended.
+    mutating func endInvitations(of name: String, now: Int64) -> [String] {
+        let before = members.openInvitations(at: now)
+        let isAdministrator = clients.credentials.contains {
+            $0.principal.name == name && $0.principal.role == .admin
+        }
+        members.endInvitations(of: name, isAdministrator: isAdministrator)
+        let left = Set(members.invitations.map(\.id))
+        return before.map(\.id).filter { !left.contains($0) }
+    }
 }
 
 extension AccessList {

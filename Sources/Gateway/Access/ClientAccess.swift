@@ -37,6 +37,12 @@ struct ClientAccess: Sendable {
                     json.member("expires", row.entry?.expires)
                     json.member("expired", row.entry?.isValid(at: now) == false)
                 }
+                json.objects("invitations", list?.members.openInvitations(at: now) ?? []) {
+                    json, invitation in
+                    json.member("id", invitation.id)
+                    json.member("maker", invitation.maker)
+                    json.member("expires", invitation.expires)
+                }
             }
         }
     }
@@ -111,7 +117,11 @@ struct ClientAccess: Sendable {
         )
         return .task { () throws(Problem) in
             let (new, zxid) = try await editor.change(call) { list, _ throws(Problem) in
-                try list.clients.add(
+                // Without an overlap, the earlier token is revoked, perhaps because it was stolen.
+                if order.overlap == 0 {
+                    _ = list.endInvitations(of: order.name, now: Node.wallClock)
+                }
+                return try list.clients.add(
                     order, hash: storedHash(of: token), beside: file, now: Node.wallClock)
             }
             auditor.audit(
@@ -159,12 +169,15 @@ struct ClientAccess: Sendable {
     func revoke(_ call: Call) throws(Problem) -> Reply {
         guard case .name(let name) = call.match.target else { throw Problem(.noName) }
         return .task { () throws(Problem) in
-            let zxid = try await editor.change(call) { list, _ throws(Problem) in
+            let (ended, zxid) = try await editor.change(call) { list, _ throws(Problem) in
+                let ended = list.endInvitations(of: name, now: Node.wallClock)
                 try list.clients.revoke(name, beside: file)
-            }.zxid
+                return ended
+            }
             let unconfirmed = await members.unconfirmed(zxid, call)
             return call.json(zxid: zxid) { json in
                 json.member("name", name)
+                json.member("invitations", ended)
                 json.member("unconfirmed", unconfirmed)
             }
         }

@@ -43,19 +43,33 @@ struct Invitations: Sendable {
         let end = try Node.wallClock + (body.milliseconds("expiresIn", atMostDays: 7) ?? 3_600_000)
         let (management, secret) = (try management(), newSecret())
         return .task { () throws(Problem) in
-            let zxid = try await editor.change(call) { list, _ in
-                list.members.invite(secret, until: end, now: Node.wallClock)
+            let (id, zxid) = try await editor.change(call) { list, _ in
                 list.settings = management.settings
-            }.zxid
+                return list.members.invite(
+                    secret, by: call.credentials.principal?.name, until: end, now: Node.wallClock)
+            }
             let others = members.announcements(in: node.served.view()).filter {
                 node.status.otherMembers.contains($0.key)
             }
             return call.json(status: 201, zxid: zxid) { json in
+                json.member("id", id)
                 json.member("secret", secret)
                 json.member("expires", end)
                 json.member("nodes", [management.url] + others.map(members.url).sorted())
                 json.member("ca", utf8: management.authority.certificate)
             }
+        }
+    }
+
+    /// `DELETE /v1/cluster/invitations/{name}`.
+    func cancel(_ call: Call) throws(Problem) -> Reply {
+        _ = try management()
+        guard case .name(let id) = call.match.target else { throw Problem(.noName) }
+        return .task { () throws(Problem) in
+            let done = try await editor.change(call) { list, _ throws(Problem) in
+                try list.members.cancelInvitation(id)
+            }
+            return call.done(zxid: done.zxid)
         }
     }
 

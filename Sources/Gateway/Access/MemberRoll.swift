@@ -7,9 +7,14 @@ package struct MemberRoll: Equatable, Sendable {
     struct Invitation: Equatable, Sendable {
         let hash: String
         let expires: Int64
+        /// The administrator's name. It is lost when a member of version 0.4 changes the list.
+        var maker: String?
         /// The key and the hashed proof of the node that has used it.
         var key: String?
         var proof: String?
+
+        /// The name by which an administrator cancels it.
+        var id: String { String(hash.prefix(12)) }
     }
 
     /// One key. Of several records with one number, only the last counts.
@@ -66,10 +71,41 @@ package struct MemberRoll: Equatable, Sendable {
         }
     }
 
-    mutating func invite(_ secret: String, until end: Int64, now: Int64) {
+    /// - Returns: The invitation's id.
+    @discardableResult
+    mutating func invite(_ secret: String, by maker: String?, until end: Int64, now: Int64)
+        -> String
+    {
         // Old invitations stay for a week, so that a refusal can name its cause.
         invitations.removeAll { $0.expires < now - 7 * 86_400_000 }
-        invitations.append(Invitation(hash: storedHash(of: secret), expires: end))
+        let invitation = Invitation(hash: storedHash(of: secret), expires: end, maker: maker)
+        invitations.append(invitation)
+        return invitation.id
+    }
+
+    /// The invitations with which a new node can still join.
+    func openInvitations(at now: Int64) -> [Invitation] {
+        invitations.filter {
+            now < $0.expires && $0.key.flatMap(record)?.stage ?? .invited == .invited
+        }
+    }
+
+    mutating func cancelInvitation(_ id: String) throws(Problem) {
+        guard let invitation = invitations.first(where: { $0.id == id }) else {
+            throw Problem(
+                .noName, "There is no such invitation. `aviary access list` shows the open ones.")
+        }
+        if let member = invitation.key.flatMap(record), member.stage != .invited {
+            throw Problem(
+                .memberExists,
+                "Member \(member.id) has used this invitation already, and has got the CA's key.")
+        }
+        invitations.removeAll { $0.id == id }
+    }
+
+    /// Ends the invitations that a client has made, or may have made.
+    mutating func endInvitations(of name: String, isAdministrator: Bool) {
+        invitations.removeAll { $0.maker.map { $0 == name } ?? isAdministrator }
     }
 
     /// Uses an invitation up, or recognizes the node that has used it.
@@ -81,7 +117,9 @@ package struct MemberRoll: Equatable, Sendable {
         }
         let (hash, proof) = (storedHash(of: node.secret), storedHash(of: node.proof))
         guard let index = invitations.firstIndex(where: { $0.hash == hash }) else {
-            throw refusal("The ensemble does not know this invitation.")
+            throw refusal(
+                "The ensemble does not know this invitation. It may have been cancelled, or its maker revoked."
+            )
         }
         let (invitation, known) = (invitations[index], record(of: node.key))
         guard
@@ -158,6 +196,7 @@ extension MemberRoll {
         invitations = json[all: "invitations"].map {
             Invitation(
                 hash: $0["hash"]?.text ?? "", expires: $0["expires"]?.integer ?? 0,
+                maker: $0["maker"]?.string,
                 key: $0["key"]?.text, proof: $0["proof"]?.text)
         }
         records = json[all: "members"].map {
@@ -172,6 +211,7 @@ extension MemberRoll {
         json.objects("invitations", invitations) { json, invitation in
             json.member("hash", invitation.hash)
             json.member("expires", invitation.expires)
+            json.member("maker", ifPresent: invitation.maker)
             json.member("key", ifPresent: invitation.key)
             json.member("proof", ifPresent: invitation.proof)
         }

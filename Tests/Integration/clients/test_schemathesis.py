@@ -63,6 +63,7 @@ CHANGE_THE_ENSEMBLE = {
 NEED_A_SET_UP = {
     "GET /v1/cluster/ca",
     "POST /v1/cluster/invitations",
+    "DELETE /v1/cluster/invitations/{name}",
     "POST /v1/cluster/join",
     "POST /v1/access",
     "DELETE /v1/access/{name}",
