@@ -115,6 +115,14 @@ package struct BackupFolder: Sendable {
         try disk.write(Array(ensemble.utf8), as: Self.owner, in: path)
     }
 
+    /// Whether the backups are known to belong to another ensemble than this one.
+    func isForeign(to ensemble: String?) throws(StorageError) -> Bool {
+        guard let ensemble, let owner = try disk.content(of: path + "/" + Self.owner) else {
+            return false
+        }
+        return !owner.isEmpty && owner != Array(ensemble.utf8)
+    }
+
     /// The file with the name of the ensemble to which the backups belong.
     private static let owner = "ensemble"
 

@@ -92,7 +92,9 @@ package final class BackupSchedule: Sendable {
     }
 
     private func readNewest() throws(StorageError) -> Duration {
-        guard let newest = try folder.newest() else { return .zero }
+        guard let newest = try folder.newest(), try !folder.isForeign(to: ensemble()) else {
+            return .zero
+        }
         current.withLock { status in
             status.sizeBytes = newest.sizeBytes
             status.time = newest.time
