@@ -94,13 +94,15 @@ extension DataCommand {
             let lines = answer { () throws(StorageError) in
                 var source = source
                 if let file = try BackupFolder(source.directory, on: PosixDisk()).latestFile() {
-                    let time = TimeText.local(
-                        try PosixDisk().modificationTime(of: file).milliseconds)
-                    writeLine(
-                        "aviary: using the newest backup, \(file) of \(time)", to: STDERR_FILENO)
+                    writeLine("aviary: using the newest backup, \(file)", to: STDERR_FILENO)
                     source.directory = file
                 }
                 let restoration = try Restoration(to: to?.point, from: source.open())
+                if source.directory != self.source.directory {
+                    writeLine(
+                        "aviary: its last write: \(LastWrite(in: restoration.tree).timeText)",
+                        to: STDERR_FILENO)
+                }
                 try restoration.write(to: output)
                 return restoration.lines(output: output)
             }

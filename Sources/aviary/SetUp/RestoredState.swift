@@ -29,10 +29,7 @@ struct RestoredState {
             )
         }
         let backup = try BackupFolder(path, on: disk).latestFile()
-        let time = try backup.map {
-            " of " + TimeText.local(try disk.modificationTime(of: $0).milliseconds)
-        }
-        origin = isOwn ? "this node's own data, in \(path)" : (backup ?? path) + (time ?? "")
+        origin = isOwn ? "this node's own data, in \(path)" : backup ?? path
         // The logs of the node's own data, also of those that were set aside.
         let logs =
             isOwn || path.hasPrefix(present.directory + "/set-aside/")
@@ -62,7 +59,7 @@ struct RestoredState {
         warnings.append(
             name != lineage.ensemble
                 ? "WARNING: this node was restored before. The writes since that restore are lost."
-                : "WARNING: this node's own data are newer (\(own.lastApplied)). Without a source, they are restored instead."
+                : "WARNING: this node's own data are newer (\(own.lastApplied), last write: \(LastWrite(in: own).timeText)). Without a source, they are restored instead."
         )
         if ForgottenValues.version(in: own) > tree.lastApplied {
             warnings.append(
@@ -98,7 +95,8 @@ struct RestoredState {
         let others = oldMembers.filter { $0.addresses != plan.own.addresses }.map(\.addresses)
         return [
             "Source:    \(origin)",
-            "State:     \(tree.nodeCount) znodes, at the zxid \(restoration.zxid). Later writes are lost.",
+            "State:     \(tree.nodeCount) znodes, at the zxid \(restoration.zxid).",
+            "Written:   \(LastWrite(in: tree).timeText). Later writes are lost.",
             "This node: the only member, at \(plan.configuration.memberURL), with TLS and tokens.",
             "Others:    \(others.isEmpty ? "none" : others.joined(separator: ", ") + ". They can only come back with an invitation").",
             "Sessions:  all end, with their locks and ephemerals. So do open invitations.",
@@ -111,4 +109,8 @@ struct RestoredState {
                     : "\(names.joined(separator: ", ")). Revoke again any of them that you revoked after this state."),
         ] + restoration.doubts + warnings
     }
+}
+
+extension LastWrite {
+    var timeText: String { time > 0 ? TimeText.local(time) : "never" }
 }
