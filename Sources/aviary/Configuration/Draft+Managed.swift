@@ -46,14 +46,18 @@ extension Draft {
         configuration.http.certificate = files.certificate
         configuration.http.clientAuthorities =
             configuration.http.clientAuthorities ?? files.authority.path("ca.pem")
+        configuration.clients.keyStore.path =
+            configuration.clients.keyStore.path ?? files.certificate
+        configuration.clients.trustStore.path =
+            configuration.clients.trustStore.path ?? files.authority.path("ca.pem")
         configuration.quorumTLS.isOn = true
         configuration.quorumTLS.keyStore.path = files.certificate
         configuration.quorumTLS.trustStore.path = files.authority.path("ca.pem")
         for name in [
             "http.tls.certificate", "http.tls.clientCA", "ssl.quorum.keyStore.location",
-            "ssl.quorum.trustStore.location",
+            "ssl.quorum.trustStore.location", "ssl.keyStore.location", "ssl.trustStore.location",
         ] {
-            origins[name] = origins["cluster.managed"]
+            origins[name] = origins[name] ?? origins["cluster.managed"]
         }
     }
 }
