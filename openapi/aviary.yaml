@@ -4756,6 +4756,7 @@ components:
           properties:
             faults: {type: array, items: {type: string}}
             certificateEnd: {type: [integer, 'null'], format: int64, description: In milliseconds since 1970.}
+            authorityEnd: {type: integer, format: int64, description: The same for the CA certificate of a managed node.}
             tokensDigest: {type: [string, 'null'], description: Only for members and administrators.}
             makesBackups: {type: boolean}
         currentEpoch: {type: integer, format: int64}

@@ -58,8 +58,8 @@ final class Security: Sendable {
     private func publish(_ tokens: TokensFile) {
         var setUp = MemberSetUp()
         setUp.tokensDigest = tokens.digest
-        setUp.certificateEnd = (expiries.map(\.time) + [managed?.authorityEnd].compactMap(\.self))
-            .min().map { 1_000 * Int64($0) }
+        setUp.certificateEnd = expiries.map { 1_000 * Int64($0.time) }.min()
+        setUp.authorityEnd = managed?.authorityEnd.map { 1_000 * Int64($0) }
         if let fault = tokens.fault { setUp.faults.insert(fault) }
         if contexts.contains(where: \.context.hasUnusedChange) {
             setUp.faults.insert(.certificateUnused)
@@ -84,10 +84,19 @@ final class Security: Sendable {
 
     /// Why the other members would refuse this node's certificate.
     static func problemsAmongMembers(of configuration: Configuration) -> [String] {
-        // `problems` reports the files that cannot be used. A managed node renews at its start.
-        guard !configuration.ensemble.isManaged, let members = try? memberTLS(configuration) else {
-            return []
+        if configuration.ensemble.isManaged {
+            // A managed node renews its own certificate at its start, so only the CA can fail.
+            guard configuration.lackOfData == nil else { return [] }
+            do {
+                try MemberFiles(in: configuration.dataDirectory).authority.pair().rehearse(
+                    for: configuration.certifiedHosts)
+                return []
+            } catch {
+                return ["\(error); see \"Replacing a managed CA\" in docs/operations/tls.md"]
+            }
         }
+        // `problems` reports the files that cannot be used.
+        guard let members = try? memberTLS(configuration) else { return [] }
         return problem(of: members, at: configuration.me?.host).map { [$0] } ?? []
     }
 
@@ -154,7 +163,10 @@ final class Security: Sendable {
 
     /// When each certificate of this node expires, in seconds since 1970.
     var expiries: [(use: String, time: Int)] {
-        contexts.compactMap { use, context in context.certificate.map { (use, $0.expiry) } }
+        var all = contexts.compactMap { use, context in context.certificate.map { (use, $0.expiry) }
+        }
+        if let end = managed?.authorityEnd { all.append(("ca", end)) }
+        return all
     }
 
     /// Why the other members will refuse this member's certificate; nil if they will accept it.

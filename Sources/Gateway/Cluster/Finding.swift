@@ -26,6 +26,8 @@ struct Finding: Equatable, Sendable {
     var member: PeerID?
     /// The part of the text that varies.
     var detail: String = ""
+    /// Whether the certificate that ends is that of a managed CA.
+    var isOfAuthority: Bool = false
 }
 
 extension ClusterView {
@@ -67,7 +69,8 @@ extension ClusterView {
             found.append(
                 Finding(
                     kind: end <= now ? .certificateExpired : .certificateExpires, member: member.id,
-                    detail: days < 1 ? "a day" : "\(days + 1) days"))
+                    detail: days < 1 ? "a day" : "\(days + 1) days",
+                    isOfAuthority: end == setUp.authorityEnd))
         }
         return found
     }
@@ -81,8 +84,11 @@ extension ClusterMember {
 extension Finding {
     var advice: Advice {
         let node = "Node \(member ?? 0)"
+        let certificate = isOfAuthority ? "CA certificate" : "certificate"
         let renewal =
-            "A managed node logs why it cannot renew. For others, run `aviary certificates FOLDER --renew`, and copy the new file; see docs/operations/tls.md."
+            isOfAuthority
+            ? #"Nodes cannot renew it. See "Replacing a managed CA" in docs/operations/tls.md."#
+            : "A managed node logs why it cannot renew. For others, run `aviary certificates FOLDER --renew`, and copy the new file; see docs/operations/tls.md."
         let check = "Run `aviary config check` there, and correct the file. No restart is needed."
         let (problem, action) =
             switch kind {
@@ -107,9 +113,9 @@ extension Finding {
                     "Restart it if its IP address has changed. Otherwise check http.address and the firewall."
                 )
             case .certificateExpired:
-                ("\(node) has an expired certificate, so new connections fail.", renewal)
+                ("\(node) has an expired \(certificate), so new connections fail.", renewal)
             case .certificateExpires:
-                ("\(node) has a certificate that ends within \(detail).", renewal)
+                ("\(node) has a \(certificate) that ends within \(detail).", renewal)
             case .certificateUnused:
                 (
                     "\(node) cannot use its changed TLS files. The earlier ones work until it stops.",

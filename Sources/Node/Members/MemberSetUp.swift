@@ -15,6 +15,8 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
     package var faults: Set<Fault> = []
     /// When its first certificate ends, in milliseconds since 1970; nil without TLS.
     package var certificateEnd: Int64?
+    /// When the CA certificate of a managed member ends. `certificateEnd` is never later.
+    package var authorityEnd: Int64?
     /// Equal on members whose `http.tokens` give the same rights; nil if it is unknown.
     package var tokensDigest: String?
     package var makesBackups: Bool = false
@@ -26,6 +28,7 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
         guard let names = json?["faults"]?.array else { return nil }
         faults = Set(names.compactMap(\.text).compactMap(Fault.init))
         certificateEnd = json?["certificateEnd"]?.integer.map { max(0, $0) }
+        authorityEnd = json?["authorityEnd"]?.integer
         tokensDigest = json?["tokensDigest"]?.text
         makesBackups = json?["makesBackups"] == .bool(true)
     }
@@ -34,6 +37,7 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
         json.object { json in
             json.member("faults", faults.map(\.rawValue).sorted())
             json.member("certificateEnd", certificateEnd)
+            json.member("authorityEnd", ifPresent: authorityEnd)
             json.member("tokensDigest", tokensDigest)
             json.member("makesBackups", makesBackups)
         }
