@@ -28,7 +28,7 @@ struct CommandWording: Wording {
             let hasService = FileManager.default.fileExists(atPath: "/etc/aviary/aviary.cfg")
             let start =
                 hasService
-                ? "try `sudo aviary status` and `systemctl status aviary`."
+                ? "try \(geteuid() == 0 ? "" : "`sudo aviary status` and ")`systemctl status aviary`."
                 : "start some with `aviary local` or `aviary serve`."
             return "Name the right nodes with --endpoints or AVIARY_ENDPOINTS, or " + start
         }

@@ -95,6 +95,7 @@ package struct ConnectionOptions: ParsableArguments {
     /// See `AdministrativeCommand`.
     func administrativeClient() throws(AviaryError) -> EnsembleClient {
         warnOfVariables()
+        nameDefaultContext()
         return try effective(anyService: true).client(timeout: timeout?.value, warningDays: 30)
     }
 
@@ -112,6 +113,16 @@ package struct ConnectionOptions: ParsableArguments {
             note(
                 "warning: these variables win over the context: \(winners.joined(separator: ", "))")
         }
+    }
+
+    /// On a member, an operator expects `sudo aviary …` to ask that member.
+    private func nameDefaultContext() {
+        guard endpoints == nil, dir == nil, context == nil, Self.exported.endpoints == nil,
+            case .success(let saved) = Contexts.atStart, let name = saved.current
+        else { return }
+        let local = Result { try ClientCommands.localNodes?.connection(in: nil, anyService: false) }
+        if case .success(nil) = local { return }
+        note("this uses the context '\(name)'. For this machine's node, add --dir /etc/aviary")
     }
 
     private func warnOfVariables() {
