@@ -43,7 +43,11 @@ package final class PeerRules: Sendable {
         let (theirs, name) = (
             Self.generation(of: peer), "the certificate of \(peer.hosts.first ?? peer.subject)"
         )
-        if refuses(key: peer.key) { throw TLSError("\(name) belongs to a removed member") }
+        if refuses(key: peer.key) {
+            var error = TLSError("\(name) belongs to a removed member")
+            error.isPeerRevoked = true
+            throw error
+        }
         if theirs == nil, asMember { throw TLSError("\(name) is not a member's") }
         if let theirs, theirs < generation {
             throw TLSError("\(name) belongs to a member from before the restore")

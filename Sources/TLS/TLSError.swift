@@ -3,6 +3,10 @@ internal import CGnuTLS
 /// Why a file cannot be used, or why a connection has failed: one line for the operator.
 package struct TLSError: Error, Equatable, Sendable, CustomStringConvertible {
     package let description: String
+    /// Whether the other side, which has proven its identity, refuses this side's key as revoked.
+    package internal(set) var isOwnKeyRevoked: Bool = false
+    /// Whether this side refuses the other side's key as revoked.
+    var isPeerRevoked: Bool = false
 
     /// The text may contain the name in a stranger's certificate. So it is cut, and control
     /// characters are left out. Otherwise a stranger could forge lines of the node's output.

@@ -180,7 +180,8 @@ package final class TLSSession {
 
     private func refuse(_ reason: TLSError) -> Int32 {
         refusal = reason
-        gnutls_alert_send(session, GNUTLS_AL_FATAL, GNUTLS_A_BAD_CERTIFICATE)
+        let alert = reason.isPeerRevoked ? GNUTLS_A_CERTIFICATE_REVOKED : GNUTLS_A_BAD_CERTIFICATE
+        gnutls_alert_send(session, GNUTLS_AL_FATAL, alert)
         return GNUTLS_E_CERTIFICATE_ERROR
     }
 

@@ -29,6 +29,7 @@ package final class TLSStream {
     }
 
     private let session: TLSSession
+    private var isEstablished: Bool = false
     private var input: [UInt8] = []
     /// How many bytes of `input` GnuTLS has read.
     private var consumed = 0
@@ -103,7 +104,8 @@ package final class TLSStream {
             if code == 0, !session.isAcceptable {
                 throw TLSError("the other side has no certificate")
             }
-            if code == 0 { return true }
+            isEstablished = code == 0
+            if isEstablished { return true }
             try throwUnlessWaiting(code)
             if input.isEmpty { return false }
         }
@@ -140,8 +142,14 @@ package final class TLSStream {
         if code == GNUTLS_E_AGAIN { return }
         if let refusal = session.refusal { throw refusal }
         if code == GNUTLS_E_FATAL_ALERT_RECEIVED {
-            let name = gnutls_alert_get_name(gnutls_alert_get(session.session))
-            throw TLSError("the other side refuses TLS: \(name.map(String.init(cString:)) ?? "?")")
+            let alert = gnutls_alert_get(session.session)
+            let name = gnutls_alert_get_name(alert).map(String.init(cString:)) ?? "?"
+            var error = TLSError("the other side refuses TLS: \(name)")
+            // An alert during the handshake can be forged. With TLS 1.3, a client has finished its
+            // handshake before the server judges its certificate.
+            error.isOwnKeyRevoked =
+                alert == GNUTLS_A_CERTIFICATE_REVOKED && isEstablished && peer != nil
+            throw error
         }
         gnutls_alert_send_appropriate(session.session, code)
         throw TLSError(code, "TLS")
