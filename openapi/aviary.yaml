@@ -4759,6 +4759,13 @@ components:
             authorityEnd: {type: integer, format: int64, description: The same for the CA certificate of a managed node.}
             tokensDigest: {type: [string, 'null'], description: Only for members and administrators.}
             makesBackups: {type: boolean}
+            joining: {type: boolean, description: Whether a managed node has not finished its join.}
+            ports:
+              description: The addresses of running members that a managed node has tried.
+              type: object
+              properties:
+                reached: {type: array, items: {type: string}}
+                closed: {type: array, items: {type: string}}
         currentEpoch: {type: integer, format: int64}
         zxid: {$ref: '#/components/schemas/Zxid'}
         logged: {$ref: '#/components/schemas/Zxid'}

@@ -91,7 +91,7 @@ struct Handlers: Sendable {
             site: site, members: members, editor: accessEditor, auditor: responder.auditor)
         invitations = Invitations(
             site: site, members: members, editor: accessEditor, auditor: responder.auditor)
-        memberDuties = options.management.map { MemberDuties(site, $0, logger: logger) }
+        memberDuties = options.management.map { MemberDuties(site, members, $0, logger: logger) }
         health = Health(node: node)
         metrics = Metrics(
             node: node, site: site, members: members, metrics: counts, authenticator: authenticator,

@@ -60,13 +60,19 @@ struct Member {
         }
         var options = GatewayOptions(configuration)
         options.apply(security, adminToken: Security.adminToken(configuration, logger: logger))
-        options.setUp = { configuration.setUp(adding: security.setUp) }
         let clientPort =
             configuration.clients.isServed
             ? ClientPort(ClientPort.Settings(configuration, security), logger: logger) : nil
         options.clientPortCounts = { clientPort?.counts }
         if let clientPort { options.clientPortReport = clientPort.report }
         let members = Members(node, options.cluster, backups: schedule)
+        let patrol =
+            managed == nil ? nil : security.members.map { PortPatrol(node, members, tls: $0) }
+        options.setUp = {
+            var setUp = configuration.setUp(adding: security.setUp)
+            setUp.ports = patrol?.report
+            return setUp
+        }
         let gateway = Gateway(
             node: node, options: options, snapshots: snapshots,
             members: members, disk: disk, logger: logger)
@@ -100,6 +106,7 @@ struct Member {
             reload()
             if let reason = managed?.dismissal() { onDismissal(reason) }
         }
+        reloads.start(pause: .milliseconds(500), of: gateway) { _ in _ = await patrol?.run() }
         let name = security.https == nil ? "HTTP" : "HTTPS"
         logger.info(
             "serving \(name) on \(configuration.http.address.host):\(server.port)")

@@ -31,6 +31,7 @@ package struct Management: Sendable {
 /// after it has founded an ensemble, and finishes its join. A failed step is tried again at the next call.
 final class MemberDuties: Sendable {
     private let site: Site
+    private let others: Members
     private let management: Management
     private let logger: Logger
     private let failures = Atomic(0)
@@ -38,8 +39,9 @@ final class MemberDuties: Sendable {
     private let reviewed = Mutex<(Int, Zxid)>((-1, .zero))
 
     /// Runs before the node opens its ports, so a removed member is refused from the first moment.
-    init(_ site: Site, _ management: Management, logger: Logger) {
+    init(_ site: Site, _ others: Members, _ management: Management, logger: Logger) {
         (self.site, self.management, self.logger) = (site, management, logger)
+        self.others = others
         refuseRemovedKeys()
     }
 
@@ -73,6 +75,9 @@ final class MemberDuties: Sendable {
             guard record.stage == .joining else { return nil }
             let new = try record.finished(in: members)
             guard new.lines == members.lines else {
+                if record.wantsVote {
+                    try requireOpenPorts(of: members.server(record.id), among: members)
+                }
                 return .changeMembers(to: new, expected: members.version)
             }
             list.members.advance(record.key, from: .joining, to: .joined)
@@ -92,6 +97,23 @@ final class MemberDuties: Sendable {
             }
         }
         return try list.write(over: tree).write
+    }
+
+    /// A voter that the others cannot call counts for the quorum, but fails it in the next election.
+    private func requireOpenPorts(of server: Server, among members: Membership) throws(Problem) {
+        guard server.role == .observer else { return }
+        let reports = others.datedReports.filter {
+            members.voters.contains($0.key) && $0.value.isReachable
+        }
+        if reports.isEmpty {
+            throw Problem(.badMembers, "It cannot reach the HTTP port of any voter.")
+        }
+        let closed = PortReport.unreached(of: server, by: reports.map(\.value.report.setUp?.ports))
+        guard closed.isEmpty else {
+            throw Problem(
+                .badMembers,
+                "It observes until the voters can connect to \(closed.joined(separator: " and ")).")
+        }
     }
 
     private func submit(_ write: Write) async throws(Problem) {

@@ -11,6 +11,7 @@ struct Finding: Equatable, Sendable {
         case startsAlone = "starts-alone"
         case linesIgnored = "lines-ignored"
         case refusesHTTP = "refuses-http"
+        case portClosed = "port-closed"
         case certificateExpires = "certificate-expires"
         case certificateUnused = "certificate-unused"
         case tokensWrong = "tokens-wrong"
@@ -38,6 +39,7 @@ extension ClusterView {
     func examine(now: Int64, expectsBackups: Bool) -> [Finding] {
         let own = members.filter { !$0.isForeign && !$0.isRemoved && $0.role != "down" }
         var found = members.flatMap { examine($0, now: now) }
+        found += members.compactMap { closedPorts(of: $0, seenBy: own) }
         let groups = Dictionary(grouping: own, by: \.setUp?.tokensDigest).filter { $0.key != nil }
         if groups.count > 1 {
             let lists = groups.values.map { $0.map { "\($0.id)" }.joined(separator: " and ") }
@@ -48,6 +50,20 @@ extension ClusterView {
             found.append(Finding(kind: .noBackups))
         }
         return found
+    }
+
+    private func closedPorts(of member: ClusterMember, seenBy others: [ClusterMember]) -> Finding? {
+        // A frozen member has other advice, and an observer of version 0.4 keeps its quorum port closed.
+        let isOlder = member.setUp != nil && member.setUp?.ports == nil
+        guard !isOlder, member.failure != .silent, member.failure != .gone else { return nil }
+        let addresses: [String?] = [member.quorumAddress, member.electionAddress]
+        let closed = addresses.compactMap(\.self).filter { address in
+            others.contains { $0.setUp?.ports?.closed.contains(address) == true }
+        }
+        return closed.isEmpty
+            ? nil
+            : Finding(
+                kind: .portClosed, member: member.id, detail: closed.joined(separator: " and "))
     }
 
     private func examine(_ member: ClusterMember, now: Int64) -> [Finding] {
@@ -111,6 +127,11 @@ extension Finding {
                 (
                     "\(node) is running, but refuses HTTP at its address. Its role is not certain.",
                     "Restart it if its IP address has changed. Otherwise check http.address and the firewall."
+                )
+            case .portClosed:
+                (
+                    "\(node) is running, but another member cannot connect to \(detail). Elections need that.",
+                    "Open the firewall, and check that all members know this name. A new member observes until then."
                 )
             case .certificateExpired:
                 ("\(node) has an expired \(certificate), so new connections fail.", renewal)

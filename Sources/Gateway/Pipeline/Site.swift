@@ -41,6 +41,9 @@ final class Site: Sendable {
         if table.list != nil {
             setUp.tokensDigest = authenticator.file.filter { table.verdicts[$0] == nil }.digest
         }
+        if let management = options.management {
+            setUp.isJoining = table.list?.members.record(of: management.key)?.stage != .joined
+        }
         return setUp
     }
 

@@ -7,6 +7,8 @@ package struct LinkSettings: Sendable {
     package var election: ElectionTransport.Configuration?
     package var quorumListenAddress: PeerAddress?
     package var quorumAddresses: [PeerID: PeerAddress] = [:]
+    /// Whether an observer shakes hands on its quorum port, so that the voters can try that port.
+    package var answersProbes: Bool = false
 
     package init() {}
 }

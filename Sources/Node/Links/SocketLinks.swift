@@ -16,6 +16,7 @@ final class SocketLinks: PeerLinks {
     private let fail: (String) -> Void
     private let election: ElectionTransport?
     private let listener: QuorumListener
+    private let idlePort: IdleQuorumPort
     private var leaderConnection: LeaderConnection? { didSet { isPaused = false } }
     private var isPaused = false
     /// Limits the log lines about failed attempts to connect to a leader.
@@ -36,6 +37,7 @@ final class SocketLinks: PeerLinks {
             eventLoop: eventLoop, logger: logger,
             outboundLimit: node.memory.learnerBytes(extraBytes: node.replica.extraBytes),
             tls: settings.election?.tls)
+        idlePort = IdleQuorumPort(settings, on: eventLoop, logger: logger)
         election = settings.election.map {
             ElectionTransport($0, eventLoop: eventLoop, logger: logger)
         }
@@ -53,6 +55,7 @@ final class SocketLinks: PeerLinks {
             // would end each time this server is elected. So the port is tried before the election.
             listener.start(on: address) { [self] result in
                 listener.suspend()
+                idlePort.isFree = true
                 if case .failure(let error) = result { bound(error) } else { bound(nil) }
             }
         }
@@ -87,6 +90,7 @@ final class SocketLinks: PeerLinks {
         let byID = Dictionary(uniqueKeysWithValues: servers.map { ($0.id, $0) })
         election?.peers = byID.mapValues { PeerAddress($0.electionAddress) }
         settings.quorumAddresses = byID.mapValues { PeerAddress($0.quorumAddress) }
+        idlePort.isObserver = settings.election.flatMap { byID[$0.myID] }?.role == .observer
     }
 
     func notify(_ notification: Notification, to peer: PeerID) {
@@ -152,6 +156,7 @@ final class SocketLinks: PeerLinks {
 
     func listen() {
         guard let address = settings.quorumListenAddress else { return }
+        idlePort.isFree = false
         listener.start(on: address) { [unowned self] result in
             guard case .failure(let error) = result else { return }
             logger.critical("\(error)")
@@ -159,7 +164,10 @@ final class SocketLinks: PeerLinks {
         }
     }
 
-    func stopListening() { listener.suspend() }
+    func stopListening() {
+        listener.suspend()
+        idlePort.isFree = true
+    }
 
     func send(_ packet: QuorumPacket, to learner: LearnerConnection) {
         listener.send(packet, to: learner)
@@ -187,6 +195,7 @@ final class SocketLinks: PeerLinks {
     func stop() {
         disconnectFromLeader()
         listener.suspend()
+        idlePort.isFree = false
         election?.stop()
     }
 }

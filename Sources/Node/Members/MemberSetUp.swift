@@ -20,6 +20,10 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
     /// Equal on members whose `http.tokens` give the same rights; nil if it is unknown.
     package var tokensDigest: String?
     package var makesBackups: Bool = false
+    /// Whether it is a managed member that has not finished its join.
+    package var isJoining: Bool = false
+    /// The ports of other members that it has tried. Nil unless it is a managed member of 0.5 or later.
+    package var ports: PortReport?
 
     package init() {}
 
@@ -31,6 +35,8 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
         authorityEnd = json?["authorityEnd"]?.integer
         tokensDigest = json?["tokensDigest"]?.text
         makesBackups = json?["makesBackups"] == .bool(true)
+        isJoining = json?["joining"] == .bool(true)
+        ports = json?["ports"].map(PortReport.init)
     }
 
     package func write(to json: inout JSONWriter) {
@@ -40,6 +46,8 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
             json.member("authorityEnd", ifPresent: authorityEnd)
             json.member("tokensDigest", tokensDigest)
             json.member("makesBackups", makesBackups)
+            json.member("joining", isJoining)
+            json.member("ports", ifPresent: ports)
         }
     }
 }

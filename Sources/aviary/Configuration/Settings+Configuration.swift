@@ -100,6 +100,7 @@ extension LinkSettings {
         election?.connectTimeout = configuration.timing.electionConnectTimeout
         election?.helloTimeout = configuration.timing.syncTimeout
         election?.bindAttempts = configuration.ensemble.bindAttempts ?? .max
+        answersProbes = configuration.ensemble.isManaged
         quorumListenAddress = me.map { listening($0.quorumAddress) }
         quorumAddresses = Dictionary(
             uniqueKeysWithValues: members.map { ($0.id, PeerAddress($0.quorumAddress)) })
