@@ -87,8 +87,11 @@ package final class CertificateAuthority {
     }
 
     /// Makes a key, and a certificate with the subject `CN=name`. `earlier` is a PEM file whose key
-    /// is used instead of a new one.
-    package func issue(_ name: String, for owner: Owner, days: Int, keyOf earlier: [UInt8]? = nil)
+    /// is used instead of a new one. `uris` are further alternative names.
+    package func issue(
+        _ name: String, for owner: Owner, days: Int, keyOf earlier: [UInt8]? = nil,
+        uris: [String] = []
+    )
         throws(TLSError) -> Pair
     {
         try CertificateAuthority.make(name, days: days, signer: self, keyOf: earlier) {
@@ -98,6 +101,12 @@ package final class CertificateAuthority {
                 gnutls_x509_crt_set_key_usage(certificate, UInt32(GNUTLS_KEY_DIGITAL_SIGNATURE)),
                 gnutls_x509_crt_set_key_purpose_oid(certificate, GNUTLS_KP_TLS_WWW_CLIENT, 0),
             ]
+            for uri in uris {
+                codes.append(
+                    gnutls_x509_crt_set_subject_alt_name(
+                        certificate, GNUTLS_SAN_URI, uri, UInt32(uri.utf8.count),
+                        UInt32(GNUTLS_FSAN_APPEND)))
+            }
             guard case .member(let hosts) = owner else { return codes }
             codes.append(
                 gnutls_x509_crt_set_key_purpose_oid(certificate, GNUTLS_KP_TLS_WWW_SERVER, 0))

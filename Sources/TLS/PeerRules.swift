@@ -8,9 +8,42 @@ package final class PeerRules: Sendable {
     package let generation: Int
     private let refusedKeys = Mutex<Set<String>>([])
     private let changes = Atomic(0)
-    private let isOutdated = Atomic(false)
+    private let knownFamily = Mutex<Set<String>>([])
+    private let met = Mutex<Successor?>(nil)
+    private let onSuccessor: @Sendable () -> Void
 
-    package init(generation: Int) { self.generation = generation }
+    /// A member of a later generation.
+    package enum Successor: Sendable {
+        /// Its ensemble has the same origin as this one.
+        case proven
+        /// The origin of one of the two is unknown, as with a certificate of version 0.4.
+        case possible
+    }
+
+    /// `onSuccessor` is called on the thread of a connection, when `successor` was set.
+    package init(generation: Int, onSuccessor: @escaping @Sendable () -> Void = {}) {
+        self.generation = generation
+        self.onSuccessor = onSuccessor
+    }
+
+    /// The names of this ensemble and of those that it has replaced, as far as they are known.
+    package var family: Set<String> {
+        get { knownFamily.withLock { $0 } }
+        set { knownFamily.withLock { $0 = newValue } }
+    }
+
+    private static let familyPrefix: String = "urn:aviary:ensemble:"
+
+    /// The alternative names by which a member's certificate tells its family.
+    package static func uris(ofFamily names: Set<String>) -> [String] {
+        names.sorted().map { familyPrefix + $0 }
+    }
+
+    package static func family(of certificate: Certificate) -> Set<String> {
+        let prefix = Array("URI:\(familyPrefix)".utf8)
+        let names = certificate.otherNames.filter { $0.starts(with: prefix) }
+        return Set(names.map { String(decoding: $0.dropFirst(prefix.count), as: UTF8.self) })
+    }
 
     /// The common name in the certificates of all members.
     package static func memberName(generation: Int) -> String { "Aviary member \(generation)" }
@@ -23,8 +56,8 @@ package final class PeerRules: Sendable {
         }
     }
 
-    /// Whether a member of a later generation has shown its certificate.
-    package var hasMetSuccessor: Bool { isOutdated.load(ordering: .relaxed) }
+    /// Nil until a member of a later generation has shown its certificate.
+    package var successor: Successor? { met.withLock { $0 } }
 
     /// Open connections check their peer again when this changes.
     var version: Int { changes.load(ordering: .acquiring) }
@@ -57,9 +90,24 @@ package final class PeerRules: Sendable {
     /// Judges a peer that has also proven that it has its key. Anybody can show a copy of a certificate.
     func check(proven peer: Certificate, asMember: Bool) throws(TLSError) {
         try check(peer, asMember: asMember)
-        guard Self.generation(of: peer) ?? generation > generation else { return }
-        if asMember { isOutdated.store(true, ordering: .relaxed) }
-        throw TLSError(
-            "the certificate of \(peer.hosts.first ?? peer.subject) belongs to a restored ensemble")
+        guard Self.generation(of: peer) ?? generation > generation else {
+            // Without other members, a replaced node cannot commit a write while it stops.
+            if asMember, successor != nil {
+                throw TLSError("a restored ensemble has replaced this one")
+            }
+            return
+        }
+        let name = "the certificate of \(peer.hosts.first ?? peer.subject)"
+        let theirs = Self.family(of: peer)
+        let isKnown = !theirs.isEmpty && !family.isEmpty
+        if isKnown, theirs.isDisjoint(with: family) {
+            throw TLSError("\(name) belongs to another ensemble")
+        }
+        if asMember {
+            met.withLock { $0 = isKnown ? .proven : $0 ?? .possible }
+            changes.add(1, ordering: .releasing)
+            onSuccessor()
+        }
+        throw TLSError("\(name) belongs to a restored ensemble")
     }
 }

@@ -115,6 +115,9 @@ extension Lineage {
         return Array(text.utf8)
     }
 
+    /// The names of this ensemble and of those that it has replaced.
+    package var family: [String] { ([ensemble] + replaced).map { hexadecimal($0) } }
+
     /// The ensemble's id as 16 hex digits.
     package var name: String { hexadecimal(ensemble) }
 }

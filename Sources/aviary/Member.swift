@@ -13,6 +13,8 @@ import ZnodeTree
 /// A running node with its HTTP port.
 struct Member {
     let node: Node
+    let managed: ManagedMember?
+    private let logger: Logger
     private let gateway: Gateway
     private let server: HTTPServer
     private let backups: Task<Void, Never>?
@@ -26,15 +28,17 @@ struct Member {
     ///   - configuration: The operator's configuration.
     ///   - logger: The log of the node.
     ///   - onRestart: Called when the member must be stopped and started again.
-    ///   - onDismissal: Gets the reason when a managed member must stop for good.
+    ///   - onDismissal: Called when a managed member must stop for good.
     /// - Returns: The running node.
-    /// - Throws: `NodeError`, `HTTPServerError`, `BindError`, or an error of `Security`.
+    /// - Throws: `Dismissal`, `NodeError`, `HTTPServerError`, `BindError`, or an error of `Security`.
     static func start(
         _ configuration: Configuration, logger: Logger, onRestart: @escaping @Sendable () -> Void,
-        onDismissal: @escaping @Sendable (String) -> Void = { _ in }
+        onDismissal: @escaping @Sendable () -> Void = {}
     ) async throws -> Member {
         try checkTakeover(configuration)
-        let managed = configuration.ensemble.isManaged ? try ManagedMember(configuration) : nil
+        let managed =
+            configuration.ensemble.isManaged
+            ? try ManagedMember(configuration, onSuccessor: onDismissal) : nil
         managed?.renew(logger: logger)
         let security = try Security(configuration, managed: managed)
         security.checkOwnCertificate(logger: logger)
@@ -91,22 +95,33 @@ struct Member {
         node.onBatchEnded { server.flush() }
         node.waits.onBatchEnded { server.flush() }
         do {
+            if let managed, let tls = security.members {
+                await managed.callOthers(of: node, with: tls)
+                managed.saveDismissal(logger: logger)
+                if let dismissal = managed.dismissal() { throw dismissal }
+            }
             try server.start()
             try await clientPort?.start(on: node)
             try await node.start(with: members)
         } catch {
             server.stop()
-            await node.stop()
+            await stop(node)
             throw error
         }
         gateway.start()
         let reload = { @Sendable in security.reload(for: gateway, logger: logger) }
         let reloads = PeriodicTasks()
         reloads.start(pause: .seconds(1), of: gateway) { _ in
+            managed?.learnFamily(from: node)
             reload()
-            if let reason = managed?.dismissal() { onDismissal(reason) }
+            // The request that has removed this node may still wait for its answer.
+            if managed?.dismissal(grace: .milliseconds(1_500)) != nil { onDismissal() }
         }
-        reloads.start(pause: .milliseconds(500), of: gateway) { _ in _ = await patrol?.run() }
+        if let patrol {
+            reloads.start(pause: .milliseconds(500), of: gateway) { _ in
+                if await patrol.run() { managed?.noteRemoval() }
+            }
+        }
         let name = security.https == nil ? "HTTP" : "HTTPS"
         logger.info(
             "serving \(name) on \(configuration.http.address.host):\(server.port)")
@@ -120,7 +135,8 @@ struct Member {
             }
         }
         return Member(
-            node: node, gateway: gateway, server: server, backups: backups, reload: reload,
+            node: node, managed: managed, logger: logger, gateway: gateway, server: server,
+            backups: backups, reload: reload,
             reloads: reloads)
     }
 
@@ -148,11 +164,16 @@ struct Member {
         backups?.cancel()
         await reloads.stop()
         server.stop()
+        managed?.saveDismissal(logger: logger)
         await gateway.stop()
         // Clients that were waiting for a lock have now received an error. They do not know about
         // their entries in the lock's queue, so this node deletes the entries. Wait a moment
         // until they are deleted.
         await node.settle(within: .milliseconds(400))
+        await Self.stop(node)
+    }
+
+    private static func stop(_ node: Node) async {
         await node.stop()
         // Break the reference cycle: the node's `onBatchEnded` closures refer to the server, the
         // server to the gateway, and the gateway to the node.

@@ -30,8 +30,8 @@ struct Serve: AsyncParsableCommand {
         /// The same process starts the member again, for example when an administrator has ordered
         /// a rebuild, or when a full disk has space again.
         case restart
-        /// The ensemble no longer wants this node, for this reason.
-        case dismiss(String)
+        /// The ensemble no longer wants this node.
+        case dismiss
     }
 
     func run() async {
@@ -82,13 +82,13 @@ struct Serve: AsyncParsableCommand {
                 told.yield(.stop)
             }
         }
-        if let lack { return await standBy(because: lack, &orders, logger) }
+        if let lack { return await standBy(because: lack, configuration, &orders, logger) }
         guard case .success = await names.result else { return logger.info("stopped") }
         do {
             while true {
                 let member = try await Member.start(
                     configuration, logger: logger, onRestart: { told.yield(.restart) },
-                    onDismissal: { told.yield(.dismiss($0)) })
+                    onDismissal: { told.yield(.dismiss) })
                 if !aviary_notify_ready() {
                     logger.warning("cannot tell systemd that the node has started")
                 }
@@ -107,25 +107,29 @@ struct Serve: AsyncParsableCommand {
                 beside.cancel()
                 if await beside.value { task = nil }
                 await member.stop()
-                if case .dismiss(let reason) = order {
-                    return await standBy(because: reason, &orders, logger)
-                }
+                if order != .stop, let dismissal = member.managed?.dismissal() { throw dismissal }
                 if order != .restart { break }
                 logger.info("restarting the node")
             }
             logger.info("stopped")
+        } catch let dismissal as Dismissal {
+            await standBy(because: dismissal.description, configuration, &orders, logger)
         } catch {
             fail(error)
         }
     }
 
-    /// Waits for an operator, with all ports closed. After an exit, a service would only start again.
+    /// Waits for an operator, and serves no clients. After an exit, a service would only start again.
     private static func standBy(
-        because reason: String, _ orders: inout AsyncStream<Order>.Iterator, _ logger: Logger
+        because reason: String, _ configuration: Configuration,
+        _ orders: inout AsyncStream<Order>.Iterator, _ logger: Logger
     ) async {
         logger.error("\(reason)")
         if !aviary_notify_ready() { logger.warning("cannot tell systemd that the node waits") }
+        let telling = Task { await RemovedMember.tellOthers(configuration, logger: logger) }
         while let order = await orders.next(), order != .stop {}
+        telling.cancel()
+        await telling.value
         logger.info("stopped")
     }
 

@@ -102,9 +102,7 @@ struct Invitations: Sendable {
             return call.json(zxid: zxid) { json in
                 json.member("id", record.id)
                 json.member("members", utf8: members.text)
-                json.member(
-                    "ensembles",
-                    (lineage.map { [$0.ensemble] + $0.replaced } ?? []).map { hexadecimal($0) })
+                json.member("ensembles", lineage?.family ?? [])
                 json.member("generation", management.peers.generation)
                 json.member("settings", strings: settings)
                 if !isDryRun { json.member("caKey", utf8: management.authority.key) }

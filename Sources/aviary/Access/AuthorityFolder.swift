@@ -6,9 +6,12 @@ import Text
 /// The folder of `aviary certificates`. It prints a line for each file that it writes or keeps.
 struct AuthorityFolder {
     let directory: String
-    private let disk = PosixDisk()
+    private let disk: any Disk
 
-    init(_ directory: String) { self.directory = directory }
+    init(_ directory: String, on disk: any Disk = PosixDisk()) {
+        self.directory = directory
+        self.disk = disk
+    }
 
     func path(_ name: String) -> String { directory + "/" + name }
 

@@ -3,10 +3,13 @@ import Jute
 import Logging
 import Node
 import NodeCore
+import PeerTransport
+import Replica
 import Storage
 import Synchronization
 import TLS
 import Zab
+import ZnodeTree
 
 /// The identity of a running managed member. It renews the certificate, and notices when the ensemble no
 /// longer wants this node.
@@ -24,7 +27,7 @@ final class ManagedMember: Sendable {
     private let renewals = Mutex(Throttle())
     private let removedAt = Mutex<ContinuousClock.Instant?>(nil)
 
-    init(_ configuration: Configuration) throws {
+    init(_ configuration: Configuration, onSuccessor: @escaping @Sendable () -> Void = {}) throws {
         files = MemberFiles(in: configuration.dataDirectory)
         key = try PosixDisk().content(of: files.certificate) ?? []
         guard let own = Certificate(pem: key), let generation = PeerRules.generation(of: own) else {
@@ -32,9 +35,10 @@ final class ManagedMember: Sendable {
                 "\(files.certificate) is damaged: join again with a new invitation and --replace \(configuration.myID)"
             )
         }
-        (first, hosts, peers) = (
-            own, configuration.certifiedHosts, PeerRules(generation: generation)
-        )
+        first = own
+        hosts = configuration.certifiedHosts
+        peers = PeerRules(generation: generation, onSuccessor: onSuccessor)
+        peers.family = PeerRules.family(of: own)
         let authority = try files.authority.pair()
         authorityEnd = Certificate(pem: authority.certificate)?.expiry
         management = Management(
@@ -51,33 +55,62 @@ final class ManagedMember: Sendable {
 
     /// Replaces the file if the certificate in use is due. After a failure, the next try is a minute later.
     func renew(_ used: Certificate? = nil, logger: Logger) {
-        guard Self.isDue(used ?? first, hosts: hosts, now: Int(Node.wallClock / 1_000)),
+        let certificate = used ?? first
+        // Only a restored ensemble can be a successor. Version 0.4 has left its family out.
+        let lacksFamily =
+            peers.generation > 1 && PeerRules.family(of: certificate).isEmpty
+            && !peers.family.isEmpty
+        guard
+            lacksFamily || Self.isDue(certificate, hosts: hosts, now: Int(Node.wallClock / 1_000)),
             renewals.withLock({
                 $0.isDue(after: 60_000, now: (ContinuousClock.now - startedAt).milliseconds)
             })
         else { return }
         do {
-            try files.sign(for: hosts, generation: peers.generation, keyOf: key)
+            try files.sign(
+                for: hosts, generation: peers.generation, family: peers.family, keyOf: key)
             logger.notice("this node has renewed its certificate")
         } catch {
             logger.error("this node cannot renew its certificate: \(error)")
         }
     }
 
-    /// Why this node must stop serving; nil if it may go on.
-    func dismissal() -> String? {
-        let advice = "To use this machine again, run `aviary invite` on a member, and its line here"
-        if peers.hasMetSuccessor {
-            return "a restored ensemble has replaced that of this node. \(advice)"
+    func learnFamily(from node: Node) {
+        if let lineage = node.served.lineage { peers.family = Set(lineage.family) }
+    }
+
+    /// Shakes hands with the other members once. A successor among them shows in `dismissal`.
+    ///
+    /// - Returns: Whether all of them know that this node was removed.
+    @discardableResult
+    func callOthers(of node: Node, with tls: MemberTLS) async -> Bool {
+        learnFamily(from: node)
+        let others = node.status.membership.servers.filter { $0.id != node.id }
+        let results = await PortProbe.run(others.map { PeerAddress($0.electionAddress) }, with: tls)
+        if results.values.contains(.revoked) { noteRemoval() }
+        return results.values.allSatisfy { $0 == .revoked }
+    }
+
+    func noteRemoval() { removedAt.withLock { $0 = $0 ?? .now } }
+
+    /// Why this node must stop serving; nil if it may go on. A removal counts only after `grace`.
+    func dismissal(grace: Duration = .zero) -> Dismissal? {
+        if let successor = peers.successor {
+            return successor == .proven ? .replaced : .perhapsReplaced
         }
-        guard peers.refuses(key: first.key) else { return nil }
-        let since = removedAt.withLock { time in
-            time = time ?? .now
-            return time ?? .now
+        if peers.refuses(key: first.key) { noteRemoval() }
+        return removedAt.withLock { $0 }.flatMap { .now - $0 >= grace ? .removed : nil }
+    }
+
+    /// Saves the dismissal, if there is a certain one.
+    func saveDismissal(logger: Logger) {
+        guard let dismissal = dismissal(), dismissal != .perhapsReplaced else { return }
+        do {
+            try files.save(dismissal, ofKey: first.key)
+        } catch {
+            logger.error(
+                "this node cannot save that it is no member, so do not start it again: \(error)")
         }
-        // It may be the only member that knows that its removal is committed, and must tell the others.
-        return .now - since > .seconds(5)
-            ? "this node was removed from the ensemble. \(advice)" : nil
     }
 }
 

@@ -8,16 +8,39 @@ import Zab
 /// - Source: docs/internals/trust.md, "Members" and "Founding".
 struct MemberFiles: Sendable {
     let directory: String
-    private var disk: PosixDisk { PosixDisk() }
+    let disk: any Disk
 
-    init(in directory: String) { self.directory = directory }
+    init(in directory: String, on disk: any Disk = PosixDisk()) {
+        self.directory = directory
+        self.disk = disk
+    }
 
     /// The member's certificate and key.
     var certificate: String { directory + "/member.pem" }
-    var authority: AuthorityFolder { AuthorityFolder(directory + "/ca") }
+    var authority: AuthorityFolder { AuthorityFolder(directory + "/ca", on: disk) }
+
+    /// Nil if the file is missing or damaged.
+    func ownCertificate() throws(StorageError) -> Certificate? {
+        try disk.content(of: certificate).flatMap(Certificate.init(pem:))
+    }
+
+    /// The saved dismissal. It names the member's key, so it ends when a set-up makes a new one.
+    func dismissal() throws(StorageError) -> Dismissal? {
+        guard let content = try disk.content(of: directory + "/dismissed") else { return nil }
+        let words = String(decoding: content, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+            .map(String.init)
+        return try words.last == ownCertificate()?.key ? words.first.flatMap(Dismissal.init) : nil
+    }
+
+    func save(_ dismissal: Dismissal, ofKey key: String) throws {
+        try write(
+            Array("\(dismissal.rawValue) \(key)\n".utf8), to: directory + "/dismissed",
+            in: directory)
+    }
 
     /// Why the node must not start, and what to do; nil if it has all that it needs.
     func lack(logDirectory: String?) throws(StorageError) -> String? {
+        if let dismissal = try dismissal() { return dismissal.description }
         var missing: [String] = []
         for path in [
             directory + "/" + FileNames.members, certificate, authority.path("ca.pem"),
@@ -44,10 +67,12 @@ struct MemberFiles: Sendable {
     }
 
     /// Signs a certificate for a year. `key` is a PEM file with the member's key; nil for a new key.
-    func sign(for hosts: [String], generation: Int, keyOf key: [UInt8]?) throws {
+    func sign(for hosts: [String], generation: Int, family: Set<String> = [], keyOf key: [UInt8]?)
+        throws
+    {
         let pair = try CertificateAuthority(authority.pair()).issue(
             PeerRules.memberName(generation: generation), for: .member(hosts: hosts), days: 365,
-            keyOf: key)
+            keyOf: key, uris: PeerRules.uris(ofFamily: family))
         try write(pair.certificate + pair.key, to: certificate, in: directory)
     }
 
