@@ -97,10 +97,27 @@ struct MemoryVolume: Sendable {
     }
 
     mutating func rename(_ path: String, to newPath: String) throws(StorageError) {
+        if directories.contains(path) { return try renameDirectory(path, to: newPath) }
         let inode = try inode(of: path, .rename)
         try checkDirectory(MemoryVolume.parent(newPath), .rename)
         try countChange(.rename, path)
         apply(NameChange(removed: path, added: newPath, inode: inode))
+    }
+
+    /// Durable at once, like all changes of directories here.
+    private mutating func renameDirectory(_ path: String, to newPath: String) throws(StorageError) {
+        try checkDirectory(MemoryVolume.parent(newPath), .rename)
+        if try exists(newPath) { throw .disk(DiskError(.alreadyExists, .rename, newPath)) }
+        try countChange(.rename, path)
+        func moved(_ name: String) -> String {
+            name == path || name.hasPrefix(path + "/") ? newPath + name.dropFirst(path.count) : name
+        }
+        directories = Set(directories.map(moved))
+        names = Dictionary(names.map { (moved($0), $1) }) { $1 }
+        durableNames = Dictionary(durableNames.map { (moved($0), $1) }) { $1 }
+        unsyncedChanges = unsyncedChanges.map {
+            NameChange(removed: $0.removed.map(moved), added: $0.added.map(moved), inode: $0.inode)
+        }
     }
 
     mutating func remove(_ path: String) throws(StorageError) {
