@@ -8,6 +8,7 @@ package struct Certificate: Equatable, Sendable {
     package let subject: String
     /// The subject in the format DER.
     let rawSubject: [UInt8]
+    private let rawIssuer: [UInt8]
     /// The host names and IP addresses for which the certificate is valid.
     package let hosts: [String]
     /// The alternative names that can stand for a client, as OpenSSL prints them: `URI:…`, `DNS:…`
@@ -48,6 +49,8 @@ package struct Certificate: Equatable, Sendable {
         subject = hasSubject ? String(decoding: [UInt8](taking: name), as: UTF8.self) : ""
         rawSubject =
             gnutls_x509_crt_get_raw_dn(certificate, &name) == 0 ? [UInt8](taking: name) : []
+        rawIssuer =
+            gnutls_x509_crt_get_raw_issuer_dn(certificate, &name) == 0 ? [UInt8](taking: name) : []
         expiry = gnutls_x509_crt_get_expiration_time(certificate)
         start = gnutls_x509_crt_get_activation_time(certificate)
         var (id, size) = ([UInt8](repeating: 0, count: 32), 32)
@@ -62,6 +65,11 @@ package struct Certificate: Equatable, Sendable {
         isAuthority =
             gnutls_x509_crt_get_ca_status(certificate, nil) > 0
             || gnutls_x509_crt_get_version(certificate) == 1
+    }
+
+    /// Compares only the names, and checks no signature.
+    package func namesAsIssuer(_ authority: Certificate) -> Bool {
+        rawIssuer == authority.rawSubject
     }
 
     /// Whether `hosts` has exactly these names and addresses, however an address is written.

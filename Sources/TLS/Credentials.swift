@@ -45,6 +45,27 @@ final class Credentials: @unchecked Sendable {
         gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, UnsafeMutableRawPointer(keys)) == 0
     }
 
+    /// Each trusted certificate, as PEM.
+    func authorities() throws(TLSError) -> [[UInt8]] {
+        var list: gnutls_x509_trust_list_t?
+        gnutls_certificate_get_trust_list(keys, &list)
+        var position: gnutls_x509_trust_list_iter_t?
+        defer { gnutls_x509_trust_list_iter_deinit(position) }
+        var found: [[UInt8]] = []
+        while true {
+            var certificate: gnutls_x509_crt_t?
+            let code = gnutls_x509_trust_list_iter_get_ca(list, &position, &certificate)
+            if code == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE { return found }
+            try check(code, "a CA certificate")
+            defer { gnutls_x509_crt_deinit(certificate) }
+            var text = gnutls_datum_t()
+            try check(
+                gnutls_x509_crt_export2(certificate, GNUTLS_X509_FMT_PEM, &text), "a CA certificate"
+            )
+            found.append([UInt8](taking: text))
+        }
+    }
+
     private func loadKey(
         _ file: KeyFile, _ keyFile: KeyFile, _ contents: TLSContext.Contents
     ) throws(TLSError) {

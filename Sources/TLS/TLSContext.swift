@@ -65,6 +65,13 @@ package final class TLSContext: Sendable {
     /// This side's certificate; nil if there is none.
     package var certificate: Certificate? { credentials.certificate }
 
+    /// Each certificate of a trust store, as PEM.
+    package static func authorities(in file: KeyFile) throws(TLSError) -> [[UInt8]] {
+        let credentials = try TLSContext(Settings(authorities: file)).credentials
+        defer { withExtendedLifetime(credentials) {} }
+        return try credentials.authorities()
+    }
+
     /// Whether the files have changed, and the earlier content is still in use.
     package var hasUnusedChange: Bool { state.withLock { $0.isLastUnused } }
 

@@ -139,7 +139,7 @@ final class Security: Sendable {
         return TLSProfile(try TLSContext(settings, rules: rules), clients.clientAuth.check)
     }
 
-    private static func file(_ store: Configuration.Store) throws -> KeyFile? {
+    static func file(_ store: Configuration.Store) throws -> KeyFile? {
         let stored = try store.passwordPath.map { firstLine(try content(of: $0)) }
         return store.path.map { KeyFile($0, password: stored ?? store.password) }
     }

@@ -1,0 +1,88 @@
+import Commands
+import Foundation
+import Jute
+import Storage
+import TLS
+import Text
+import Zab
+
+/// What `init`, `join` and `restore` find: the node's home, its present settings, and the operator's flags.
+struct PresentNode {
+    let home: NodeHome
+    /// The settings that were given as flags.
+    let stated: [String: String]
+    let lines: [[UInt8]]
+    /// The file with the flags. It is not finished, because the node may be unable to start.
+    let draft: Draft
+
+    init(dir: String?, flags: [String]) throws {
+        let given = try Draft(file: nil, environment: [:], arguments: flags)
+        if let problem = given.problems.first { throw problem }
+        var stated = given.configuration.texts
+        for (name, value) in stated.sorted(by: <) {
+            let (key, flag) = (Draft.key(name), ConfigurationKey.flag(of: name))
+            if ConfigurationKey.isManaged(name) || name == "cluster.managed" {
+                throw SetUpError("\(flag): this command sets up the members and TLS itself")
+            }
+            if key?.isSecret == true {
+                throw SetUpError("\(flag): every user could read this secret in the configuration")
+            }
+            if key?.isPath == true { stated[name] = absolutePath(value) }
+        }
+        (self.stated, home) = (stated, try NodeHome(dir: dir))
+        lines = access(home.file, F_OK) == 0 ? try textLines(of: home.file) : []
+        var draft = Draft()
+        draft.read(PropertiesFile(lines: lines), named: home.file)
+        try draft.read(arguments: stated.map { "\(ConfigurationKey.flag(of: $0))=\($1)" })
+        if let problem = draft.problems.first { throw problem }
+        // A configuration without this key has its data in the default folder.
+        let isNew =
+            draft.origins["dataDir"] == nil && access(draft.configuration.dataDirectory, F_OK) != 0
+            || lines.isEmpty && stated["dataDir"] == nil
+        draft.configuration.dataDirectory =
+            isNew ? home.dataFolder : absolutePath(draft.configuration.dataDirectory)
+        self.draft = draft
+    }
+
+    var configuration: Configuration { draft.configuration }
+    var directory: String { configuration.dataDirectory }
+    var files: MemberFiles { MemberFiles(in: directory) }
+
+    /// Whether it is a managed node that could start.
+    var isComplete: Bool { configuration.ensemble.isManaged && configuration.lackOfData == nil }
+
+    /// The saved members, or else those of the lines `server.N`. A damaged file counts as none.
+    var servers: [Server] {
+        Membership(ifValid: (try? SavedMembers(in: directory, on: PosixDisk()))?.committed)?.servers
+            ?? Array(draft.lines.servers.values)
+    }
+
+    /// Its own entry among them.
+    var own: Server? {
+        (try? draft.givenIdentity()).flatMap { id in servers.first { $0.id == id } }
+    }
+
+    /// The certificate of each CA that this node has had as a managed member, as PEM.
+    func earlierAuthorities() throws -> [[UInt8]] {
+        let disk = PosixDisk()
+        let aside = directory + "/set-aside"
+        // The public copy outlasts an emptied disk.
+        var paths =
+            [files.authority.path("ca.pem")]
+            + (configuration.ensemble.isManaged ? [home.publicCertificate] : [])
+        if try disk.exists(aside) {
+            paths += try disk.names(in: aside).filter { Int64($0) != nil }.map {
+                "\(aside)/\($0)/ca/ca.pem"
+            }
+        }
+        return try paths.compactMap(disk.content).map(PEM.publicPart)
+    }
+
+    /// The data, for reading; nil if there are none.
+    func data() throws -> DataDirectory? {
+        let location = DataLocation(configuration.folders, on: PosixDisk())
+        if let problem = location.problems.first { throw SetUpError(problem) }
+        return location.isEmpty
+            ? nil : try DataDirectory(configuration.folders, on: PosixDisk(), readOnly: true)
+    }
+}
