@@ -2239,6 +2239,7 @@ paths:
                     description: The name of the ensemble, and of those that it has replaced.
                     type: array
                     items: {type: string}
+                  lineage: {type: string, description: 'The value of `/aviary/lineage`, with the zxids that restores have discarded.'}
                   generation: {type: integer, description: The number in the subject of each member's certificate.}
                   settings:
                     description: The settings that all members share.

@@ -19,11 +19,6 @@ package struct MemberList: Sendable {
         try await self.init(readFrom: connection.client(), isLocal: true)
     }
 
-    /// The newest members, if a node is synchronized now.
-    package init(confirmedBy connection: Connection) async throws(AviaryError) {
-        try await self.init(readFrom: connection.client(timeout: .seconds(1)))
-    }
-
     init(readFrom client: EnsembleClient, isLocal: Bool = false) async throws(AviaryError) {
         let query: KeyValuePairs = ["consistency": isLocal ? nil : "linearizable"]
         self.init(client, try await client.send(Request(.GET, Self.resource, nil, query)).json())

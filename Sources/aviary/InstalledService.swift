@@ -25,6 +25,7 @@ struct InstalledService: LocalNodes {
         // The lock cannot be examined if the folder is missing, or belongs to another user.
         let isRunning =
             (try? PosixDisk().isLocked("\(data)/\(FileNames.version)/\(FileNames.lock)")) == true
+        if let lack = configuration.lackOfData { throw AviaryError(.unavailable, lack) }
         guard configuration.ensemble.isManaged else {
             if folder != nil {
                 throw AviaryError(
@@ -33,7 +34,6 @@ struct InstalledService: LocalNodes {
             }
             return anyService && isRunning ? Self.connection(to: configuration) : nil
         }
-        if let lack = configuration.lackOfData { throw AviaryError(.unavailable, lack) }
         var connection = Self.connection(to: configuration)
         if access(data, X_OK) != 0 {
             // Other users of this machine need a token of their own.

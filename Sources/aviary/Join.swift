@@ -19,7 +19,7 @@ struct Join: AsyncParsableCommand {
         discussion: """
             With the invitation that `aviary invite` prints, this sets up the node's certificate and settings, and \
             starts the service. With --dir, it keeps everything in that folder, and you start the node. If the \
-            command is interrupted, run it again.
+            command is interrupted, run it again. On a member, it changes nothing.
 
               sudo aviary join INVITATION --address b.example.org
               sudo aviary join INVITATION --address d.example.org --replace 2
@@ -53,6 +53,11 @@ struct Join: AsyncParsableCommand {
     @Flag(help: "Add the node as an observer, and exit. A service or `aviary serve` then runs it.")
     var prepare: Bool = false
 
+    @Flag(
+        name: .shortAndLong, help: "Do not ask before writes that the ensemble lacks are set aside."
+    )
+    var yes: Bool = false
+
     @Option(help: "The configuration, as for `aviary serve`.")
     var config: String?
 
@@ -83,8 +88,8 @@ struct Join: AsyncParsableCommand {
             return await settingUp {
                 try await InvitedJoin(
                     invitation: InvitationCode(argument: url),
-                    present: PresentNode(dir: connection.dir, flags: settings),
-                    address: address, replaced: replace, staysObserver: observer
+                    present: PresentNode(dir: connection.dir, flags: settings).resumed(by: .join),
+                    address: address, replaced: replace, staysObserver: observer, isAgreed: yes
                 ).run()
             }
         }

@@ -15,6 +15,8 @@ package struct Applicant: Sendable {
         package let members: [UInt8]
         /// The name of the ensemble, and of those that it has replaced.
         package let ensembles: [String]
+        /// The value of `/aviary/lineage`; empty from version 0.4.
+        package let lineage: [UInt8]
         package let generation: Int
         package let settings: [String: String]
         /// After a dry run, its key is empty.
@@ -101,6 +103,7 @@ package struct Applicant: Sendable {
         return Grant(
             id: id, members: Array((answer["members"]?.string ?? "").utf8),
             ensembles: answer[all: "ensembles"].compactMap(\.string),
+            lineage: Array((answer["lineage"]?.string ?? "").utf8),
             generation: Int(generation), settings: answer["settings"]?.strings ?? [:],
             authority: .init(
                 certificate: certificate, key: Array((answer["caKey"]?.string ?? "").utf8)))

@@ -30,9 +30,13 @@ package struct ClientRoll: Equatable, Sendable {
     /// For how long an expired credential is still listed.
     private static let grace: Int64 = 30 * 86_400_000
 
-    /// The names that have a valid credential, in order.
-    package func names(at now: Int64) -> [String] {
-        Set(credentials.filter { $0.isValid(at: now) }.map(\.principal.name)).sorted()
+    package init() {}
+
+    /// The names that have a valid credential, or a line of `file` that counts, in order.
+    package func names(at now: Int64, beside file: Principals = Principals()) -> [String] {
+        let valid =
+            credentials.filter { $0.isValid(at: now) }.map(\.principal) + remaining(of: file)
+        return Set(valid.map(\.name)).sorted()
     }
 
     /// The lines of a tokens file that still count.

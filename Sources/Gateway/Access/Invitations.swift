@@ -103,6 +103,7 @@ struct Invitations: Sendable {
                 json.member("id", record.id)
                 json.member("members", utf8: members.text)
                 json.member("ensembles", lineage?.family ?? [])
+                json.member("lineage", utf8: lineage?.data ?? [])
                 json.member("generation", management.peers.generation)
                 json.member("settings", strings: settings)
                 if !isDryRun { json.member("caKey", utf8: management.authority.key) }

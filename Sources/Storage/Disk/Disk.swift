@@ -165,7 +165,9 @@ extension Disk {
     }
 
     /// Replaces the content of a file. Durable on return.
-    func write(_ content: [UInt8], as name: String, in directory: String) throws(StorageError) {
+    package func write(_ content: [UInt8], as name: String, in directory: String)
+        throws(StorageError)
+    {
         try replaceContent(of: directory + "/" + name, with: content)
         try syncDirectory(directory)
     }

@@ -17,21 +17,14 @@ package struct DataReplacement {
 
     private func place(in folder: String) -> String { "\(folder)/set-aside/\(now)" }
 
-    /// Moves the node's state, members and history to `place`. Durable on return.
-    ///
-    /// - Returns: Whether there was a state.
-    package func setAsideAll() throws(StorageError) -> Bool {
-        let hadState = try setStateAside()
-        try setAside(ChangeHistory.folderName)
-        return hadState
-    }
-
-    private func setStateAside() throws(StorageError) -> Bool {
+    /// Moves the node's state to `place`, with the members that belong to it. Durable on return.
+    package func setStateAside(keepingHistory: Bool) throws(StorageError) {
         // The members go first. Without them, a managed node does not start with the rest.
         for name in [FileNames.members, FileNames.myID] { try setAside(name) }
         try setAside(FileNames.initialize, of: directory.logDirectory)
         if let logs = directory.logDirectory { try setAside(FileNames.version, of: logs) }
-        return try setAside(FileNames.version)
+        try setAside(FileNames.version)
+        if !keepingHistory { try setAside(ChangeHistory.folderName) }
     }
 
     /// Moves one file or folder, if it exists.
@@ -45,27 +38,30 @@ package struct DataReplacement {
         return true
     }
 
-    /// Puts a restored state into the place of the node's own, without any session. The caller must then
-    /// save the members.
+    /// Writes a restored state, without any session, to an empty folder. The node's own state stays usable.
     ///
     /// - Parameters:
     ///   - restoration: The state.
-    ///   - id: The number of the node.
     ///   - values: New values for znodes of the system.
-    /// - Returns: Whether the history goes on. It does if the state is the node's own.
-    /// - Throws: `.disk`. The old state stays in place until the new one is complete.
-    package func install(
-        _ restoration: Restoration, as id: PeerID, setting values: [(ZnodePath, [UInt8])]
-    )
-        throws(StorageError) -> Bool
-    {
+    ///   - staging: The folder.
+    /// - Returns: The id of the history if it goes on. It does if the state is the node's own.
+    /// - Throws: `.disk`.
+    package func stage(
+        _ restoration: Restoration, setting values: [(ZnodePath, [UInt8])], in staging: String
+    ) throws(StorageError) -> UInt64? {
         let (tree, change) = successor(of: restoration, setting: values)
-        let (data, staging) = (directory.dataDirectory, place + "/unfinished")
         try restoration.write(tree, to: staging)
-        let history = try continueHistory(of: restoration, with: change)
-        _ = try history == nil ? setAsideAll() : setStateAside()
-        try disk.rename(staging + "/" + FileNames.version, to: data + "/" + FileNames.version)
-        try disk.syncDirectory(data)
+        return try continueHistory(of: restoration, with: change)
+    }
+
+    /// Makes a staged state the node's own, after `setStateAside`. It can be repeated.
+    package func install(from staging: String, as id: PeerID, history: UInt64?) throws(StorageError)
+    {
+        let staged = staging + "/" + FileNames.version
+        if try disk.exists(staged) {
+            try disk.rename(staged, to: directory.dataDirectory + "/" + FileNames.version)
+        }
+        for changed in [directory.dataDirectory, staging] { try disk.syncDirectory(changed) }
         if let logs = directory.logDirectory {
             try disk.makeDirectory(logs + "/" + FileNames.version)
         }
@@ -75,7 +71,6 @@ package struct DataReplacement {
                 history: history ?? .random(in: .min ... .max), node: id,
                 disk: .random(in: .min ... .max)))
         try markers.restored.remove()
-        return history != nil
     }
 
     /// The new tree, and all its differences as one transaction.

@@ -2,6 +2,8 @@ import Gateway
 import Zab
 
 extension ConfigurationKey {
+    static let clientPorts: [String] = ["clientPort", "secureClientPort"]
+
     /// Whether `cluster.managed` takes the place of a key.
     static func isManaged(_ name: String) -> Bool {
         (MembershipLines.families.map { $0 + "." } + [

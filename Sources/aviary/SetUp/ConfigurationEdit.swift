@@ -6,11 +6,11 @@ struct ConfigurationEdit {
     /// The keys whose lines became comments, because `cluster.managed` takes their place.
     private(set) var dropped: [String] = []
 
-    init(_ old: [[UInt8]], setting values: [String: String]) {
+    init(_ old: [[UInt8]], setting values: [String: String], dropping unwanted: Set<String> = []) {
         lines = Array(old.reversed().drop(while: \.isEmpty).reversed())
-        var missing = values
+        var missing = values.filter { !unwanted.contains($0.key) }
         for line in PropertiesFile(lines: lines).lines {
-            if ConfigurationKey.isManaged(line.key) {
+            if ConfigurationKey.isManaged(line.key) || unwanted.contains(line.key) {
                 dropped.append(line.key)
             } else if values[line.key] ?? line.value == line.value {
                 missing[line.key] = nil

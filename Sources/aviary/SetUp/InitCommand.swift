@@ -50,8 +50,8 @@ struct InitCommand: AsyncParsableCommand {
                 settings
                 + [name.map { "--cluster-id=" + $0 }, aliases.map { "--http-hosts=" + $0 }]
                 .compactMap(\.self)
-            let present = try PresentNode(dir: dir, flags: flags)
-            if present.isComplete { return try await repeated(present) }
+            let present = try await PresentNode(dir: dir, flags: flags).resumed(by: .initialize)
+            if present.isComplete { return try await repeated(present, with: given) }
             let data = try present.data()
             try check(present, data)
             let own = Server(
@@ -60,26 +60,25 @@ struct InitCommand: AsyncParsableCommand {
             let ensemble =
                 try present.configuration.gateway.clusterID ?? data?.markers.clusterName()
                 ?? "aviary-\(newSecret().prefix(6))"
+            let authority = try given ?? CertificateAuthority.forEnsemble()
             let plan = try NodePlan(
-                present, own: own, among: members, shared: ["cluster.id": ensemble])
-            try await present.home.stop(in: present.directory, then: plan.checkPorts)
-            try plan.write(
-                members, authority: given ?? CertificateAuthority.forEnsemble(), generation: 1
-            ) {
-                guard data == nil else { return }
-                try PosixDisk().replaceContent(
-                    of: Markers(plan.configuration.folders, on: PosixDisk()).initialize.path,
-                    with: [])
+                present, own: own, among: members, shared: ["cluster.id": ensemble],
+                authority: authority.certificate)
+            let content = try plan.content(signedBy: authority)
+            plan.announce()
+            try await present.home.stop(in: present.directory) {
+                try plan.checkPorts()
+                try plan.write(content, for: SetUpRecord(command: .initialize))
             }
             say(
                 "This node is member \(own.id) of the ensemble \(ensemble), at \(plan.configuration.memberURL)."
             )
             if data != nil { say("It keeps its data. Its clients now need HTTPS and a token.") }
-            _ = try await present.home.start(plan.configuration)
+            try await present.home.start(plan.configuration)
             say(
                 """
 
-                \(plan.adviceOnAuthority)
+                \(present.home.adviceOnAuthority(present.files))
                 Backups are written to \(plan.configuration.backup.directory ?? ""). Copy them to another machine too.
 
                 Add a machine:  \(present.home.command("invite"))
@@ -89,12 +88,11 @@ struct InitCommand: AsyncParsableCommand {
     }
 
     /// The same command again changes nothing, so a provisioning tool can repeat it.
-    private func repeated(_ present: PresentNode) async throws {
-        let saved = PropertiesFile(lines: present.lines).lines
+    private func repeated(_ present: PresentNode, with given: CertificateAuthority.Pair?)
+        async throws
+    {
         guard let own = present.own, own.hasAddresses(of: Server(id: own.id, at: address)),
-            present.stated.allSatisfy({ name, value in
-                saved.contains { ($0.key, $0.value) == (name, value) }
-            })
+            present.hasStatedSettings
         else {
             throw SetUpError(
                 """
@@ -103,12 +101,20 @@ struct InitCommand: AsyncParsableCommand {
                 """)
         }
         say("This node is set up already, as member \(own.id). Nothing was changed.")
+        if let given, try given.certificate != present.files.authority.pair().certificate {
+            warn(
+                "--ca is not used: this node keeps another CA. See \"Replacing a managed CA\" in docs/operations/tls.md"
+            )
+        }
         if try !present.home.isRunning(in: present.directory) {
-            _ = try await present.home.start(present.configuration)
+            try await present.home.start(present.configuration)
         }
     }
 
     private func check(_ present: PresentNode, _ data: DataDirectory?) throws {
+        if present.configuration.ensemble.isManaged, let dismissal = try present.files.dismissal() {
+            throw dismissal
+        }
         if let lack = present.configuration.lackOfData {
             throw SetUpError(
                 "\(lack). If you do want a new ensemble, remove the line cluster.managed from \(present.home.file)"

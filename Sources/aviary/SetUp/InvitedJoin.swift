@@ -1,4 +1,6 @@
+import AviaryKit
 import Commands
+import Glibc
 import Jute
 import NodeCore
 import Storage
@@ -15,8 +17,12 @@ struct InvitedJoin {
     let address: MemberAddress
     let replaced: PeerID?
     let staysObserver: Bool
+    let isAgreed: Bool
 
     private var home: NodeHome { present.home }
+    private var record: SetUpRecord {
+        SetUpRecord(command: .join, request: replaced.map { ["replace": "\($0)"] } ?? [:])
+    }
 
     func run() async throws {
         if present.stated["cluster.id"] != nil {
@@ -25,15 +31,23 @@ struct InvitedJoin {
         let key = try home.asOwner(of: present.directory) {
             try present.files.key(for: invitation.name)
         }
-        let used = try PosixDisk().content(of: present.files.certificate).flatMap(
-            Certificate.init(pem:))
+        let used = try present.files.ownCertificate()
         if present.isComplete, used?.key == Certificate(pem: key)?.key, let own = present.own {
             say(
                 "This node has used the invitation already, as member \(own.id) at \(own.addresses). The options of that first join stay in force."
             )
-            return try await start(present.configuration, as: own.id, willVote: false)
+            return try await start(present.configuration)
         }
         let applicant = try await Applicant(invitation)
+        if let own = present.own, try await isMember(own, asking: applicant, key: key) {
+            say(
+                "This node is member \(own.id) of that ensemble already. Nothing was changed, and the invitation is still unused."
+            )
+            if !present.hasStatedSettings {
+                warn("the given settings are not used; change them in \(home.file)")
+            }
+            return try await start(present.configuration)
+        }
         func apply(isDryRun: Bool) async throws -> (Applicant.Grant, Membership, NodePlan) {
             let grant = try await applicant.apply(
                 at: address, key: key, replacing: replaced, asObserver: staysObserver,
@@ -44,39 +58,64 @@ struct InvitedJoin {
             }
             return (
                 grant, members,
-                try NodePlan(present, own: own, among: members, shared: grant.settings)
+                try NodePlan(
+                    present, own: own, among: members, shared: grant.settings,
+                    authority: grant.authority.certificate)
             )
         }
         let (preview, planned, rehearsed) = try await apply(isDryRun: true)
-        let hasData = try checkData(
-            for: preview, planned, generation: used.flatMap(PeerRules.generation))
-        let (grant, members, plan) = try await home.stop(in: present.directory) {
+        rehearsed.announce()
+        try checkData(for: preview, planned, generation: used.flatMap(PeerRules.generation))
+        let plan = try await home.stop(in: present.directory) {
             try rehearsed.checkPorts()
-            return try await apply(isDryRun: false)
-        }
-        try plan.write(members, authority: grant.authority, generation: grant.generation, key: key)
-        {
-            if try plan.replacement.setAsideAll(), hasData {
-                say("The earlier data of this node are now in \(plan.replacement.place).")
-            }
+            let (grant, _, plan) = try await apply(isDryRun: false)
+            var content = try plan.content(signedBy: grant.authority)
+            content.generation = grant.generation
+            content.family = Set(grant.ensembles)
+            content.key = key
+            try plan.write(content, for: record)
+            return plan
         }
         say(
-            "This node is member \(grant.id), at \(plan.configuration.memberURL). It finishes its join when it has the ensemble's data."
+            "This node is member \(plan.own.id), at \(plan.configuration.memberURL). It finishes its join when it has the ensemble's data, and the voters reach its ports."
         )
-        let replacesObserver = replaced.flatMap { members[$0] }?.role == .observer
-        try await start(
-            plan.configuration, as: grant.id, willVote: !staysObserver && !replacesObserver)
+        try await start(plan.configuration)
     }
 
-    /// Refuses to set data aside that the ensemble does not have.
-    ///
-    /// - Returns: Whether the node has data of this ensemble, or of one that this ensemble has replaced.
-    private func checkData(for grant: Applicant.Grant, _ members: Membership, generation: Int?)
-        throws -> Bool
+    /// Whether this node is already what the command would make it, as when a script runs again.
+    private func isMember(_ own: Server, asking applicant: Applicant, key: [UInt8]) async throws
+        -> Bool
     {
-        guard let data = try present.data() else { return false }
-        let name = try data.readableTree(skippingDamage: true).flatMap { Lineage(in: $0) }?.name
-        if let name, grant.ensembles.contains(name) {
+        guard present.isComplete, replaced != own.id,
+            own.hasAddresses(of: Server(id: own.id, at: address)),
+            let certificate = try present.files.ownCertificate()
+        else { return false }
+        let grant: Applicant.Grant
+        do throws(AviaryError) {
+            grant = try await applicant.apply(
+                at: address, key: key, replacing: own.id, asObserver: false, isDryRun: true)
+        } catch {
+            guard ["no-member", "member-exists"].contains(error.code) else { throw error }
+            return false
+        }
+        let members = try Membership(parsing: grant.members)
+        let isReplacing = try present.journal.finished()?.request == record.request
+        let authorities = [try present.files.authority.pair(), grant.authority].map {
+            Certificate(pem: $0.certificate)
+        }
+        return grant.id == own.id && grant.generation == PeerRules.generation(of: certificate)
+            && authorities[0] == authorities[1]
+            && (isReplacing || replaced.flatMap { members[$0] } == nil)
+    }
+
+    /// Refuses to set aside the data of another ensemble, and names writes that a restore has left out.
+    private func checkData(for grant: Applicant.Grant, _ members: Membership, generation: Int?)
+        throws
+    {
+        guard let data = try present.data() else { return }
+        if let tree = try data.readableTree(skippingDamage: true), let lineage = Lineage(in: tree),
+            lineage.family.contains(where: grant.ensembles.contains)
+        {
             if let own = present.own, generation == grant.generation, own.id != replaced,
                 members[own.id] != nil
             {
@@ -84,7 +123,20 @@ struct InvitedJoin {
                     "this node is member \(own.id) of that ensemble. To give it a new address, add --replace \(own.id)"
                 )
             }
-            return true
+            if present.isComplete, let name = grant.ensembles.first,
+                lineage.family.dropFirst().contains(name)
+            {
+                throw SetUpError(
+                    "this node was restored, and the invitation comes from the ensemble that it has replaced. Invite from here instead"
+                )
+            }
+            let last = LastWrite(in: tree)
+            if Lineage(grant.lineage)?.has(last.zxid) == false
+                || !grant.ensembles.contains(lineage.name)
+            {
+                try confirmLoss(upTo: last)
+            }
+            return
         }
         guard
             try OpenedNode.isUnused(
@@ -97,15 +149,20 @@ struct InvitedJoin {
                 elsewhere, and run this command again. The invitation is still unused
                 """)
         }
-        return false
     }
 
-    private func start(_ configuration: Configuration, as id: PeerID, willVote: Bool) async throws {
-        let members = try await home.start(configuration) { members in
-            (!willVote || members.voters.contains(id))
-                && replaced.map { $0 == id || members[$0] == nil } != false
-        }
-        guard let voters = members?.voters else { return }
+    /// A script gets only the warning, because the data are kept.
+    private func confirmLoss(upTo last: LastWrite) throws {
+        warn(
+            """
+            this node has newer writes than the restored ensemble got, up to \(last.timeText) (zxid \(last.zxid)). \
+            Joining moves them to \(present.directory)/set-aside. To go on with them, stop all members, and restore this node instead
+            """)
+        if !isAgreed, isatty(STDIN_FILENO) == 1 { try requireConsent("Join without these writes?") }
+    }
+
+    private func start(_ configuration: Configuration) async throws {
+        guard let voters = try await home.start(configuration)?.voters else { return }
         say(
             "Joined. The voters are \(Set(voters).listed)."
                 + (voters.count == 2

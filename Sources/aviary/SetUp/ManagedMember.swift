@@ -43,7 +43,7 @@ final class ManagedMember: Sendable {
         authorityEnd = Certificate(pem: authority.certificate)?.expiry
         management = Management(
             authority: authority, key: own.key, url: configuration.memberURL,
-            settings: configuration.texts.filter { ConfigurationKey.isShared($0.key) }, peers: peers
+            settings: configuration.ensembleSettings, peers: peers
         )
     }
 
@@ -132,11 +132,17 @@ extension Configuration {
         return "https://\(HostPort(host: host ?? http.address.host, port: http.address.port))"
     }
 
-    /// See `MemberFiles.lack`. Nil for a node that is not managed, and if the files cannot be examined,
-    /// which a start reports.
+    /// See `MemberFiles.lack`. Nil if the files cannot be examined, which a start reports.
     var lackOfData: String? {
-        guard ensemble.isManaged else { return nil }
-        return try? MemberFiles(in: dataDirectory).lack(logDirectory: folders.logDirectory)
+        try? MemberFiles(in: dataDirectory).lack(
+            logDirectory: folders.logDirectory, isManaged: ensemble.isManaged)
+    }
+
+    /// What the access list tells new and restored members. They only warn of ports that they lack.
+    var ensembleSettings: [String: String] {
+        texts.filter {
+            ConfigurationKey.isShared($0.key) || ConfigurationKey.clientPorts.contains($0.key)
+        }
     }
 
     /// The folders of the data, also for a draft that is not finished.

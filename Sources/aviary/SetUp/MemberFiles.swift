@@ -39,7 +39,12 @@ struct MemberFiles: Sendable {
     }
 
     /// Why the node must not start, and what to do; nil if it has all that it needs.
-    func lack(logDirectory: String?) throws(StorageError) -> String? {
+    func lack(logDirectory: String?, isManaged: Bool) throws -> String? {
+        if let command = try SetUpJournal(self).pending()?.command {
+            return
+                "`aviary \(command.rawValue)` has not finished, and nothing is lost. Run the same command again"
+        }
+        guard isManaged else { return nil }
         if let dismissal = try dismissal() { return dismissal.description }
         var missing: [String] = []
         for path in [
@@ -67,8 +72,7 @@ struct MemberFiles: Sendable {
     }
 
     /// Signs a certificate for a year. `key` is a PEM file with the member's key; nil for a new key.
-    func sign(for hosts: [String], generation: Int, family: Set<String> = [], keyOf key: [UInt8]?)
-        throws
+    func sign(for hosts: [String], generation: Int, family: Set<String>, keyOf key: [UInt8]?) throws
     {
         let pair = try CertificateAuthority(authority.pair()).issue(
             PeerRules.memberName(generation: generation), for: .member(hosts: hosts), days: 365,
@@ -76,16 +80,11 @@ struct MemberFiles: Sendable {
         try write(pair.certificate + pair.key, to: certificate, in: directory)
     }
 
-    /// Keeps an earlier CA with the other old files, because this may be its only copy.
-    func save(_ pair: CertificateAuthority.Pair, replacement: DataReplacement) throws {
-        if try disk.content(of: authority.path("ca.key")) != pair.key {
-            try replacement.setAside("ca")
-        }
+    func save(_ pair: CertificateAuthority.Pair) throws {
         try write(pair.key, to: authority.path("ca.key"), in: authority.directory)
         try write(pair.certificate, to: authority.path("ca.pem"), in: authority.directory)
     }
 
-    /// The last step of a set-up. The node can start afterwards.
     func save(_ members: Membership, own: Server) throws {
         try write(Array("\(own.id)\n".utf8), to: directory + "/" + FileNames.myID, in: directory)
         try SavedMembers(committed: members.text, own: own.addresses).save(in: directory, on: disk)

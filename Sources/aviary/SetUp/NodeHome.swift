@@ -2,6 +2,7 @@ import AviaryKit
 import Commands
 import Foundation
 import Jute
+import Logging
 import Storage
 import Text
 import Zab
@@ -27,6 +28,14 @@ func settingUp(_ body: () async throws -> Void) async {
 func say(_ text: String) {
     print(text.printable)
     fflush(nil)
+}
+
+/// Asks on the terminal, and throws unless the answer is yes.
+func requireConsent(_ question: String) throws {
+    writeLine(question + " [y/N]", to: STDERR_FILENO)
+    guard ["y", "yes"].contains(readLine()?.lowercased()) else {
+        throw SetUpError("nothing was changed")
+    }
 }
 
 func absolutePath(_ path: String) -> String { URL(fileURLWithPath: path).standardizedFileURL.path }
@@ -73,6 +82,15 @@ struct NodeHome {
             ? path : "'" + path.replacing("'", with: #"'\''"#) + "'"
     }
 
+    /// What the founder of an ensemble with a new CA must know.
+    func adviceOnAuthority(_ files: MemberFiles) -> String {
+        """
+        Clients need the CA certificate \(publicCertificate).
+        Keep a copy of the folder \(files.authority.directory) in a safe place, away from the members.
+        It has the CA's key, which no backup contains. With that copy, clients need no new file after a restore.
+        """
+    }
+
     /// Makes a missing folder for the node's user.
     func makeFolder(_ path: String) throws {
         guard access(path, F_OK) != 0 else { return }
@@ -107,8 +125,14 @@ struct NodeHome {
     }
 
     func isRunning(in directory: String) throws -> Bool {
-        let lock = "\(directory)/\(FileNames.version)/\(FileNames.lock)"
-        return try PosixDisk().exists(lock) && PosixDisk().isLocked(lock)
+        try hasRun(in: directory) && PosixDisk().isLocked(lock(in: directory))
+    }
+
+    /// Whether a node has ever opened the present data.
+    func hasRun(in directory: String) throws -> Bool { try PosixDisk().exists(lock(in: directory)) }
+
+    private func lock(in directory: String) -> String {
+        "\(directory)/\(FileNames.version)/\(FileNames.lock)"
     }
 
     /// Stops the service. If `check` then fails, a service that was running is started again.
@@ -129,13 +153,18 @@ struct NodeHome {
         }
     }
 
-    /// Starts the service, and waits until the node is synchronized and `isDone` accepts the members.
+    /// Starts the service, and waits until the node is synchronized and has finished its join.
     ///
-    /// - Returns: The members; nil if the operator must start the node.
-    func start(_ configuration: Configuration, until isDone: (Membership) -> Bool = { _ in true })
-        async throws -> Membership?
-    {
+    /// - Returns: The members; nil if the operator must start the node, or open a port.
+    @discardableResult
+    func start(_ configuration: Configuration) async throws -> Membership? {
+        // Commands can then wait for the first start, instead of missing their token.
+        _ = try asOwner(of: configuration.dataDirectory) {
+            Security.adminToken(
+                configuration, logger: Logger(label: "aviary") { _ in SwiftLogNoOpLogHandler() })
+        }
         guard hasSystemd else {
+            if try isRunning(in: configuration.dataDirectory) { return nil }
             let user = isService ? "sudo -u aviary env -C \(folder) " : ""
             say(
                 "Start the node, or restart it if it is waiting:\n  \(user)aviary serve --config \(Self.quoted(file))"
@@ -151,8 +180,13 @@ struct NodeHome {
         )
         while ContinuousClock.now < end {
             // Until the node is synchronized, this fails.
-            let text = try? await MemberList(confirmedBy: connection).text
-            if let members = Membership(ifValid: text), isDone(members) { return members }
+            let progress = try? await JoinProgress(at: connection)
+            if let progress, !progress.isJoining { return Membership(ifValid: progress.members) }
+            if let obstacle = progress?.closedPorts {
+                warn("this node has no vote yet, and will get it by itself. \(obstacle)")
+                return nil
+            }
+            if let lack = configuration.lackOfData { throw SetUpError(lack) }
             try await Task.sleep(for: .milliseconds(200))
         }
         throw SetUpError(

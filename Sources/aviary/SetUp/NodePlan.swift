@@ -2,7 +2,6 @@ import AviaryKit
 import Commands
 import Foundation
 import Jute
-import Logging
 import Node
 import NodeCore
 import Storage
@@ -17,13 +16,22 @@ struct NodePlan {
     let own: Server
     let edit: ConfigurationEdit
     let configuration: Configuration
-    let replacement: DataReplacement
+    let trust: TrustChange
+    private let members: Membership
+    /// What the operator would otherwise notice only when clients fail.
+    private var warnings: [String] = []
 
-    /// Flags win over the ensemble's `shared` settings, and these win over the present file.
-    init(_ present: PresentNode, own: Server, among members: Membership, shared: [String: String])
+    /// Flags win over the ensemble's `shared` settings, and these win over the present file. `authority`
+    /// is the CA certificate.
+    init(
+        _ present: PresentNode, own: Server, among members: Membership, shared: [String: String],
+        authority: [UInt8]
+    )
         throws
     {
         (home, self.own) = (present.home, own)
+        self.members = members
+        trust = try TrustChange(to: authority, for: present)
         if let obstacle = Ports.obstacle(toResolving: own.host) { throw SetUpError(obstacle) }
         var values = shared.filter { ConfigurationKey.isShared($0.key) }
         for (name, path) in present.configuration.texts
@@ -48,16 +56,46 @@ struct NodePlan {
         {
             values["http.anonymous"] = values["http.anonymous"] ?? "none"
         }
-        edit = ConfigurationEdit(present.lines, setting: values.merging(present.stated) { $1 })
+        // The server line becomes a comment, and may have had ZooKeeper's port.
+        if let client = present.clientAddress(at: own.host) {
+            values["clientPort"] = "\(present.configuration.clients.port ?? client.port)"
+            values["clientPortAddress"] = present.configuration.clients.host ?? client.host
+        }
+        values.merge(present.stated) { $1 }
+        for name in trust.bundles.keys { values[name] = "\(present.directory)/\(name).pem" }
+        edit = ConfigurationEdit(present.lines, setting: values, dropping: trust.dropped)
         var draft = Draft()
         draft.read(PropertiesFile(lines: edit.lines), named: home.file)
         configuration = try draft.finished(joining: members, as: own.id)
         guard configuration.http.address.port != 0 else {
             throw SetUpError("--http-port: a member needs a fixed port")
         }
-        replacement = DataReplacement(
-            in: configuration.folders, now: Node.wallClock, on: PosixDisk())
         try check(listening.map { HostPort(host: $0.host, port: 0) })
+        for name in ConfigurationKey.clientPorts where configuration.texts[name] == nil {
+            guard let port = shared[name] else { continue }
+            warnings.append(
+                "the ensemble has used \(name)=\(port) for ZooKeeper's clients. To serve them here, add that line to \(home.file)"
+            )
+        }
+        if configuration.clients.isServed {
+            warnings.append("this node keeps its port for ZooKeeper's clients, which need no token")
+        }
+        if edit.dropped.contains("http.tls.certificate") {
+            warnings.append(
+                "a certificate of the ensemble's CA replaces http.tls.certificate, so HTTP clients must trust \(home.publicCertificate)"
+            )
+        }
+    }
+
+    /// Says what becomes of the present settings. To be called before any change.
+    func announce() {
+        if !edit.dropped.isEmpty {
+            say(
+                "Settings:  these become comments in \(home.file): \(edit.dropped.joined(separator: ", "))."
+            )
+        }
+        for line in trust.lines { say("Trust:     " + line) }
+        for warning in warnings { warn(warning) }
     }
 
     private var listening: [HostPort] {
@@ -75,56 +113,33 @@ struct NodePlan {
     /// To be called when the earlier node has stopped.
     func checkPorts() throws { try check(listening) }
 
-    /// Writes all files. The configuration comes first and the members last, so after an interruption the
-    /// node waits. `prepareData` runs in between, as the node's user.
-    func write(
-        _ members: Membership, authority: CertificateAuthority.Pair, generation: Int,
-        key: [UInt8]? = nil,
-        prepareData: () throws -> Void
-    ) throws {
+    /// The files of a founder without restored data.
+    ///
+    /// - Throws: If this node's certificate from this CA would be refused.
+    func content(signedBy authority: CertificateAuthority.Pair) throws -> SetUpContent {
         try authority.rehearse(for: configuration.certifiedHosts)
+        var content = SetUpContent(
+            members: members, own: own, authority: authority, hosts: configuration.certifiedHosts)
+        for (name, bundle) in trust.bundles { content.bundles[name + ".pem"] = bundle }
+        return content
+    }
+
+    /// Writes all files, while the node is stopped.
+    func write(_ content: SetUpContent, for record: SetUpRecord) throws {
         try home.makeFolder(configuration.dataDirectory)
         try home.makeFolder(configuration.dataLogDirectory)
         // Another folder may be on a disk that is not mounted.
         if configuration.backup.directory == home.backupFolder {
             try home.makeFolder(home.backupFolder)
         }
-        try home.asOwner(of: home.folder) {
-            for (path, content) in [
-                (home.file, edit.content), (home.publicCertificate, authority.certificate),
-            ] {
-                let file = try NewFile(replacing: path, permissions: 0o644)
-                try file.append(content)
-                try file.finish()
-            }
+        var record = record
+        record.id = own.id
+        record.time = Node.wallClock
+        record.logDirectory = configuration.folders.logDirectory
+        let installation = Installation(home, dataDirectory: configuration.dataDirectory)
+        if let place = try installation.run(content, configuration: edit.content, for: record) {
+            say("The earlier data of this node are now in \(place).")
         }
-        if configuration.clients.isServed {
-            warn("this node keeps its port for ZooKeeper's clients, which need no token")
-        }
-        if !edit.dropped.isEmpty {
-            say(
-                "These settings in \(home.file) are now comments: \(edit.dropped.joined(separator: ", "))."
-            )
-        }
-        try home.asOwner(of: configuration.dataDirectory) {
-            let files = MemberFiles(in: configuration.dataDirectory)
-            try prepareData()
-            try files.save(authority, replacement: replacement)
-            try files.sign(for: configuration.certifiedHosts, generation: generation, keyOf: key)
-            try files.save(members, own: own)
-            // Commands can then wait for the first start, instead of missing their token.
-            _ = Security.adminToken(
-                configuration, logger: Logger(label: "aviary") { _ in SwiftLogNoOpLogHandler() })
-        }
-    }
-
-    /// What the founder of an ensemble with a new CA must know.
-    var adviceOnAuthority: String {
-        """
-        Clients need the CA certificate \(home.publicCertificate).
-        Keep a copy of the folder \(MemberFiles(in: configuration.dataDirectory).authority.directory) in a safe place, away from the members.
-        It has the CA's key, which no backup contains. With that copy, clients need no new file after a restore.
-        """
     }
 }
 

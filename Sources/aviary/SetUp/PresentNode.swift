@@ -29,7 +29,12 @@ struct PresentNode {
             }
             if key?.isPath == true { stated[name] = absolutePath(value) }
         }
-        (self.stated, home) = (stated, try NodeHome(dir: dir))
+        try self.init(NodeHome(dir: dir), stated: stated)
+    }
+
+    private init(_ home: NodeHome, stated: [String: String]) throws {
+        self.home = home
+        self.stated = stated
         lines = access(home.file, F_OK) == 0 ? try textLines(of: home.file) : []
         var draft = Draft()
         draft.read(PropertiesFile(lines: lines), named: home.file)
@@ -48,12 +53,52 @@ struct PresentNode {
     var directory: String { configuration.dataDirectory }
     var files: MemberFiles { MemberFiles(in: directory) }
 
+    var journal: SetUpJournal { SetUpJournal(files) }
+
+    /// The node after an interrupted set-up was finished. The node can then start only if `command` is
+    /// the one that was interrupted.
+    func resumed(by command: SetUpRecord.Command) async throws -> PresentNode {
+        guard let pending = try journal.pending() else { return self }
+        let name = "`aviary \(pending.command.rawValue)`"
+        guard command == pending.command || command != .initialize else {
+            throw SetUpError("\(name) was interrupted here; run it again")
+        }
+        let place = try await home.stop(in: directory) {
+            try Installation(home, dataDirectory: directory).resume(
+                mayStart: command == pending.command)
+        }
+        say(
+            "Finished an interrupted \(name)."
+                + (place.map { " The earlier data are in \($0)." } ?? ""))
+        return try PresentNode(home, stated: stated)
+    }
+
+    /// Whether the configuration file has all settings that were given as flags.
+    var hasStatedSettings: Bool {
+        let saved = PropertiesFile(lines: lines).lines
+        return stated.allSatisfy { name, value in
+            saved.contains { $0.key == name && $0.value == value }
+        }
+    }
+
+    /// The port for ZooKeeper's clients at the end of this node's server line.
+    func clientAddress(at host: String) -> HostPort? {
+        let lines = draft.lines.servers.values.sorted { $0.id < $1.id } + servers
+        let id = own?.id
+        return lines.filter { id == nil ? $0.host == host : $0.id == id }.compactMap(
+            \.clientAddress
+        ).first
+    }
+
     /// Whether it is a managed node that could start.
     var isComplete: Bool { configuration.ensemble.isManaged && configuration.lackOfData == nil }
 
     /// The saved members, or else those of the lines `server.N`. A damaged file counts as none.
     var servers: [Server] {
         Membership(ifValid: (try? SavedMembers(in: directory, on: PosixDisk()))?.committed)?.servers
+            ?? configuration.ensemble.membersFile.flatMap {
+                Membership(ifValid: try? PosixDisk().content(of: $0))
+            }?.servers
             ?? Array(draft.lines.servers.values)
     }
 

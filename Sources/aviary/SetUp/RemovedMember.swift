@@ -10,7 +10,8 @@ enum RemovedMember {
     /// Returns when nothing is left to tell, or when the task is cancelled.
     static func tellOthers(_ configuration: Configuration, logger: Logger) async {
         do {
-            guard try MemberFiles(in: configuration.dataDirectory).dismissal() == .removed else {
+            let files = MemberFiles(in: configuration.dataDirectory)
+            guard try files.dismissal() == .removed, try SetUpJournal(files).pending() == nil else {
                 return
             }
             let managed = try ManagedMember(configuration)

@@ -20,11 +20,15 @@ struct RestoreCommand: AsyncParsableCommand {
         discussion: """
             Stop all old members, and restore only one node. The others then join it with `aviary invite` and \
             `aviary join`. The old files are set aside. To undo a mistake in a running ensemble, use \
-            `aviary rollback` or `aviary import` instead.
+            `aviary rollback` or `aviary import` instead. If the command is interrupted, run it again.
 
               sudo aviary restore
               sudo aviary restore /var/backups/aviary
               sudo aviary restore backups --ca aviary-ca --address d.example.org
+
+            A drill restores a copy beside the running ensemble: with a new CA, on loopback, in a new folder.
+
+              aviary restore backups --new-ca --address 127.0.0.1:2889:3889 --http-port 7182 --dir drill
             """)
 
     @Argument(
@@ -38,7 +42,8 @@ struct RestoreCommand: AsyncParsableCommand {
             "Your copy of ca.pem and ca.key, if this node has lost them.", valueName: "folder"),
         completion: .directory)
     var ca: String?
-    @Flag(help: "Make a new CA. Every client then needs the new ca.pem.") var newCa: Bool = false
+    @Flag(help: "Make a new CA and a new secret. Every client then needs the new ca.pem.")
+    var newCa: Bool = false
     @Option(
         help: .init("Keep everything in this folder, and start no service.", valueName: "folder"),
         completion: .directory)
@@ -62,53 +67,142 @@ struct RestoreCommand: AsyncParsableCommand {
 
     func run() async {
         await settingUp {
-            let (path, given) = (
-                source.map(absolutePath), try ca.map { try AuthorityFolder($0).pair() }
-            )
-            let present = try PresentNode(
-                dir: dir, flags: settings)
-            // On a new machine, the package has started a single node. That one can be stopped later.
-            if try present.home.isRunning(in: present.directory),
-                path == nil || !present.servers.isEmpty
-            {
+            // These paths start at the user's working directory, which `PresentNode` leaves.
+            let path = source.map(absolutePath)
+            let given = try ca.map { try AuthorityFolder($0).pair() }
+            var record = SetUpRecord(command: .restore)
+            record.request["source"] = path
+            record.request["ca"] =
+                newCa ? "new" : given.flatMap { Certificate(pem: $0.certificate)?.key }
+            record.request["address"] = address.map { Server(id: 1, at: $0).addresses }
+            record.request["settings"] = settings.joined(separator: " ")
+            var present = try PresentNode(dir: dir, flags: settings)
+            if let pending = try present.journal.pending() {
+                if dryRun {
+                    return say(
+                        "`aviary \(pending.command.rawValue)` was interrupted here, and would be finished first."
+                    )
+                }
+                try requireSilence(pending)
+                present = try await present.resumed(by: .restore)
+                if pending.request == record.request {
+                    return try await start(present.configuration, present)
+                }
+            }
+            if try await isRepetition(of: record, present) {
+                say(
+                    "This restore is done already. Nothing was changed. To restore once more, stop all members first."
+                )
+                if !dryRun { try await start(present.configuration, present) }
+                return
+            }
+            try await restore(present, record, authority: given)
+        }
+    }
+
+    /// Whether the same restore has made this node, and its ensemble serves or has never started.
+    private func isRepetition(of record: SetUpRecord, _ present: PresentNode) async throws -> Bool {
+        guard present.isComplete, let done = try present.journal.finished(),
+            done.request == record.request
+        else { return false }
+        if try present.home.isRunning(in: present.directory) {
+            // Without a quorum, this fails, and the operator means a new restore.
+            let connection = InstalledService.connection(to: present.configuration)
+            return (try? await JoinProgress(at: connection, timeout: .seconds(5))) != nil
+        }
+        guard try !present.home.hasRun(in: present.directory) else { return false }
+        try requireSilence(done)
+        // A folder may have got a newer backup meanwhile.
+        guard let path = record.request["source"], path != present.directory else { return true }
+        return try done.restoredZxid
+            == "\(RestoredState(from: path, for: present).restoration.zxid)"
+    }
+
+    private func restore(
+        _ present: PresentNode, _ asked: SetUpRecord, authority given: CertificateAuthority.Pair?
+    ) async throws {
+        // On a new machine, the package has started a single node. That one can be stopped later.
+        if try present.home.isRunning(in: present.directory),
+            source == nil || !present.servers.isEmpty
+        {
+            guard !dryRun, try present.files.dismissal() != nil else {
                 throw SetUpError(
                     "this node is running; stop it first"
                         + (present.home.isService ? ": sudo systemctl stop aviary" : ""))
             }
-            let state = try RestoredState(from: path, for: present)
-            let own = try server(present)
-            var members = try Membership(alone: own)
-            members.version = state.restoration.base
-            let plan = try NodePlan(
-                present, own: own, among: members, shared: state.settings(for: present))
-            let authority = try given ?? ownAuthority(present)
-            _ = try authority.map(CertificateAuthority.init)
-            say(
-                state.preview(plan, authority: try describe(authority, present)).joined(
-                    separator: "\n"))
-            try state.requireSilence()
-            if dryRun { return }
-            try confirm()
-            try await present.home.stop(in: present.directory) {
-                try state.requireSilence()
-                try plan.checkPorts()
-            }
-            try plan.write(
-                members, authority: authority ?? CertificateAuthority.forEnsemble(),
-                generation: Int(state.restoration.epoch)
-            ) {
-                let keepsHistory = try plan.replacement.install(
-                    state.restoration, as: own.id, setting: state.newValues)
-                say(
-                    "Restored. The history \(keepsHistory ? "goes on" : "begins anew"). Earlier files are in \(plan.replacement.place)."
-                )
-            }
-            _ = try await present.home.start(plan.configuration)
-            if authority == nil { say(plan.adviceOnAuthority) }
-            say(
-                "Each further member, also an old one, needs an invitation: \(present.home.command("invite"))"
-            )
+            try await present.home.stop(in: present.directory) {}
         }
+        let state = try RestoredState(from: asked.request["source"], for: present)
+        let own = try server(present)
+        var members = try Membership(alone: own)
+        members.version = state.restoration.base
+        let kept = try given ?? ownAuthority(present)
+        let authority = try kept ?? CertificateAuthority.forEnsemble()
+        let plan = try NodePlan(
+            present, own: own, among: members, shared: state.settings(for: present),
+            authority: authority.certificate)
+        var content = try plan.content(signedBy: authority)
+        content.generation = Int(state.restoration.epoch)
+        content.family = state.family
+        content.state = (
+            state.restoration,
+            state.newValues(replacingSecret: newCa || !plan.trust.retired.isEmpty)
+        )
+        var record = asked
+        record.restoredZxid = "\(state.restoration.zxid)"
+        record.isDrill = try isDrill(present, own)
+        record.oldMembers =
+            record.isDrill ? [] : state.oldMembers.map { "server.\($0.id)=\($0.addresses)" }
+        say(
+            try state.preview(plan, authority: describe(kept, present), isDrill: record.isDrill)
+                .joined(separator: "\n"))
+        plan.announce()
+        try requireSilence(record)
+        if dryRun { return }
+        if !record.isDrill { try confirm() }
+        try await present.home.stop(in: present.directory) {
+            try requireSilence(record)
+            try plan.checkPorts()
+            try plan.write(content, for: record)
+        }
+        say(
+            "Restored. The history \(try present.journal.finished()?.history == nil ? "begins anew" : "goes on")."
+        )
+        try await start(plan.configuration, present)
+    }
+
+    private func start(_ configuration: Configuration, _ present: PresentNode) async throws {
+        try await present.home.start(configuration)
+        guard try present.journal.finished()?.isDrill != true else {
+            return say("Then look at the data: \(present.home.command("tree /"))")
+        }
+        if newCa { say(present.home.adviceOnAuthority(present.files)) }
+        say(
+            "Each further member, also an old one, needs an invitation: \(present.home.command("invite"))"
+        )
+    }
+
+    /// No member or client of the running ensemble accepts such a node, and it shares no folder with them.
+    private func isDrill(_ present: PresentNode, _ own: Server) throws -> Bool {
+        guard newCa, source != nil, !present.home.isService, own.quorumAddress.isLoopback else {
+            return false
+        }
+        if try present.journal.finished()?.isDrill == true { return present.servers.count == 1 }
+        let backups = present.home.backupFolder
+        let hasBackups = try PosixDisk().exists(backups) && !PosixDisk().names(in: backups).isEmpty
+        return try present.lines.isEmpty && !hasBackups && present.data() == nil
+    }
+
+    private func requireSilence(_ record: SetUpRecord) throws {
+        let old = try record.oldMembers.flatMap { try Membership(parsing: Array($0.utf8)).servers }
+        guard let running = old.first(where: { Ports.answers(at: $0.electionAddress) }) else {
+            return
+        }
+        throw SetUpError(
+            """
+            nothing was changed, because the old member \(running.id) answers at \(running.electionAddress). Stop it first. \
+            If it has a quorum, or was restored already, join it with `aviary invite` instead
+            """)
     }
 
     private var settings: [String] {
@@ -158,11 +252,6 @@ struct RestoreCommand: AsyncParsableCommand {
         guard isatty(STDIN_FILENO) == 1 else {
             throw SetUpError("nothing was changed; add --yes to confirm that \(claim)")
         }
-        writeLine(
-            "\nA member that is only cut off would go on as a second ensemble.\nDo you confirm that \(claim)? [y/N]",
-            to: STDERR_FILENO)
-        guard ["y", "yes"].contains(readLine()?.lowercased()) else {
-            throw SetUpError("nothing was changed")
-        }
+        try requireConsent("\nDo you confirm that \(claim)?")
     }
 }

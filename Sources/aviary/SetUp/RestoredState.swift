@@ -13,7 +13,7 @@ struct RestoredState {
     let restoration: Restoration
     private let origin: String
     private let access: AccessList?
-    private let oldMembers: [Server]
+    let oldMembers: [Server]
     private var warnings: [String] = []
     private let isOwn: Bool
 
@@ -73,32 +73,50 @@ struct RestoredState {
         present.configuration.ensemble.isManaged ? [:] : access?.settings ?? [:]
     }
 
-    /// The access list without invitations and old members.
-    var newValues: [(ZnodePath, [UInt8])] {
-        guard var access else { return [] }
-        access.members = MemberRoll()
-        return [(SystemPath.access, access.data)]
+    var family: Set<String> { Set(Lineage(in: tree)?.family ?? []) }
+
+    /// The access list without invitations and old members, and perhaps a new secret.
+    func newValues(replacingSecret: Bool) -> [(ZnodePath, [UInt8])] {
+        var values: [(ZnodePath, [UInt8])] = []
+        if var access {
+            access.members = MemberRoll()
+            values.append((SystemPath.access, access.data))
+        }
+        if replacingSecret, tree.find(SystemPath.secret) != nil {
+            values.append(
+                (
+                    SystemPath.secret,
+                    (0..<ServedTree.secretBytes).map { _ in .random(in: .min ... .max) }
+                ))
+        }
+        return values
     }
 
-    func requireSilence() throws {
-        guard let running = oldMembers.first(where: { Ports.answers(at: $0.electionAddress) })
-        else { return }
-        throw SetUpError(
+    private static func fate(of others: [String]) -> String {
+        others.isEmpty
+            ? "none."
+            : """
+            \(others.joined(separator: ", ")). They can only come back with an invitation.
+                       Keep them stopped until then, also across a reboot (systemctl disable --now aviary).
+                       They notice this restore only if they reach a member at an old address, with the same CA.
+                       Otherwise they go on as a second ensemble, whose writes are lost.
             """
-            nothing was changed, because the old member \(running.id) answers at \(running.electionAddress). Stop it first. \
-            If it has a quorum, or was restored already, join it with `aviary invite` instead
-            """)
     }
 
-    func preview(_ plan: NodePlan, authority: String) -> [String] {
-        let names = access?.clients.names(at: Node.wallClock) ?? []
+    func preview(_ plan: NodePlan, authority: String, isDrill: Bool) throws -> [String] {
+        let file = try plan.configuration.http.tokensFile.flatMap(PosixDisk().content)
+        let names = (access?.clients ?? ClientRoll()).names(
+            at: Node.wallClock, beside: Principals(parsing: file ?? []))
         let others = oldMembers.filter { $0.addresses != plan.own.addresses }.map(\.addresses)
         return [
             "Source:    \(origin)",
             "State:     \(tree.nodeCount) znodes, at the zxid \(restoration.zxid).",
             "Written:   \(LastWrite(in: tree).timeText). Later writes are lost.",
             "This node: the only member, at \(plan.configuration.memberURL), with TLS and tokens.",
-            "Others:    \(others.isEmpty ? "none" : others.joined(separator: ", ") + ". They can only come back with an invitation").",
+            "Others:    "
+                + (isDrill
+                    ? "are not affected. This is a drill, with its own CA and its own folder of backups."
+                    : Self.fate(of: others)),
             "Sessions:  all end, with their locks and ephemerals. So do open invitations.",
             "History:   " + (isOwn ? "is kept." : "begins anew."),
             "CA:        "
