@@ -320,7 +320,7 @@ let package = Package(
             name: "ConfigurationTests",
             dependencies: [
                 "aviary", "ClientProtocol", "Gateway", "Jute", "Node", "NodeCore", "Simulation",
-                "Storage", "TLS", "Zab",
+                "Storage", "TLS", "Zab", "ZnodeTree", logging,
             ],
             swiftSettings: strict),
         .testTarget(
