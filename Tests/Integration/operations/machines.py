@@ -23,4 +23,4 @@ def copy(folder, source, target):
 
 
 def wait_for_status(machine, text):
-    eventually(lambda: text in run(machine, "sudo aviary status || true"), text, timeout=60)
+    eventually(lambda: text in run(machine, "sudo aviary status 2>&1 || true"), text, timeout=60)

@@ -4,6 +4,7 @@ import base64
 import hashlib
 import json
 import re
+import socket
 
 from harness import aviary, tls
 from harness.access import bearer
@@ -24,6 +25,11 @@ def succeeded(ended):
 def refused(ended):
     assert ended.returncode > 0, ended.stdout + ended.stderr
     return ended.stderr
+
+
+def is_open(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 def code_in(text):

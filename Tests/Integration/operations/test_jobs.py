@@ -165,3 +165,99 @@ def test_the_jobs_of_a_first_year(machines):
     join(b, "b", d)
     wait_for_status(b, "1 node may fail")
     assert backed_up <= writer.stored() and run(d, "HOME=/tmp aviary get /kept") == "value"
+
+
+def close_a_port(a, b, c, _):
+    join(b, "b", a)
+    run(
+        c,
+        "nft 'add table inet wall; add chain inet wall in { type filter hook input priority 0; }'",
+    )
+    run(c, "nft add rule inet wall in tcp dport 2888 drop")
+    line = (
+        JOIN.strip()
+        .replace("b.example", "c.example")
+        .replace("INVITATION", code_in(run(a, INVITE)))
+    )
+    said = run(c, f"{line} 2>&1")
+    assert "c.example.org:2888" in said and "Joined" not in said
+    wait_for_status(a, "cannot connect to c.example.org:2888")
+    assert "observer" in run(a, "aviary members")
+    run(c, "nft delete table inet wall")
+    wait_for_status(a, "1 node may fail")
+    join(c, "c", a)
+
+
+def fill_the_disks(a, b, c, d):
+    run(a, "aviary access add hog write; aviary set /spare x")
+    for machine in (a, b, c):
+        run(machine, "! cat /dev/zero >/var/lib/aviary/filler")
+    eventually(lambda: "no-space" in run(b, "! aviary set /more x 2>&1"), "the disks are full", 60)
+    run(b, "aviary rm /spare; aviary access revoke hog")
+    join(d, "d", a)
+    run(b, "aviary members remove 4")
+    wait_for_status(d, "was removed")
+    for machine in (a, b, c):
+        run(machine, "rm /var/lib/aviary/filler")
+
+
+def let_old_members_return(a, b, c, _):
+    run(a, "aviary members lead 1")
+    for machine in (b, c, a):
+        run(machine, STOP)
+    run(a, f"{FROM_SURVIVOR.strip()} -y")
+    assert "Nothing was changed" in run(a, f"{FROM_SURVIVOR.strip()} -y")
+    for successor in ("start", "stop"):
+        run(a, f"systemctl {successor} aviary")
+        for machine in (b, c):
+            run(machine, "systemctl restart aviary")
+        for machine in (b, c):
+            wait_for_status(machine, "a restored ensemble has replaced")
+    run(a, "systemctl start aviary")
+    join(b, "b", a)
+    join(c, "c", a)
+
+
+def drill(a, *_):
+    assert "This is a drill" in run(a, steps("backup", "A restore drill")[0])
+    run(a, "systemd-run --unit drill aviary serve --config /tmp/drill/aviary.cfg")
+    assert run(a, "aviary get /kept --dir drill --timeout 30s; systemctl stop drill") == "value"
+
+
+def replace_a_stolen_ca(a, b, c, _):
+    def status_of_thief(name):
+        curl = "curl -sk -o /dev/null -w '%{http_code}' --cert tls/admin.pem"
+        return run(a, f"{curl} https://{name}.example.org:7181/v1/access || true")
+
+    assert [status_of_thief(name) for name in "abc"] == ["200"] * 3
+    run(a, "aviary members lead 1")
+    for machine in (b, c, a):
+        run(machine, "systemctl disable --now aviary")
+    run(a, "aviary restore --new-ca -y; cp /etc/aviary/ca.pem writer.pem")
+    join(b, "b", a)
+    join(c, "c", a)
+    assert [status_of_thief(name) for name in "abc"] == ["000"] * 3
+
+
+@pytest.mark.long
+def test_the_jobs_of_bad_days(machines):
+    a, b, c, _ = machines
+    run(a, "aviary certificates tls --nodes a.example.org")
+    for machine in (a, b, c):
+        if machine is not a:
+            copy("tls", a, machine)
+        # The files and lines that a set-up by hand leaves, and a disk that can fill up.
+        run(
+            machine,
+            f"""
+            {STOP}
+            install -D -m 644 -t /etc/aviary/tls tls/ca.pem tls/tokens
+            printf 'http.tls.clientCA=tls/ca.pem\\nhttp.tokens=tls/tokens\\n' >>/etc/aviary/aviary.cfg
+            mount -t tmpfs -o size=512m,uid=aviary,gid=aviary,mode=700 tmpfs /var/lib/aviary
+        """,
+        )
+    run(a, f"{INIT.strip()} --ca tls; aviary set /kept value")
+    writer = Writer(a)
+    for job in (close_a_port, fill_the_disks, let_old_members_return, drill, replace_a_stolen_ca):
+        job(*machines)
+        writer.check()

@@ -3,43 +3,13 @@
 import json
 import shutil
 import time
-from concurrent.futures import ThreadPoolExecutor
 
-import pytest
 from harness import aviary, tls
 from harness.access import token_of, write_tokens
 from harness.client import Client
 from harness.waiting import eventually
 
-from .managed import Node, code_in, forged, refused, shorten_certificate, succeeded
-
-
-@pytest.fixture
-def nodes(tmp_path):
-    made = [Node(tmp_path / name) for name in "abcd"]
-    yield made
-    for node in made:
-        if node.process.alive:
-            node.process.kill()
-        if node.folder.with_suffix(".log").exists():
-            print(node.process.tail(15))
-
-
-@pytest.fixture
-def founded(nodes):
-    nodes[0].run("init", *nodes[0].place, "--name", "prod", "--aliases", "lb.example.org")
-    nodes[0].start().run("set", "/kept", "one")
-    return nodes
-
-
-@pytest.fixture
-def three(founded):
-    a, b, c, _ = founded
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda node: node.run("join", a.invitation(), *node.place), (b, c)))
-    b.start()
-    c.start().wait_for_voters(1, 2, 3)
-    return founded
+from .managed import code_in, forged, is_open, refused, shorten_certificate, succeeded
 
 
 def number(node):
@@ -136,8 +106,8 @@ def test_removed_members_and_balancers_are_no_members(three, tmp_path):
         d.join(a, "--replace", number(c)).wait_for_voters(1, number(b), 4)
         eventually(lambda: is_shut_out(connected), "the open connection ends")
     c.process.start()
-    a.wait_for_log("belongs to a removed member")
-    assert eventually(lambda: c.get("/v1/znodes/kept"), "its HTTP port is open").status == 503
+    c.wait_for_log("was removed from the ensemble")
+    assert "was removed" in refused(c.attempt("status")) and not is_open(c.port)
     d.wait_until_current()
     d.run("members", "lead", 4)
     # The handover has waited for one follower, and the removal needs both.
