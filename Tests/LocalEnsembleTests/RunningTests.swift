@@ -5,23 +5,21 @@ import Testing
 @testable import aviary
 
 @Suite(.timeLimit(.minutes(1))) struct `A local ensemble runs` {
-    /// A member that is ready at once and stops when asked to.
+    /// A member that is ready at once and stops when asked to. Unlike Python, Perl comes with git.
     private static let good = """
-        exec python3 -c '
-        import http.server, signal, sys
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                self.send_response(200 if self.path == "/readyz" else 404)
-                self.end_headers()
-            def log_message(self, *arguments):
-                pass
-        server = http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler)
-        def stop(*arguments):
-            print("stopped cleanly", flush=True)
-            sys.exit(0)
-        signal.signal(signal.SIGTERM, stop)
-        print("serving", flush=True)
-        server.serve_forever()
+        exec perl -MIO::Socket::INET -e '
+        $| = 1;
+        my $server = IO::Socket::INET->new(
+            LocalAddr => "127.0.0.1:$ARGV[0]", Listen => 5, ReuseAddr => 1, Timeout => 1) or die $!;
+        $SIG{PIPE} = "IGNORE";
+        $SIG{TERM} = sub { print "stopped cleanly\\n"; exit 0 };
+        print "serving\\n";
+        $/ = "\\r\\n\\r\\n";
+        while (1) {
+            my $client = $server->accept or next;
+            my $status = <$client> =~ m{^GET /readyz } ? "200 OK" : "404 Not Found";
+            print $client "HTTP/1.0 $status$/";
+        }
         ' "$port"
         """
 
