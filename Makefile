@@ -1,5 +1,5 @@
-# The commands of this project; `make help` lists them. CI runs `make test` and then `make
-# test-more`.
+# The commands of this project; `make help` lists them. CI runs `make lint`, `make test` and
+# `make test-more`.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
@@ -21,9 +21,11 @@ PYTEST = "$$(scripts/python)" -m pytest
 INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST) $(TESTS)
 # The tests of one file share ensembles, so one worker runs them all.
 WORKERS := --dist loadfile --numprocesses
+# The workers divide a range of ports among them, so their number has a limit.
+CORES = $$(($$(nproc) < 6 ? $$(nproc) : 6))
 QUICK := -m 'not long and not timing and not old_binary and not applications and not image and not clean'
 CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
-	$(WORKERS) 2 $(QUICK) Tests/Integration/{contract,compatibility} \
+	$(WORKERS) $(CORES) $(QUICK) Tests/Integration/{contract,compatibility} \
 	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
 # A job that only computes runs at a low priority, beside one that mostly waits.
 # `nice` would not last: under root, libdispatch resets it in its threads, which start the compiler.
@@ -84,26 +86,28 @@ test-packages:
 .PHONY: test-more more-builds more-packages more-libraries more-seeds more-debug-seeds more-processes
 test-more: build ## Level 2: real processes in every area, fixed seeds, and the cost of a request.
 	@$(MAKE) --no-print-directory --jobs 3 more-processes more-seeds more-debug-seeds
-	$(MAKE) --no-print-directory cost
+	scripts/timed cost $(MAKE) --no-print-directory cost
 
 more-builds:
 	@for product in aviary Simulate; do $(IDLE) $(BUILD_RELEASE) --product "$$product"; done
 
 more-packages:
-	@scripts/install-dependencies test
+	@scripts/timed packages scripts/install-dependencies test
 
 more-libraries: more-packages
-	@scripts/with-each-library scripts/unit-tests HTTPServerTests
+	@scripts/timed 'other set-ups of the HTTP server' \
+		scripts/with-each-library scripts/unit-tests HTTPServerTests
 
 more-seeds: more-builds
-	@$(IDLE) .build/release/Simulate --first 1 --seeds 750
+	@scripts/timed simulation $(IDLE) .build/release/Simulate --first 1 --seeds 750
 
 more-debug-seeds: more-packages
-	@$(IDLE) scripts/unit-tests --if AVIARY_TEST_MORE
-	nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
+	@scripts/timed 'more unit tests' $(IDLE) scripts/unit-tests --if AVIARY_TEST_MORE
+	scripts/timed fuzzer nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
 more-processes: more-builds more-libraries
-	@$(INTEGRATION) $(WORKERS) 4 $(QUICK) Tests/Integration
+	@scripts/timed 'process tests' env $(INTEGRATION) $(WORKERS) $$((2 * $(CORES))) $(QUICK) \
+		Tests/Integration
 
 .PHONY: test-all
 test-all: lint test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
@@ -112,7 +116,7 @@ test-all: test-applications test-sanitizers test-image test-clean
 .PHONY: test-long
 test-long: release ## Long faults, real timeouts and floods. `TESTS='-k …'` selects some.
 	@scripts/install-dependencies test
-	$(INTEGRATION) $(WORKERS) 2 -m 'long and not timing' Tests/Integration
+	$(INTEGRATION) $(WORKERS) $(CORES) -m 'long and not timing' Tests/Integration
 
 .PHONY: test-timing
 test-timing: build release ## Tests that assert a speed. They need an idle machine.
@@ -129,7 +133,7 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	.build/debug/Fuzz --seconds 60
 	$(FRESH_SEED)
 	swift test --skip-build --no-parallel --filter 'BackupTests|CheckTests|ProbeTests'
-	$(INTEGRATION) $(WORKERS) 2 -m 'not timing and not applications' \
+	$(INTEGRATION) $(WORKERS) $(CORES) -m 'not timing and not applications' \
 		$$(grep -lE 'harness\.seed|random\.(random|uniform)\(' Tests/Integration/*/test_*.py)
 
 .PHONY: test-upgrade
