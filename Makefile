@@ -24,9 +24,8 @@ WORKERS := --dist loadfile --numprocesses
 # The workers divide a range of ports among them, so their number has a limit.
 CORES = $$(($$(nproc) < 6 ? $$(nproc) : 6))
 QUICK := -m 'not long and not timing and not old_binary and not applications and not image and not clean'
-CONTRACT = AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
-	$(WORKERS) $(CORES) $(QUICK) Tests/Integration/{contract,compatibility} \
-	Tests/Integration/ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
+FIRST_LEVEL := contract/ compatibility/ \
+	ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
 # A job that only computes runs at a low priority, beside one that mostly waits.
 # `nice` would not last: under root, libdispatch resets it in its threads, which start the compiler.
 IDLE := chrt --idle 0
@@ -77,7 +76,8 @@ check: lint test ## After a change: lint, the first level of tests, and some see
 .PHONY: test-packages
 test: test-packages build ## Level 1: unit tests, the HTTP contract, compatibility, a leader's death.
 	@scripts/unit-tests
-	$(CONTRACT)
+	AVIARY_BINARY="$(CURDIR)/.build/debug/aviary" "$$(scripts/python basic)" -m pytest \
+		$(WORKERS) $(CORES) $(QUICK) $(FIRST_LEVEL:%=Tests/Integration/%)
 
 # This comes before the build, so that sudo's question or a refusal does not come minutes later.
 test-packages:
@@ -107,15 +107,16 @@ more-debug-seeds: more-packages
 
 more-processes: more-builds more-libraries
 	@scripts/timed 'process tests' env $(INTEGRATION) $(WORKERS) $$((2 * $(CORES))) $(QUICK) \
-		Tests/Integration
+		$(FIRST_LEVEL:%=--deselect %) Tests/Integration
 
 .PHONY: test-all
 test-all: lint test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
 test-all: test-applications test-sanitizers test-image test-clean
 
 .PHONY: test-long
-test-long: release ## Long faults, real timeouts and floods. `TESTS='-k …'` selects some.
+test-long: build release ## Long faults, real timeouts and floods. `TESTS='-k …'` selects some.
 	@scripts/install-dependencies test
+	$(if $(TESTS),,scripts/unit-tests --if AVIARY_TEST_LONG)
 	$(INTEGRATION) $(WORKERS) $(CORES) -m 'long and not timing' Tests/Integration
 
 .PHONY: test-timing

@@ -6,8 +6,7 @@ import Testing
 /// `make sim` runs many new ones.
 ///
 /// One seed at a time: hundreds of them at once would leave nothing of the machine to other tests.
-@Suite(.serialized, .enabled(if: getenv("AVIARY_TEST_MORE") != nil, "takes minutes"))
-struct NodeSimulationTests {
+@Suite(.serialized) struct NodeSimulationTests {
     /// Seeds that have found something once. When the simulation changes they stand for another run each:
     /// what finds the same mistake again is in `Tests/Mutations`.
     private static let found: [UInt64] = [
@@ -20,7 +19,8 @@ struct NodeSimulationTests {
         564_943_665_040, 272_763_839_323, 279_953_202_782,
     ]
 
-    @Test func `seeds that once found a bug break no promise`() async throws {
+    @Test(.enabled(if: getenv("AVIARY_TEST_LONG") != nil, "takes minutes"))
+    func `seeds that once found a bug break no promise`() async throws {
         let broken = await onOwnThread {
             Result { () throws(BrokenPromise) in
                 let runner = try SeedRunner()
@@ -33,7 +33,8 @@ struct NodeSimulationTests {
         }
     }
 
-    @Test func `a seed always gives the same trace`() async throws {
+    @Test(.enabled(if: getenv("AVIARY_TEST_MORE") != nil, "takes a minute"))
+    func `a seed always gives the same trace`() async throws {
         let traces = await onOwnThread {
             Result { () throws(BrokenPromise) in
                 let runner = try SeedRunner()
@@ -48,7 +49,8 @@ struct NodeSimulationTests {
         }
     }
 
-    @Test func `a node with another ensemble's data is held and changes nothing`() async throws {
+    @Test(.enabled(if: getenv("AVIARY_TEST_LONG") != nil, "CI runs these seeds in the optimized build"))
+    func `a node with another ensemble's data is held and changes nothing`() async throws {
         let outcomes = await onOwnThread {
             Result { () throws(BrokenPromise) in
                 let runner = try SeedRunner()
