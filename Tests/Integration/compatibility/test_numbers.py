@@ -34,3 +34,9 @@ for now, before in zip(results(loads(text)), results(json.loads(text))):
 )
 def test_statistics_and_yaml(program):
     subprocess.run([sys.executable, "-c", program], cwd=aviary.ROOT / "clients/python", check=True)
+
+
+def test_a_file_named_yaml_does_not_run(tmp_path):
+    (tmp_path / "yaml.py").write_text("raise SystemExit(1)")
+    variables = aviary.environment() | {"PYTHONPATH": str(aviary.ROOT / "clients/python")}
+    subprocess.run([sys.executable, "-c", "import aviary"], cwd=tmp_path, env=variables, check=True)
