@@ -36,6 +36,7 @@ def test_a_script(node, tmp_path, language, code):
         else:
             assert program.wait(60) == 0
             assert node.run("get", "/app/color") in program.output().splitlines()
+            assert "/report" not in code or node.run("get", "/report") == "done"
     finally:
         program.kill()
         print(program.output())
