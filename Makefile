@@ -80,6 +80,7 @@ test: test-packages build ## Level 1: unit tests, the HTTP contract, compatibili
 		$(WORKERS) $(CORES) $(QUICK) $(FIRST_LEVEL:%=Tests/Integration/%)
 
 # This comes before the build, so that sudo's question or a refusal does not come minutes later.
+build: | $(if $(filter test,$(MAKECMDGOALS)),test-packages)
 test-packages:
 	@scripts/install-dependencies basic
 
