@@ -95,7 +95,7 @@ struct NodePlan {
             )
         }
         for line in trust.lines { say("Trust:     " + line) }
-        for warning in warnings { warn(warning) }
+        for warning in trust.warnings + warnings { warn(warning) }
     }
 
     private var listening: [HostPort] {

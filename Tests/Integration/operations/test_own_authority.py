@@ -1,5 +1,6 @@
 """A CA that the operator brings, and its replacement."""
 
+import shutil
 import subprocess
 
 import pytest
@@ -108,3 +109,9 @@ def test_moving_over_and_a_stolen_ca(nodes, tmp_path):
     )
     assert role(company) == "admin"
     pytest.raises(OSError, role, old)
+
+    a.process.kill()
+    shutil.rmtree(a.data)
+    restored = a.attempt("restore", tmp_path / "after", "--new-ca", *a.place, "-y")
+    assert "http.tls.clientCA is dropped" in restored.stderr
+    a.start()
