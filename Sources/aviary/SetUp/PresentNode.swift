@@ -102,9 +102,12 @@ struct PresentNode {
             ?? Array(draft.lines.servers.values)
     }
 
-    /// Its own entry among them.
+    /// Its own entry among them, or the one that it had until it was removed.
     var own: Server? {
-        (try? draft.givenIdentity()).flatMap { id in servers.first { $0.id == id } }
+        guard let id = try? draft.givenIdentity() else { return nil }
+        let saved = try? SavedMembers(in: directory, on: PosixDisk())
+        return servers.first { $0.id == id }
+            ?? saved.flatMap { try? Server(id: id, parsing: $0.own) }
     }
 
     /// The certificate of each CA that this node has had as a managed member, as PEM.

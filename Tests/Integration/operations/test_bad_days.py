@@ -37,7 +37,8 @@ def test_replaced_members_stay_out_and_name_their_newer_writes(three, tmp_path):
     a.start()
     b.wait_for_log("so this node serves no clients")
     restart(c, "a restored ensemble has replaced")
-    eventually(lambda: list(a.folder.glob("backups/ensemble-*")), "a backup follows at once")
+    eventually(lambda: list(a.folder.glob("backups/ensemble-*")), "old backups are set aside")
+    eventually(lambda: a.process.output().count("backed up the") == 2, "a backup follows at once")
     a.process.kill()
     for old in (b, c):
         restart(old, "a restored ensemble has replaced")
@@ -68,6 +69,10 @@ def test_a_removed_member_answers_votes_until_all_know(three):
     for node in (a, c):
         node.start()
     eventually(lambda: not is_open(d.election), "nothing is left to tell")
+    for node in three:
+        node.process.kill()
+    d.run("restore", "-y")
+    assert d.start().run("get", "/kept") == "one"
 
 
 def test_invitations_end(founded):
