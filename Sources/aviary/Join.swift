@@ -88,7 +88,7 @@ struct Join: AsyncParsableCommand {
             return await settingUp {
                 try await InvitedJoin(
                     invitation: InvitationCode(argument: url),
-                    present: PresentNode(dir: connection.dir, flags: settings).resumed(by: .join),
+                    present: PresentNode(dir: connection.dir, flags: settings),
                     address: address, replaced: replace, staysObserver: observer, isAgreed: yes
                 ).run()
             }

@@ -13,7 +13,7 @@ import ZnodeTree
 /// - Source: docs/internals/trust.md, "Joining".
 struct InvitedJoin {
     let invitation: InvitationCode
-    let present: PresentNode
+    var present: PresentNode
     let address: MemberAddress
     let replaced: PeerID?
     let staysObserver: Bool
@@ -25,6 +25,19 @@ struct InvitedJoin {
     }
 
     func run() async throws {
+        if let pending = try present.journal.pending(), pending.command != .join {
+            // A useless invitation must not spoil the other command's set-up.
+            let key = try CertificateAuthority.newKey()
+            _ = try await Applicant(invitation).apply(
+                at: address, key: key.certificate + key.key, replacing: replaced,
+                asObserver: staysObserver, isDryRun: true)
+        }
+        var resumed = self
+        resumed.present = try await present.resumed(by: .join)
+        try await resumed.join()
+    }
+
+    private func join() async throws {
         if present.stated["cluster.id"] != nil {
             throw SetUpError("--cluster-id: a new member gets the ensemble's name")
         }
@@ -86,10 +99,13 @@ struct InvitedJoin {
     private func isMember(_ own: Server, asking applicant: Applicant, key: [UInt8]) async throws
         -> Bool
     {
-        guard present.isComplete, replaced != own.id,
+        guard present.isComplete,
             own.hasAddresses(of: Server(id: own.id, at: address)),
             let certificate = try present.files.ownCertificate()
         else { return false }
+        let isReplacing = try present.journal.finished()?.request == record.request
+        // A member that does not work may replace itself once more.
+        if replaced == own.id, try await !present.serves() { return false }
         let grant: Applicant.Grant
         do throws(AviaryError) {
             grant = try await applicant.apply(
@@ -99,7 +115,6 @@ struct InvitedJoin {
             return false
         }
         let members = try Membership(parsing: grant.members)
-        let isReplacing = try present.journal.finished()?.request == record.request
         let authorities = [try present.files.authority.pair(), grant.authority].map {
             Certificate(pem: $0.certificate)
         }

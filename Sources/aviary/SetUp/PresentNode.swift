@@ -73,6 +73,15 @@ struct PresentNode {
         return try PresentNode(home, stated: stated)
     }
 
+    /// Whether the node runs, and has a quorum within five seconds.
+    func serves() async throws -> Bool {
+        guard try home.isRunning(in: directory) else { return false }
+        // Any failure of these requests means no.
+        return
+            (try? await JoinProgress(
+                at: InstalledService.connection(to: configuration), timeout: .seconds(5))) != nil
+    }
+
     /// Whether the configuration file has all settings that were given as flags.
     var hasStatedSettings: Bool {
         let saved = PropertiesFile(lines: lines).lines

@@ -84,36 +84,35 @@ struct RestoreCommand: AsyncParsableCommand {
                     )
                 }
                 try requireSilence(pending)
+                if pending.command != .restore { try confirm() }
                 present = try await present.resumed(by: .restore)
                 if pending.request == record.request {
                     return try await start(present.configuration, present)
                 }
             }
-            if try await isRepetition(of: record, present) {
+            if let done = try present.journal.finished(), done.request == record.request,
+                try await isInForce(done, present)
+            {
                 say(
-                    "This restore is done already. Nothing was changed. To restore once more, stop all members first."
-                )
-                if !dryRun { try await start(present.configuration, present) }
+                    """
+                    The same restore was done at \(TimeText.local(done.time)). Nothing was changed: not the data, and not the CA.
+                    To restore once more, first stop \(done.isDrill ? "the drill's node" : "all members").
+                    """)
+                if !dryRun { try await present.home.start(present.configuration) }
                 return
             }
             try await restore(present, record, authority: given)
         }
     }
 
-    /// Whether the same restore has made this node, and its ensemble serves or has never started.
-    private func isRepetition(of record: SetUpRecord, _ present: PresentNode) async throws -> Bool {
-        guard present.isComplete, let done = try present.journal.finished(),
-            done.request == record.request
-        else { return false }
-        if try present.home.isRunning(in: present.directory) {
-            // Without a quorum, this fails, and the operator means a new restore.
-            let connection = InstalledService.connection(to: present.configuration)
-            return (try? await JoinProgress(at: connection, timeout: .seconds(5))) != nil
-        }
+    /// Whether the ensemble of a finished restore serves, or has never started.
+    private func isInForce(_ done: SetUpRecord, _ present: PresentNode) async throws -> Bool {
+        guard present.isComplete else { return false }
+        if try await present.serves() { return true }
         guard try !present.home.hasRun(in: present.directory) else { return false }
         try requireSilence(done)
         // A folder may have got a newer backup meanwhile.
-        guard let path = record.request["source"], path != present.directory else { return true }
+        guard let path = done.request["source"], path != present.directory else { return true }
         return try done.restoredZxid
             == "\(RestoredState(from: path, for: present).restoration.zxid)"
     }

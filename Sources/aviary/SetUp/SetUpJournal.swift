@@ -99,12 +99,12 @@ struct SetUpJournal {
                 record.history = try replacement(record).stage(
                     state.restoration, setting: state.values, in: stagedState)
             }
+            try save(record)
         } catch {
             // On a full disk, the old node needs this room.
-            try removeStaged()
+            if try pending() == nil { try removeStaged() }
             throw error
         }
-        try save(record)
     }
 
     /// Moves the files of the pending set-up into their places. Each step can be repeated.

@@ -129,6 +129,7 @@ def test_an_emptied_disk_waits_and_joins_again(three):
     a.process.terminate()
     assert "--replace 1" in refused(a.attempt("join", b.invitation(), *a.place))
     assert a.join(b, "--replace", 1).run("get", "/kept") == "one"
+    assert "Nothing was changed" in a.run("join", b.invitation(), *a.place, "--replace", 1)
 
 
 def test_certificates_are_renewed_with_their_key(founded):
