@@ -47,6 +47,9 @@ struct AuthorityFolder {
         let pair = CertificateAuthority.Pair(
             certificate: PEM.publicPart(of: certificate),
             key: Array(SavedText.lines(of: key).joined(separator: [0x0A])) + [0x0A])
+        if pair.certificate.isEmpty {
+            throw TLSError("\(path("ca.pem")) has no certificate in the format PEM")
+        }
         do { _ = try CertificateAuthority(pair) } catch { throw TLSError("\(directory): \(error)") }
         return pair
     }

@@ -171,9 +171,15 @@ struct InvitedJoin {
         warn(
             """
             this node has newer writes than the restored ensemble got, up to \(last.timeText) (zxid \(last.zxid)). \
-            Joining moves them to \(present.directory)/set-aside. To go on with them, stop all members, and restore this node instead
+            Joining moves them to \(present.directory)/set-aside. To go on with them, stop all members, and run `aviary restore` here: after the join, with their folder as its source
             """)
-        if !isAgreed, isatty(STDIN_FILENO) == 1 { try requireConsent("Join without these writes?") }
+        guard !isAgreed, isatty(STDERR_FILENO) == 1 else { return }
+        // The standard input may have been the pipe with the invitation.
+        let terminal = open("/dev/tty", O_RDONLY | O_CLOEXEC)
+        guard terminal >= 0 else { return }
+        defer { close(terminal) }
+        dup2(terminal, STDIN_FILENO)
+        try requireConsent("Join without these writes?")
     }
 
     private func start(_ configuration: Configuration) async throws {

@@ -117,7 +117,19 @@ struct NodePlan {
     ///
     /// - Throws: If this node's certificate from this CA would be refused.
     func content(signedBy authority: CertificateAuthority.Pair) throws -> SetUpContent {
-        try authority.rehearse(for: configuration.certifiedHosts)
+        do {
+            try authority.rehearse(for: configuration.certifiedHosts)
+        } catch {
+            throw SetUpError(
+                "\(error) (a CA needs an EC key, or an RSA key of at least 2,048 bits)")
+        }
+        if let end = Certificate(pem: authority.certificate).map({ 1_000 * Int64($0.expiry) }),
+            end < Node.wallClock + 365 * 86_400_000
+        {
+            warn(
+                "this CA certificate ends at \(TimeText.local(end)), and replacing it takes an outage"
+            )
+        }
         var content = SetUpContent(
             members: members, own: own, authority: authority, hosts: configuration.certifiedHosts)
         for (name, bundle) in trust.bundles { content.bundles[name + ".pem"] = bundle }

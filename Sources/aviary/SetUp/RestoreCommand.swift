@@ -173,7 +173,9 @@ struct RestoreCommand: AsyncParsableCommand {
     private func start(_ configuration: Configuration, _ present: PresentNode) async throws {
         try await present.home.start(configuration)
         guard try present.journal.finished()?.isDrill != true else {
-            return say("Then look at the data: \(present.home.command("tree /"))")
+            return say(
+                "Then look at the data: \(present.home.command("tree /"))\nThis copy has all your secrets, so delete its folder afterwards."
+            )
         }
         if newCa { say(present.home.adviceOnAuthority(present.files)) }
         say(
@@ -234,6 +236,7 @@ struct RestoreCommand: AsyncParsableCommand {
     private func describe(_ authority: CertificateAuthority.Pair?, _ present: PresentNode) throws
         -> String
     {
+        if newCa { return "is new, like the secret. Clients of this node need the new ca.pem." }
         let known = try PosixDisk().content(of: present.home.publicCertificate).flatMap(
             Certificate.init(pem:))
         if let ca, known == nil {

@@ -58,7 +58,7 @@ struct RestoredState {
         else { return }
         warnings.append(
             name != lineage.ensemble
-                ? "WARNING: this node was restored before. The writes since that restore are lost."
+                ? "WARNING: this node's ensemble was restored before. The writes since that restore are lost."
                 : "WARNING: this node's own data are newer (\(own.lastApplied), last write: \(LastWrite(in: own).timeText)). Without a source, they are restored instead."
         )
         if ForgottenValues.version(in: own) > tree.lastApplied {
