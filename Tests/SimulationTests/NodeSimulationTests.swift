@@ -49,7 +49,9 @@ import Testing
         }
     }
 
-    @Test(.enabled(if: getenv("AVIARY_TEST_LONG") != nil, "CI runs these seeds in the optimized build"))
+    @Test(
+        .enabled(
+            if: getenv("AVIARY_TEST_LONG") != nil, "CI runs these seeds in the optimized build"))
     func `a node with another ensemble's data is held and changes nothing`() async throws {
         let outcomes = await onOwnThread {
             Result { () throws(BrokenPromise) in
