@@ -61,5 +61,6 @@ def test_the_two_commands(system, tmp_path):
     # CI has only one version of Node and of Python.
     system.run("""
         cd aviary; node --version; python3 --version
-        $(scripts/python basic) -m pytest -q Tests/Integration/client_contract -k 'javascript or python'
+        python=$(scripts/python basic)
+        $python -m pytest -q Tests/Integration/client_contract -k 'javascript or python'
     """)

@@ -17,7 +17,7 @@ _FOLDER = "<folder>"
 
 
 class Site:
-    """Four nodes and a user's home. The stored members have fixed ports, below those of other tests."""
+    """Four nodes and a user's home. Their stored ports are below those of other tests."""
 
     def __init__(self, folder):
         self.folder = folder

@@ -252,7 +252,8 @@ def test_the_jobs_of_bad_days(machines):
             f"""
             {STOP}
             install -D -m 644 -t /etc/aviary/tls tls/ca.pem tls/tokens
-            printf 'http.tls.clientCA=tls/ca.pem\\nhttp.tokens=tls/tokens\\n' >>/etc/aviary/aviary.cfg
+            echo http.tls.clientCA=tls/ca.pem >>/etc/aviary/aviary.cfg
+            echo http.tokens=tls/tokens >>/etc/aviary/aviary.cfg
             mount -t tmpfs -o size=512m,uid=aviary,gid=aviary,mode=700 tmpfs /var/lib/aviary
         """,
         )
