@@ -67,5 +67,6 @@ def command(language, code, folder):
 
 
 def started(words, folder, **variables):
-    variables |= aviary.environment() | {"PYTHONPATH": str(aviary.ROOT / "clients/python")}
+    variables = aviary.environment() | variables
+    variables["PYTHONPATH"] = str(aviary.ROOT / "clients/python")
     return Process("example", words, folder / "output", variables, cwd=folder).start()
