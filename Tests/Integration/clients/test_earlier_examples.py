@@ -17,8 +17,17 @@ from playwright.sync_api import expect
 
 
 @pytest.fixture(scope="module")
-def ensemble(make_shared_ensemble):
-    return make_shared_ensemble(settings={"http.token": token_of("boss"), "http.cors.origins": "*"})
+def site(tmp_path_factory):
+    """The folder and the origin of a web server."""
+    folder = tmp_path_factory.mktemp("site")
+    with nginx(folder / "nginx", f"location / {{ root {folder}; }}") as server:
+        yield folder, f"http://127.0.0.1:{server.seat.http}"
+
+
+@pytest.fixture(scope="module")
+def ensemble(make_shared_ensemble, site):
+    settings = {"http.token": token_of("boss"), "http.cors.origins": site[1]}
+    return make_shared_ensemble(settings=settings)
 
 
 def colors(ensemble):
@@ -53,13 +62,11 @@ def test_a_server(ensemble, tmp_path, language, code):
 
 
 @pytest.mark.parametrize(("language", "code"), examples.recorded("page"))
-def test_a_page(ensemble, browser, tmp_path, language, code):
-    (tmp_path / f"index.{language}").write_text(documents.on(ensemble, code))
-    with (
-        nginx(tmp_path / "nginx", f"location / {{ root {tmp_path}; }}") as server,
-        browser.new_page() as page,
-    ):
+def test_a_page(ensemble, browser, site, language, code):
+    folder, origin = site
+    (folder / f"index.{language}").write_text(documents.on(ensemble, code))
+    with browser.new_page() as page:
         page.on("dialog", lambda dialog: dialog.accept(token_of("boss")))
-        page.goto(f"http://127.0.0.1:{server.seat.http}/")
+        page.goto(origin)
         for color in colors(ensemble):
             expect(page.locator("pre")).to_have_text(f'{{"color":"{color}"}}', timeout=60_000)
