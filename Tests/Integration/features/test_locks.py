@@ -557,9 +557,9 @@ def _ask_for_lock(member, contender, path="/lock"):
 class TestWithKazoo:
     """kazoo's clients on Java servers, and HTTP's on a node of Aviary, of one ensemble."""
 
-    @pytest.fixture(params=["Aviary leads", "a Java server leads"])
-    def ensemble(self, request, make_ensemble):
-        ensemble = make_ensemble(["java", "java", "aviary"], start=False)
+    @pytest.fixture(scope="class", params=["Aviary leads", "a Java server leads"])
+    def ensemble(self, request, make_shared_ensemble):
+        ensemble = make_shared_ensemble(["java", "java", "aviary"], start=False)
         # With the operator's marker it votes at once, and leads.
         (ensemble[3].data / "initialize").touch()
         ensemble.start(3, 1, 2).wait_ready()
@@ -598,7 +598,7 @@ class TestWithKazoo:
         ],
     )
     def test_who_holds_keeps_the_other_out(self, node, clients, theirs, ours):
-        path = "/locks/pair"
+        path = f"/locks/{theirs}-{ours}"
         lock = getattr(clients[0], theirs)(path, "theirs")
         me = Contender(node, value="ours")
         # Theirs first.
