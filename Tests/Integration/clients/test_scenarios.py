@@ -166,6 +166,7 @@ def test_sessions_locks_and_elections(clients, ensemble):
         client("set", f"{top}/x", "3", second.says()).ends()
 
 
+@pytest.mark.long
 def test_many_short_locks_hold_up_nothing(clients):
     for client, top in clients():
         live = client("live", f"{top}/config")

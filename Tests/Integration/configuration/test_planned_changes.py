@@ -96,6 +96,7 @@ def test_a_preview_at_the_size_limit_agrees_with_its_write(ensemble, node, top, 
     put(fits, False, Idempotency_Key=top).expect(200)
 
 
+@pytest.mark.long
 def test_a_large_undo_works_or_names_its_rollback(ensemble, http, top):
     flags = {f"feature-flag-{number}": "on" for number in range(19_900)}
     undo(http, http.put(document(top), flags).expect(200)).expect(200)

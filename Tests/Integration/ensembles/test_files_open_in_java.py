@@ -108,6 +108,7 @@ def test_java_replays_a_log_without_any_snapshot_of_ours(make_ensemble, open_in_
     _check(open_in_java(ensemble[1].data), expected)
 
 
+@pytest.mark.long
 def test_javas_tools_print_our_logs_and_snapshots(make_ensemble):
     ensemble = make_ensemble(settings={"snapCount": 100})
     _fill(ensemble)

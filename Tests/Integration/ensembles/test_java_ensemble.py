@@ -199,6 +199,7 @@ def _log_alone(ensemble):
     return old
 
 
+@pytest.mark.long
 def test_a_java_leader_truncates_what_a_dead_aviary_leader_logged_alone(make_ensemble):
     ensemble = _led_by_aviary(make_ensemble)
     old = _log_alone(ensemble)

@@ -342,6 +342,7 @@ def alone(make_ensemble, disk, settings=SETTINGS):
         member.disk.unmount()
 
 
+@pytest.mark.long
 def test_a_node_does_not_fill_a_small_disk_with_its_own_past(make_ensemble):
     """Six times what the disk holds is written over the same few znodes, faster than old files go."""
     with alone(make_ensemble, "128m") as member:

@@ -185,6 +185,7 @@ class TestTheTokensFile:
 
             eventually(is_gone, "the session expires", 20)
 
+    @pytest.mark.long
     def test_a_stream_that_waits_in_a_queue_gets_nothing_after_its_revocation(self, node, file):
         node.http.put(znode("/s"), **of("alice")).expect(201)
         since = node.http.put(znode("/h"), **of("alice")).zxid

@@ -288,6 +288,7 @@ def test_a_transaction_gets_503_while_unread_answers_exceed_the_budget(make_ense
     node.http.post("/v1/transactions", {"operations": [{"op": "set", "path": "/a"}]}).expect(200)
 
 
+@pytest.mark.long
 def test_a_transaction_in_progress_does_not_keep_large_reads_out(make_ensemble):
     node = make_ensemble(ALONE, {"http.memory.max": "32MiB"})[1]
     node.http.put(znode("/large"), b"x" * 200_000).expect(201)
@@ -620,6 +621,7 @@ def test_a_batch_of_events_ends_after_8_mib_of_values(make_ensemble):
 
 
 @pytest.mark.skipif(disks.why_no_mounts() is not None, reason=f"{CANNOT} mount")
+@pytest.mark.long
 def test_memory_between_small_acls_counts_like_the_tree(make_ensemble):
     """Of every 31 ids of one size, one stays, and keeps its slab of the allocator in use."""
     (node,) = ensemble = make_ensemble(ALONE, start=False)

@@ -341,6 +341,7 @@ class TestWaitsAndLargeMessages:
         node.http.delete(f"{lock}/{token}", Aviary_Session=holder).expect(204)
         assert node.http.get(lock).json["holders"] == []
 
+    @pytest.mark.long
     def test_each_held_read_needs_one_descriptor_and_little_memory(self, make_node):
         _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         if hard < HELD_READS + 1_500:

@@ -223,6 +223,7 @@ def test_the_reference(enter):
     expect(page.locator("details .prose")).to_have_count(page.locator("details").count())
 
 
+@pytest.mark.long
 def test_ten_tabs(node, top, browser):
     with browser.new_context(viewport=DESKTOP) as context:
         for _ in range(10):

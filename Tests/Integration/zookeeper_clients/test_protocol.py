@@ -402,6 +402,7 @@ class TestLimits:
             assert len(client.socket.makefile("rb").read(10_000_000)) == 10_000_000
         eventually(lambda: _resident_bytes(node) - before < 20 * 8_000_000, "the rest is freed", 20)
 
+    @pytest.mark.long
     def test_waiters_for_a_lock_keep_no_copy_of_their_entrys_value(self, make_served):
         node = make_served(ALONE)[1]
         for _ in ("holder", "waiter"):
