@@ -558,7 +558,8 @@ class TestWithKazoo:
     """kazoo's clients on Java servers, and HTTP's on a node of Aviary, of one ensemble."""
 
     @pytest.fixture(scope="class", params=["Aviary leads", "a Java server leads"])
-    def ensemble(self, request, make_shared_ensemble):
+    @staticmethod
+    def ensemble(request, make_shared_ensemble):
         ensemble = make_shared_ensemble(["java", "java", "aviary"], start=False)
         # With the operator's marker it votes at once, and leads.
         (ensemble[3].data / "initialize").touch()
