@@ -48,7 +48,8 @@ func appendDate(to bytes: inout [UInt8]) {
     gmtime_r(&now, &parts)
     // The names of days and months are English, because the process never sets a locale.
     withUnsafeTemporaryAllocation(of: CChar.self, capacity: 32) { text in
-        let count = strftime(text.baseAddress, text.count, "%a, %d %b %Y %H:%M:%S GMT", &parts)
+        guard let start = text.baseAddress else { preconditionFailure("the buffer is not empty") }
+        let count = strftime(start, text.count, "%a, %d %b %Y %H:%M:%S GMT", &parts)
         bytes.append(contentsOf: UnsafeRawBufferPointer(text).prefix(count))
     }
 }
