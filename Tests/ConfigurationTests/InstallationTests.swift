@@ -186,6 +186,13 @@ struct InstallationTests {
             recover: { $0.crash(using: &random) })
     }
 
+    @Test func `a damaged record keeps the node from starting`() throws {
+        let files = try Machine(for: .join, logs: nil).files
+        try files.disk.write(Array("{".utf8), as: "set-up.pending", in: files.directory)
+        let lack = try files.lack(logDirectory: nil, isManaged: true)
+        #expect(lack?.contains("is damaged") == true)
+    }
+
     @Test(arguments: Job.allCases)
     func `the disk is full at any point`(job: Job) throws {
         try interrupt(

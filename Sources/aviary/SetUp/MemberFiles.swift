@@ -40,9 +40,14 @@ struct MemberFiles: Sendable {
 
     /// Why the node must not start, and what to do; nil if it has all that it needs.
     func lack(logDirectory: String?, isManaged: Bool) throws -> String? {
-        if let command = try SetUpJournal(self).pending()?.command {
-            return
-                "`aviary \(command.rawValue)` has not finished, and nothing is lost. Run the same command again"
+        do {
+            if let command = try SetUpJournal(self).pending()?.command {
+                return
+                    "`aviary \(command.rawValue)` has not finished, and nothing is lost. Run the same command again"
+            }
+        } catch let damage as SetUpError {
+            // Even a damaged record means that files may be half moved.
+            return damage.description
         }
         guard isManaged else { return nil }
         if let dismissal = try dismissal() { return dismissal.description }
