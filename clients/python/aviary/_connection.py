@@ -150,9 +150,17 @@ class Connection:
         return message
 
     async def _transfer(self, message: httpx.Request) -> httpx.Response:
-        pool, watch = await self.pools.current(), Stopwatch()
+        pool = await self.pools.current()
+        await pool.close_expired()
+        with pool.transport(message.url) as transport:
+            return await self._transfer_by(transport, message)
+
+    async def _transfer_by(
+        self, transport: httpx.AsyncHTTPTransport, message: httpx.Request
+    ) -> httpx.Response:
+        watch = Stopwatch()
         try:
-            answer = await pool.transport.handle_async_request(message)
+            answer = await transport.handle_async_request(message)
         except (httpx.ReadError, httpx.WriteError, httpx.RemoteProtocolError):
             if await is_too_large(message, self._tls):
                 detail = f"A body of {len(message.content)} bytes is too large."

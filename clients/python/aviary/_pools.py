@@ -4,13 +4,15 @@ import asyncio
 import importlib
 import os
 import ssl
-from collections.abc import AsyncGenerator
-from contextlib import suppress
+from collections import defaultdict, deque
+from collections.abc import AsyncGenerator, Iterator
+from contextlib import contextmanager, suppress
 
 import httpx
 
 from ._loop import start_task
 from ._tasks import post
+from ._time import Stopwatch
 from ._values import ClosedError
 
 # httpx would import these in the loop's thread. That fails if gevent patches threads meanwhile.
@@ -18,19 +20,47 @@ for _module in ("httpcore", "sniffio", "anyio._backends._asyncio", "anyio.stream
     with suppress(ImportError):
         importlib.import_module(_module)
 
+# After this many seconds, httpx does not use an idle connection again.
+_LONGEST_IDLE = 5
+
 
 class Pool:
+    """Each connection has its own transport, because the work of a shared one grows with the square
+    of its connections. There is no limit, because a renewal must never queue behind waiting reads.
+    """
+
     def __init__(self, tls: ssl.SSLContext) -> None:
-        # Unlike a client of httpx, a transport logs no requests and ignores HTTP_PROXY. It has no
-        # limit, because the renewal of a session must never queue behind reads that wait.
-        limits = httpx.Limits(max_connections=None)
-        self.transport = httpx.AsyncHTTPTransport(verify=tls, limits=limits)
+        self._tls = tls
+        self._all: set[httpx.AsyncHTTPTransport] = set()
+        # By node, the one that was used last at the end.
+        self._idle: dict[bytes, deque[tuple[httpx.AsyncHTTPTransport, Stopwatch]]] = defaultdict(
+            deque
+        )
         self.slots = asyncio.Semaphore(16)
-        """For short requests. httpx scans all connections for each request."""
+        """For short requests, so that a burst opens few connections."""
         self.life = self._live()
 
+    @contextmanager
+    def transport(self, url: httpx.URL) -> Iterator[httpx.AsyncHTTPTransport]:
+        """Unlike a client of httpx, a transport logs no requests and ignores HTTP_PROXY."""
+        idle = self._idle[url.netloc]
+        transport = idle.pop()[0] if idle else httpx.AsyncHTTPTransport(verify=self._tls)
+        self._all.add(transport)
+        try:
+            yield transport
+        finally:
+            idle.append((transport, Stopwatch()))
+
+    async def close_expired(self) -> None:
+        for idle in list(self._idle.values()):
+            while idle and idle[0][1].elapsed > _LONGEST_IDLE:
+                transport, _ = idle.popleft()
+                await transport.aclose()
+                self._all.discard(transport)
+
     async def close(self) -> None:
-        await self.transport.aclose()
+        while self._all:
+            await self._all.pop().aclose()
 
     async def _live(self) -> AsyncGenerator[None, None]:
         """A loop closes its generators when it ends. It has no other hook for that."""

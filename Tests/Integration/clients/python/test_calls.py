@@ -87,7 +87,7 @@ def test_parallel_reads_share_connections_and_log_nothing(url, caplog):
     async def main():
         async with AsyncAviary(url, timeout=60) as client:
             await asyncio.gather(*(client.get("/") for _ in range(100)))
-            return len((await client._connection.pools.current()).transport._pool.connections)
+            return len((await client._connection.pools.current())._all)
 
     with caplog.at_level(logging.INFO):
         assert asyncio.run(main()) <= 16

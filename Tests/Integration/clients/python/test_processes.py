@@ -143,3 +143,19 @@ with Aviary() as client:
     client.config(path).loaded()
 assert not imported, imported
 """)
+
+
+def test_the_work_for_a_subscription_does_not_grow_with_the_others(run):
+    run("""
+import asyncio, httpcore
+from aviary import AsyncAviary
+visits, is_idle = [], httpcore.AsyncHTTPConnection.is_idle
+httpcore.AsyncHTTPConnection.is_idle = lambda self: visits.append(1) or is_idle(self)
+async def main():
+    async with AsyncAviary() as client:
+        streams = [client.live(path) for _ in range(50)]
+        await asyncio.gather(*map(anext, streams))
+        await asyncio.gather(*map(anext, streams), client.set(path + "/n", "1"))
+asyncio.run(main())
+assert 0 < len(visits) < 50 * 50, len(visits)
+""")
