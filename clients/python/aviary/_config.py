@@ -26,18 +26,23 @@ class _Config(Generic[T]):
     def __init__(self, follower: Follower, loop: Loop, client: object) -> None:
         # The loop stops when its client is collected.
         self._follower, self._loop, self._client = follower, loop, client
+        # The processes in which it follows.
+        self._starts: dict[int, object] = {os.getpid(): None}
         loop.start(self._follow)
         _configs.add(self)
 
     @property
     def value(self) -> T:
         """The last good value, or the default. All readers share it, so do not change it."""
+        self._follow_here()
         return cast(T, self._follower.value)
 
     @property
     def current(self) -> bool:
-        """Whether a quorum has confirmed the value, and nothing has failed since."""
-        return self._follower.is_current and not self._follower.is_closed
+        """Whether a quorum has confirmed the value within 30 s, and nothing has failed since."""
+        self._follow_here()
+        follower = self._follower
+        return follower.is_current and not follower.is_overdue and not follower.is_closed
 
     def on_change(self, callback: Callable[[T], object]) -> Callable[[], object]:
         """Calls `callback` with each new value, and returns a function that ends the calls.
@@ -64,12 +69,24 @@ class _Config(Generic[T]):
         """Stops following the document. The value stays."""
         self._follower.lifetime.end()
 
+    def _follow_here(self) -> None:
+        """Starts to follow in a new process. uWSGI forks without Python's hooks."""
+        pid = os.getpid()
+        if pid in self._starts or self._follower.is_closed:
+            return
+        # Of several threads, only one gets its own mark back.
+        if self._starts.setdefault(pid, mark := object()) is mark:
+            self._follower.is_current = False
+            with suppress(ClosedError):
+                self._loop.start(self._follow)
+
     async def _follow(self) -> None:
         """The task keeps this object alive, also if the program only has a callback."""
         await self._follower.run()
 
     def _is_loaded(self, watch: Stopwatch, timeout: float | None) -> bool:
         """Waiters poll this, because no event works in all threads, greenlets and loops."""
+        self._follow_here()
         if self._follower.is_loaded:
             return True
         if self._follower.is_closed:
@@ -117,8 +134,7 @@ def _resume_after_fork() -> None:
         # A process that only closes its files and runs another program needs no connection.
         time.sleep(0.2)
         for config in configs:
-            with suppress(ClosedError):
-                config._loop.start(config._follow)
+            config._follow_here()
 
     if configs:
         spawn(resume)

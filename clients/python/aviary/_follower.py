@@ -15,13 +15,15 @@ from ._reader import Reader
 from ._sender import Sender, log
 from ._tasks import Lifetime
 from ._threads import in_thread
-from ._time import pause
+from ._time import Stopwatch, pause
 from ._values import AviaryError, ClosedError, expecting
 
 _REFUSALS = ("unauthenticated", "forbidden")
 # For how long a start waits for a quorum before it accepts a stale state.
 # It outlasts one frozen node.
 _PATIENCE = 3
+# For how many seconds after its request an answer counts. The next one is due after two waits.
+_CONFIRMATION_LIFETIME = 30
 
 
 class Follower:
@@ -51,6 +53,7 @@ class Follower:
         self._text: str | None = None
         self._warning = ""
         self._has_heard_quorum = False
+        self._confirmed = Stopwatch()
         self._cached = cache.load() if cache else None
         if self._cached and not self._take(self._cached):
             self._cached = None
@@ -58,6 +61,11 @@ class Follower:
     @property
     def is_closed(self) -> bool:
         return self.lifetime.is_over or self._sender.lifetime.is_over
+
+    @property
+    def is_overdue(self) -> bool:
+        """A task that is blocked, or whose thread does not run, cannot clear `is_current`."""
+        return self._confirmed.elapsed > _CONFIRMATION_LIFETIME
 
     async def run(self) -> None:
         # A forked process runs this again, and so chooses its own node.
@@ -68,7 +76,7 @@ class Follower:
                 while not self.is_closed:
                     try:
                         await self._step(reader, waits)
-                        waits, failures = True, 0
+                        waits, failures = not self.is_overdue, 0
                     except AviaryError as error:
                         self.is_current = False
                         if not self.is_closed:
@@ -83,11 +91,14 @@ class Follower:
 
     async def _step(self, reader: Reader, waits: bool) -> None:
         """Takes the present state, or waits a while for a new one."""
+        # An answer can lie unread for long, so its age counts from the request.
+        asked = Stopwatch()
         answer = await self._ask(reader, waits)
         if answer and reader.text is not None:
             self._has_heard_quorum, self.failure = True, None
             if answer.headers.get("Aviary-Role") == "looking":
                 raise AviaryError("unavailable", "There is no leader.")
+            self._confirmed = asked
             if not waits or answer.status_code != 304:
                 await in_thread(
                     self._confirm, await self._state(reader.sender, answer, reader.text)
@@ -146,7 +157,7 @@ class Follower:
         if is_new:
             try:
                 value = self._decode(loads(state.text)) if self._decode else loads(state.text)
-            except Exception as error:
+            except (Exception, SystemExit) as error:
                 self.is_current = False
                 self._warn(f"The decoder refuses it: {error!r}")
                 return False

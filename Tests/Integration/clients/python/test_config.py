@@ -1,6 +1,9 @@
 """Configuration objects, their cache, and token files."""
 
 import json
+import sys
+import threading
+import time
 
 import pytest
 from aviary import Aviary, AviaryError
@@ -121,3 +124,29 @@ def test_a_patch_follows_a_refused_document(client, path):
     client.patch_document(path, {"n": "2"})
     eventually(lambda: config.current, "it is accepted")
     assert config.value == (2, {"padding": "x" * 1000, "more": "yes"})
+
+
+def test_a_blocked_callback_ends_current(client, path, monkeypatch):
+    release = threading.Event()
+    config = client.config(path)
+    config.on_change(lambda _: release.wait())
+    try:
+        client.set(f"{path}/n", "1")
+        eventually(lambda: config.current, "it has the first value")
+        client.set(f"{path}/n", "2")
+        with monkeypatch.context() as later:
+            later.setattr(time, "time", lambda now=time.time: now() + 31)
+            assert (config.value, config.current) == ({"n": "1"}, False)
+    finally:
+        release.set()
+    eventually(lambda: config.current and config.value == {"n": "2"}, "it goes on")
+
+
+def test_a_decoder_that_exits_refuses(client, path):
+    client.set(f"{path}/n", "1")
+    config = client.config(path, decode=lambda document: int(document["n"]) or sys.exit("bad"))
+    config.loaded()
+    client.set(f"{path}/n", "0")
+    eventually(lambda: not config.current, "it is refused")
+    client.set(f"{path}/n", "2")
+    eventually(lambda: config.value == 2, "it goes on")

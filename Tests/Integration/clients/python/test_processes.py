@@ -159,3 +159,25 @@ async def main():
 asyncio.run(main())
 assert 0 < len(visits) < 50 * 50, len(visits)
 """)
+
+
+def test_a_configuration_notices_a_new_process_without_the_hook(run):
+    run("""
+import os, time
+register = os.register_at_fork
+def without_configs(**hooks):
+    if getattr(hooks.get("after_in_child"), "__module__", "") != "aviary._config":
+        register(**hooks)
+os.register_at_fork = without_configs
+from aviary import Aviary
+client = Aviary()
+client.set(path + "/n", "1")
+config = client.config(path)
+config.loaded()
+if not os.fork():
+    client.set(path + "/n", "2")
+    while not config.current:
+        time.sleep(0.01)
+    os._exit(config.value != dict(n="2"))
+assert os.wait()[1] == 0
+""")
