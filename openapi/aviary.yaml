@@ -4487,6 +4487,11 @@ components:
           type: [integer, 'null']
         p99Us: {type: [integer, 'null'], description: The 99th percentile of these durations.}
         waiting: {type: integer, description: How many requests and streams wait for a change.}
+        shedding:
+          type: boolean
+          description: >-
+            Present if the node has closed new connections in the last minute, because it was behind
+            with its TLS handshakes.
     Advice:
       description: Something that is wrong, in plain words. The texts may change between versions.
       type: object

@@ -74,7 +74,9 @@ package final class Gateway: HTTPHandler {
             tasks.start(pause: .milliseconds(500), of: duties) { await $0.perform() }
         }
         tasks.start(pause: .seconds(1), of: self) {
-            $0.responder.metrics.endInterval(waiting: $0.node.waits.count)
+            $0.responder.metrics.endInterval(
+                waiting: $0.node.waits.count,
+                isShedding: $0.site.serverStatistics?.isShedding == true)
             $0.handlers.cluster.watch.meter.measure()
         }
         tasks.start(pause: Freshness.confirmationInterval, of: freshness) { $0.keepAgeLow() }
@@ -148,10 +150,6 @@ package final class Gateway: HTTPHandler {
 
     package func isEssential(_ head: HTTPRequestHead) -> Bool {
         !Resource.traits(of: head).isDisjoint(with: [.essential, .renews])
-    }
-
-    package func needsNoPlace(_ head: HTTPRequestHead) -> Bool {
-        head.headers.contains(PeerProof.header)
     }
 
     package func onlyReads(_ head: HTTPRequestHead) -> Bool {

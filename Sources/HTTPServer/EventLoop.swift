@@ -44,6 +44,8 @@ final class EventLoop: @unchecked Sendable {
     private var settled = ConnectionList()
     private var sweep = Sweep()
     private var admission: Admission
+    /// Nil without TLS, and after the listening socket is closed.
+    private var backlog: Backlog?
     /// How many of `Counters.roomRequests` this loop has made or handled.
     private var seenRoomRequests = 0
     /// libmicrohttpd frees a session of GnuTLS after it has called `closed`. Our objects for these
@@ -127,6 +129,7 @@ final class EventLoop: @unchecked Sendable {
             throw .cannotStart(reason: "libmicrohttpd \(Daemon.libraryVersion) does not start")
         }
         self.daemon = daemon
+        if hasTLS { backlog = Backlog(of: socket, counters) }
         var thread = pthread_t()
         // The thread releases this reference.
         let context = Unmanaged.passRetained(self)
@@ -193,6 +196,14 @@ final class EventLoop: @unchecked Sendable {
         }
         counters.connections.add(1, ordering: .relaxed)
         let connection = Connection(handle, loop: self)
+        if backlog?.sheds(handle.socket) == true {
+            // A surplus connection takes no place from others.
+            connection.surplus = .busy
+            connection.shutDown()
+            discardReceived(handle.socket)
+            active.insert(connection)
+            return connection
+        }
         if let replaced = admission.admit(connection, makeRoom: makeRoomOrAsk) {
             replaced.shutDown()
             // If it is suspended, a busy loop would notice its end only after up to a second.
@@ -206,10 +217,6 @@ final class EventLoop: @unchecked Sendable {
         return connection
     }
 
-    var isServerFull: Bool {
-        counters.connections.load(ordering: .relaxed) >= counters.connectionLimit
-    }
-
     /// Like `makeRoom`. If this loop has no idle connection, asks the other loops to close one. That
     /// is too late for this client, but makes room for its next attempt.
     private func makeRoomOrAsk() -> Bool {
@@ -221,14 +228,14 @@ final class EventLoop: @unchecked Sendable {
 
     /// Closes an idle connection, so that idle clients do not prevent others from connecting. This
     /// method takes a random sample of the connections, and closes the one that has been idle the
-    /// longest. That connection must have been idle for more than a second.
+    /// longest. That connection must have been idle for more than a second, and must not be spared.
     ///
     /// - Returns: False if no connection of the sample can be closed.
     private func makeRoom() -> Bool {
         let all = active.connections
         guard let start = all.indices.randomElement() else { return false }
         let few = (all[start...].prefix(64) + all[..<start].suffix(64)).filter {
-            $0.isIdle && !$0.isClosing && $0.surplus == nil
+            $0.isIdle && !$0.isClosing && $0.surplus == nil && $0.sparedUntil == 0
                 && now > $0.progress.idleSince + 1_000_000_000
         }
         guard let longest = few.min(by: { $0.progress.idleSince < $1.progress.idleSince })
@@ -244,6 +251,7 @@ final class EventLoop: @unchecked Sendable {
         remove(connection)
         hangups.forget(connection)
         admission.release(connection)
+        connection.endSparing()
         guard let tls = connection.tls.take() else { return }
         closedSessions.append(tls)
         if let refusal = tls.refusal {
@@ -305,6 +313,7 @@ extension EventLoop {
             now = monotonicNanoseconds()
             if !isDraining, isStopRequested.load(ordering: .acquiring) {
                 isDraining = true
+                backlog = nil
                 daemon.stopListening()
                 turn(daemon)
                 deadline = now + nanoseconds(configuration.drainTime)
@@ -322,6 +331,7 @@ extension EventLoop {
             }
             if isIdle || isDraining || now >= resumeDeadline { resumeAnswered() }
             giveBack(to: daemon)
+            if backlog?.isStale == true, let next = backlog?.skipStale() { _ = daemon.add(next) }
             turn(daemon)
             if now >= sweep.next { inspect(daemon) }
             if let busySince, now >= busySince + EventLoop.longestSpin { endStalledChunks() }

@@ -16,9 +16,6 @@ package protocol HTTPHandler: AnyObject, Sendable {
     /// must have no body, and must be answered quickly. Its connection is closed after the answer.
     func isEssential(_ head: HTTPRequestHead) -> Bool
 
-    /// Whether the client sends only essential requests. A full server gives its place to others.
-    func needsNoPlace(_ head: HTTPRequestHead) -> Bool
-
     /// Whether a request changes nothing, although its method usually does.
     func onlyReads(_ head: HTTPRequestHead) -> Bool
 

@@ -94,7 +94,11 @@ package final class HTTPServer: Sendable {
             outside: counters.outside.load(ordering: .relaxed),
             streams: counters.streams.load(ordering: .relaxed),
             requests: counters.requests.load(ordering: .relaxed),
-            refused: counters.refused.load(ordering: .relaxed))
+            refused: counters.refused.load(ordering: .relaxed),
+            shedAbandoned: counters.shedAbandoned.load(ordering: .relaxed),
+            shedLate: counters.shedLate.load(ordering: .relaxed),
+            isShedding: monotonicNanoseconds()
+                < counters.sheddingShownUntil.load(ordering: .relaxed))
     }
 }
 
@@ -113,6 +117,12 @@ package struct HTTPServerStatistics: Equatable, Sendable {
     package let requests: Int
     /// Requests that the server refused itself, without the handler.
     package let refused: Int
+    /// Connections that were closed before their TLS handshakes, because their clients had left.
+    package let shedAbandoned: Int
+    /// The same, because the server was behind.
+    package let shedLate: Int
+    /// Whether `shedLate` has grown in the last minute.
+    package let isShedding: Bool
 }
 
 /// Numbers that the loops count, and that every thread may read.
@@ -127,6 +137,11 @@ final class Counters: Sendable {
     let streams = Atomic(0)
     let requests = Atomic(0)
     let refused = Atomic(0)
+    let shedAbandoned: Atomic<Int> = Atomic(0)
+    let shedLate: Atomic<Int> = Atomic(0)
+    let sheddingShownUntil: Atomic<UInt64> = Atomic(0)
+    /// The connections that have a `sparedUntil`.
+    let spared: Atomic<Int> = Atomic(0)
     /// The size of all large request bodies together, from their first byte until their requests
     /// are handled.
     let bodies = Atomic(0)

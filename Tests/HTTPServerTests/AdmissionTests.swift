@@ -71,15 +71,17 @@ import Testing
         }
     }
 
-    @Test func `a health check does not keep the last place`() throws {
-        try withServer({ $0.connectionLimit = 16 }) { server, _ in
-            let check = try Client(port: server.port)
-            #expect(try status(check, "/essential") == 200)
-            let others = try (0..<15).map { _ in try Client(port: server.port) }
-            #expect(try others.allSatisfy { try status($0) == 200 })
-            #expect(try status(check, "/essential") == 200)
-            #expect(try check.isClosed())
-            withExtendedLifetime(others) {}
+    @Test func `a full server spares a quarter of its connections for renewals`() throws {
+        try withServer({ $0.connectionLimit = 16 }) { server, handler in
+            let renewing = try (0..<5).map { _ in try Client(port: server.port) }
+            #expect(try renewing.allSatisfy { try status($0, "/renew") == 200 })
+            let parked = try (0..<11).map { _ in try Client(port: server.port) }
+            for client in parked { try client.send("GET /park HTTP/1.1\r\nHost: x\r\n\r\n") }
+            try eventually { handler.parkedCount == 11 }
+            try eventually { try status(Client(port: server.port)) == 200 }
+            #expect(try renewing[4].isClosed())
+            #expect(try renewing.prefix(4).allSatisfy { try status($0, "/renew") == 200 })
+            withExtendedLifetime(parked) {}
         }
     }
 

@@ -86,6 +86,8 @@ final class TestHandler: HTTPHandler {
             response.body = Array(request.head.peerAddress.utf8)
         case "/long":
             response.body = [UInt8](repeating: UInt8(ascii: "x"), count: 1 << 20)
+        case "/renew":
+            response.sparedSeconds = 255
         case "/empty":
             response = HTTPResponse(status: 204)
         case "/early":
@@ -145,10 +147,6 @@ final class TestHandler: HTTPHandler {
     }
 
     func onlyReads(_ head: HTTPRequestHead) -> Bool { false }
-
-    func needsNoPlace(_ head: HTTPRequestHead) -> Bool {
-        head.rawPath.elementsEqual("/essential".utf8)
-    }
 
     func isEssential(_ head: HTTPRequestHead) -> Bool {
         head.rawPath.elementsEqual("/essential".utf8) || head.headers["x-essential"] != nil

@@ -41,6 +41,7 @@ package final class Auditor: Sendable {
                 time: Node.wallClock, status: response.status, body: response.body)
             response.headers.add(PeerProof.header, code)
             response.isEssential = credentials.isMember
+            if credentials.isMember { response.sparedSeconds = 30 }
         }
         let isRefusal = problem.map { Self.refusalStatuses.contains($0.status) } ?? false
         if problem?.code == .forbidden, credentials.hasPassword {

@@ -12,6 +12,7 @@ struct Finding: Equatable, Sendable {
         case linesIgnored = "lines-ignored"
         case refusesHTTP = "refuses-http"
         case portClosed = "port-closed"
+        case shedsConnections = "sheds-connections"
         case certificateExpires = "certificate-expires"
         case certificateUnused = "certificate-unused"
         case tokensWrong = "tokens-wrong"
@@ -40,6 +41,9 @@ extension ClusterView {
         let own = members.filter { !$0.isForeign && !$0.isRemoved && $0.role != "down" }
         var found = members.flatMap { examine($0, now: now) }
         found += members.compactMap { closedPorts(of: $0, seenBy: own) }
+        found += own.filter { $0.traffic?.isShedding == true }.map {
+            Finding(kind: .shedsConnections, member: $0.id)
+        }
         let groups = Dictionary(grouping: own, by: \.setUp?.tokensDigest).filter { $0.key != nil }
         if groups.count > 1 {
             let lists = groups.values.map { $0.map { "\($0.id)" }.joined(separator: " and ") }
@@ -132,6 +136,11 @@ extension Finding {
                 (
                     "\(node) is running, but another member cannot connect to \(detail). Elections need that.",
                     "Open the firewall, and check that all members know this name. A new member observes until then."
+                )
+            case .shedsConnections:
+                (
+                    "\(node) has closed new connections in the last minute, because it was behind with TLS handshakes.",
+                    "This is normal when a large fleet reconnects. If it lasts, give the node more CPU, or let clients keep their connections."
                 )
             case .certificateExpired:
                 ("\(node) has an expired \(certificate), so new connections fail.", renewal)

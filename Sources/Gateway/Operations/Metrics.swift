@@ -159,6 +159,12 @@ extension PrometheusText {
         single(
             "aviary_http_refused_total", "Requests refused: malformed, too large or too slow.",
             server.refused)
+        family(
+            "aviary_http_shed_total",
+            "Connections closed before the TLS handshake: the client had left, or the node was behind."
+        )
+        sample(labels: [("reason", "abandoned")], server.shedAbandoned)
+        sample(labels: [("reason", "late")], server.shedLate)
     }
 
     fileprivate mutating func write(_ status: NodeStatus) {

@@ -66,7 +66,7 @@ final class RequestMetrics: Sendable {
     var traffic: Traffic { state.withLock { $0.traffic } }
 
     /// Ends the interval for `traffic`, and begins the next one.
-    func endInterval(waiting: Int) {
+    func endInterval(waiting: Int, isShedding: Bool = false) {
         state.withLock { state in
             let milliseconds = max(1, (.now - state.intervalStart).milliseconds)
             func rate(_ count: Int64) -> Int64 { (count * 1_000 + milliseconds / 2) / milliseconds }
@@ -75,6 +75,7 @@ final class RequestMetrics: Sendable {
             state.traffic.p50Us = state.interval.durations.microseconds(atShare: 0.5)
             state.traffic.p99Us = state.interval.durations.microseconds(atShare: 0.99)
             state.traffic.waiting = Int64(waiting)
+            state.traffic.isShedding = isShedding
             state.interval = (0, 0, Histogram())
             state.intervalStart = .now
         }

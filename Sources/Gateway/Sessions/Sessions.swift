@@ -76,11 +76,12 @@ struct Sessions: Sendable {
                 case nil: throw node.unconfirmed(.unavailable)
                 case false: throw node.sessionOver(id)
                 case true:
-                    return .now(
-                        call.json(zxid: node.servedZxid) { json in
-                            json.member("id", id)
-                            json.member("timeoutMs", timeoutMs)
-                        })
+                    var response = call.json(zxid: node.servedZxid) { json in
+                        json.member("id", id)
+                        json.member("timeoutMs", timeoutMs)
+                    }
+                    response.sparedSeconds = UInt8(clamping: timeoutMs / 1_000 + 1)
+                    return .now(response)
                 }
             }
         }

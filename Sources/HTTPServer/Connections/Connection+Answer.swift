@@ -29,6 +29,7 @@ extension Connection {
         precondition((200...599).contains(status), "no final status: \(status)")
         if response.closesConnection || loop.isDraining { endsConnection = true }
         response.closesConnection = endsConnection
+        if response.sparedSeconds > 0, !endsConnection { spare(after: &response) }
         guard let handle else { return false }
         grant = response.onUndelivered.map {
             Grant(takeBack: $0, earlierBytes: acknowledgedByteCount(socket))

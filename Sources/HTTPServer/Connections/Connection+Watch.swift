@@ -130,6 +130,7 @@ extension Connection {
     /// true. For a settled connection, the system reports when the client disconnects.
     func inspect() {
         if loop.hasTLS { inspectTLS() }
+        if loop.now > sparedUntil { endSparing() }
         if isSuspended {
             if !isWatched {
                 if !hasPeerFinished, hasClientClosed { hungUp(isBroken: false) }

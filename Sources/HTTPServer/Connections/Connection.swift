@@ -50,6 +50,8 @@ final class Connection: @unchecked Sendable {
     /// The refusal for this connection if it was opened above a limit of connections. It then gets
     /// only one answer, which is this refusal unless the request is essential.
     var surplus: HTTPRefusal?
+    /// Until this time, the connection is not closed to make room. Zero for most connections.
+    var sparedUntil: UInt64 = 0
     /// Whether the connection has been suspended for more than a second. If so, it is not inspected
     /// every second.
     var isSettled = false
@@ -308,8 +310,6 @@ extension Connection {
             guard length == 0, loop.handler.isEssential(head) else {
                 return answer(refuse(surplus, head: head))
             }
-        } else if loop.isServerFull, loop.handler.needsNoPlace(head) {
-            endsConnection = true
         }
         if loop.isStopping { return answer(refuse(.stopping, head: head)) }
         switch loop.handler.bodyPolicy(for: head) {

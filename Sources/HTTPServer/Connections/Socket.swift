@@ -209,6 +209,19 @@ func silenceMilliseconds(_ socket: Int32) -> UInt32? {
     tcpInformation(socket, at: 8 + 11 * 4, as: SIMD2<UInt32>.self)?.min()
 }
 
+/// How many connections wait at a listening socket.
+func queueLength(of listener: Int32) -> UInt32? {
+    // For such a socket, Linux reports this in `tcpi_unacked`, the fifth field of 4 bytes.
+    tcpInformation(listener, at: 8 + 4 * 4, as: UInt32.self)
+}
+
+/// Drops the bytes that have arrived. They could still be read after a shutdown.
+func discardReceived(_ socket: Int32) {
+    withUnsafeTemporaryAllocation(byteCount: 16 << 10, alignment: 1) { room in
+        _ = recv(socket, room.baseAddress, room.count, Int32(MSG_DONTWAIT))
+    }
+}
+
 private func tcpInformation<Value: BitwiseCopyable>(
     _ socket: Int32, at offset: Int, as type: Value.Type
 ) -> Value? {

@@ -12,6 +12,8 @@ package struct Traffic: Equatable, Sendable, JSONWritable {
     package var p99Us: Int64?
     /// How many requests and streams wait for a change now.
     package var waiting: Int64 = 0
+    /// Whether the node has closed new connections in the last minute, because it was behind.
+    package var isShedding: Bool = false
 
     package init() {}
 
@@ -22,6 +24,7 @@ package struct Traffic: Equatable, Sendable, JSONWritable {
         else { return nil }
         (readsPerSecond, writesPerSecond, self.waiting) = (reads, writes, waiting)
         (p50Us, p99Us) = (json?["p50Us"]?.integer, json?["p99Us"]?.integer)
+        isShedding = json?["shedding"] == .bool(true)
     }
 
     package func write(to json: inout JSONWriter) {
@@ -31,6 +34,7 @@ package struct Traffic: Equatable, Sendable, JSONWritable {
             json.member("p50Us", p50Us)
             json.member("p99Us", p99Us)
             json.member("waiting", waiting)
+            if isShedding { json.member("shedding", true) }
         }
     }
 }

@@ -74,7 +74,6 @@ import Testing
 extension HTTPHandler {
     func bodyPolicy(for head: HTTPRequestHead) -> BodyPolicy { .accept(limit: 0) }
     func onlyReads(_ head: HTTPRequestHead) -> Bool { false }
-    func needsNoPlace(_ head: HTTPRequestHead) -> Bool { false }
     func isEssential(_ head: HTTPRequestHead) -> Bool { false }
     func certificateRefused(from address: String, reason: String) {}
     func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {
