@@ -5,11 +5,18 @@ public final class AviaryConfig<Value: Sendable>: Sendable {
     struct State {
         var value: Value
         var isCurrent: Bool = false
+        /// When the last confirmed read was sent. A blocked follower cannot clear `isCurrent`.
+        var confirmedAt: ContinuousClock.Instant = .now
         var isLoaded: Bool = false
         /// Why there is no first value.
         var failure: AviaryError?
         var callbacks: [(id: Int, call: @Sendable (Value) -> Void)] = []
         var lastID: Int = 0
+
+        /// A healthy follower has its next confirmation after two waits of 10 s.
+        func isCurrent(at now: ContinuousClock.Instant) -> Bool {
+            isCurrent && now - confirmedAt < .seconds(30)
+        }
     }
 
     /// The background task holds only this, so that it does not keep the object alive.
@@ -37,8 +44,10 @@ public final class AviaryConfig<Value: Sendable>: Sendable {
     /// The last good value, or the default. It never waits for the network.
     public var value: Value { shared.state.withLock { $0.value } }
 
-    /// Whether a quorum has confirmed `value`, and the client has seen no trouble since.
-    public var current: Bool { !task.isCancelled && shared.state.withLock { $0.isCurrent } }
+    /// Whether a quorum has confirmed `value` within 30 s, and the client has seen no trouble since.
+    public var current: Bool {
+        !task.isCancelled && shared.state.withLock { $0.isCurrent(at: .now) }
+    }
 
     /// Waits for the first value. Without a quorum, that is a node's local state or the cache.
     ///

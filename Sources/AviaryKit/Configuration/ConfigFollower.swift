@@ -16,6 +16,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
     /// Where the value comes from; nil for the default.
     private var shown: State?
     private var poller: DocumentPoller
+    private var ensembleName: EnsembleName = EnsembleName()
     private var hasSeenQuorum: Bool = false
     /// What was reported since the last good state.
     private var troubles: Set<String> = []
@@ -53,6 +54,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
             } catch {
                 if Task.isCancelled { return }
                 poller.reset()
+                ensembleName = EnsembleName()
                 hasFailed = true
                 await handle(error)
                 _ = await pause(backoff.next())
@@ -64,6 +66,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
 
     private mutating func poll(within limit: Duration?) async throws(AviaryError) {
         let answer: Answer?
+        let sentAt = ContinuousClock.now
         do {
             answer = try await poller.poll(within: limit)
         } catch  where error.code == "no-node" {
@@ -74,8 +77,11 @@ struct ConfigFollower<Value: Sendable>: Sendable {
             return report("\(path) does not exist; waiting for it")
         }
         hasSeenQuorum = true
+        shared.state.withLock { $0.confirmedAt = sentAt }
         guard let answer else { return }
-        let state = try await state(of: answer, from: client)
+        let name = cache == nil ? nil : await ensembleName.read(from: client, at: answer.zxid)
+        let state = State(
+            document: try JSONTree(answer.body), zxid: answer.zxid ?? "", ensemble: name)
         if show(state, isCurrent: true) {
             troubles = []
             useCache("written") { try $0.save(state) }
@@ -131,18 +137,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
     {
         State(
             document: try JSONTree(answer.body), zxid: answer.zxid ?? "",
-            ensemble: await ensemble(of: nodes))
-    }
-
-    private func ensemble(of nodes: EnsembleClient) async -> String? {
-        guard cache != nil else { return nil }
-        do {
-            let answer = try await nodes.send(Request(.GET, "/v1/node"), within: .zero)
-            return try JSONTree(answer.body).members?["ensemble"]?.string
-        } catch {
-            // A token for a few folders may not read this. The endpoints then identify the ensemble.
-            return nil
-        }
+            ensemble: cache == nil ? nil : await EnsembleName.ask(nodes))
     }
 
     /// False if the decoder refuses the state.

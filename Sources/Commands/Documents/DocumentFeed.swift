@@ -9,6 +9,7 @@ struct DocumentFeed: Sendable {
     private let options: FollowOptions
     private let cache: DocumentCache?
     private var follower: DocumentFollower
+    private var ensembleName: EnsembleName = EnsembleName()
 
     /// For how long a start waits for a quorum before it accepts a stale state. It outlasts one frozen node.
     private static let patience: Duration = .seconds(3)
@@ -72,9 +73,9 @@ struct DocumentFeed: Sendable {
     /// Caches a state that has proved usable.
     func remember(_ state: DocumentState) { cache?.save(state) }
 
-    private func state(of document: Document) async -> DocumentState {
-        DocumentState(
-            document: document, zxid: follower.zxid ?? "", ensemble: await ensemble(of: client))
+    private mutating func state(of document: Document) async -> DocumentState {
+        let name = cache == nil ? nil : await ensembleName.read(from: client, at: follower.zxid)
+        return DocumentState(document: document, zxid: follower.zxid ?? "", ensemble: name)
     }
 
     private func stale(_ cached: DocumentState?) async throws(AviaryError) -> DocumentState? {
@@ -100,21 +101,10 @@ struct DocumentFeed: Sendable {
             return .success(
                 DocumentState(
                     document: try Document(answer), zxid: answer.zxid ?? "",
-                    ensemble: await ensemble(of: node)))
+                    ensemble: cache == nil ? nil : await EnsembleName.ask(node)))
         } catch {
             return error.kind == .denied && error.code != "certificate"
                 ? .failure(error) : .success(nil)
-        }
-    }
-
-    private func ensemble(of nodes: EnsembleClient) async -> String? {
-        guard cache != nil else { return nil }
-        do {
-            return try await nodes.send(Request(.GET, "/v1/node"), within: .zero).json()[
-                "ensemble"]?.string
-        } catch {
-            // A token for a few folders may not read this. The endpoints then identify the ensemble.
-            return nil
         }
     }
 }
