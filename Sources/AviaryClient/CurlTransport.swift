@@ -22,13 +22,24 @@ final class CurlTransport: AviaryTransport {
     private let files: CurlTransfer.Files
     private let inbox: Mutex<(jobs: [Job], hasThread: Bool)> = Mutex(([], false))
 
-    init(cacert: String?, certificate: String?) { files = (cacert, certificate) }
+    /// Has the connections of renewals. Nil in that transport itself.
+    private let renewals: CurlTransport?
+
+    init(cacert: String?, certificate: String?, isForRenewals: Bool = false) {
+        files = (cacert, certificate)
+        renewals =
+            isForRenewals
+            ? nil : CurlTransport(cacert: cacert, certificate: certificate, isForRenewals: true)
+    }
 
     deinit { curl_multi_cleanup(multi) }
 
     func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async -> Result<
         Answer, TransportFailure
     > {
+        if request.isRenewal, let renewals {
+            return await renewals.send(request, to: endpoint, patience: patience)
+        }
         let transfer = CurlTransfer(request, endpoint, files, patience)
         return await withTaskCancellationHandler {
             await withCheckedContinuation { caller in

@@ -23,6 +23,8 @@ public struct AviaryError: Error, CustomStringConvertible {
     var contact: Contact = .nothing
     /// See `TransportFailure.isOfOldConnection`.
     var isOfOldConnection: Bool = false
+    /// The hash of the token of a file that has got 401.
+    var refusedToken: Int?
 
     var refusesCredentials: Bool { kind == .denied && code != "certificate" }
 

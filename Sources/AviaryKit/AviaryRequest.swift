@@ -73,6 +73,11 @@ public struct AviaryRequest: Sendable {
         tag == nil ? self : with(header: "If-None-Match", tag).waiting()
     }
 
+    /// Renewals have their own connections, which a waiting read must not take.
+    package var isRenewal: Bool {
+        target.hasPrefix("/v1/sessions/") && target.hasSuffix("/keepalive")
+    }
+
     /// The idempotency key of a write.
     var key: String? { headers["Idempotency-Key"] }
 

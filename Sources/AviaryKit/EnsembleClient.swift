@@ -54,7 +54,7 @@ public final class EnsembleClient: Sendable {
     package init(
         _ endpoints: [Endpoint], credentials: [String: String], tokenFile: TokenFile? = nil,
         transport: any AviaryTransport,
-        timeout: Duration?, keepsOrder: Bool = false, order: [Int]? = nil,
+        timeout: Duration?, keepsOrder: Bool = false, route: Route? = nil,
         writes: WriteCount = WriteCount(),
         wording: (any Wording)?, report: @escaping @Sendable (String) -> Void,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
@@ -62,19 +62,25 @@ public final class EnsembleClient: Sendable {
         (self.endpoints, self.credentials, self.now) = (endpoints, credentials, now)
         (self.transport, self.wording, self.report) = (transport, wording, report)
         (statedTimeout, self.tokenFile, self.writes) = (timeout, tokenFile, writes)
-        (route, self.keepsOrder) = (Route(order ?? Array(endpoints.indices)), keepsOrder)
+        self.route = route ?? Route(Array(endpoints.indices))
+        self.keepsOrder = keepsOrder
     }
 
     /// A client for one subscription or registration. It shares the connections, and tries the nodes
     /// in a random order of its own.
     package func spreading() -> EnsembleClient {
-        if keepsOrder { return self }
+        if keepsOrder || route.isRandom { return self }
         return EnsembleClient(
             endpoints, credentials: credentials, tokenFile: tokenFile, transport: transport,
-            timeout: statedTimeout, keepsOrder: true, order: endpoints.indices.shuffled(),
+            timeout: statedTimeout, route: Route(endpoints.indices.shuffled(), isRandom: true),
             writes: writes,
             wording: wording, report: report, now: now)
     }
+
+    /// The nodes in a random order, unless the client keeps the given one.
+    var spreadEndpoints: [Endpoint] { keepsOrder ? endpoints : endpoints.shuffled() }
+
+    var hasTokenFile: Bool { tokenFile?.canChange == true }
 
     /// The node that the next request goes to.
     var preferredEndpoint: Endpoint? { route.round.first.map { endpoints[$0] } }
@@ -251,6 +257,13 @@ public final class EnsembleClient: Sendable {
                     report("no node is available; still trying")
                 }
                 _ = await pause(delay)
+            } catch  where error.code == "unauthenticated" {
+                guard let tokenFile, let refused = error.refusedToken, tokenFile.hasWorked else {
+                    throw error
+                }
+                if error.outcome != .notApplied { hasLostCopy = true }
+                let end = request.capped(.now + TokenFile.longestWait)
+                guard await tokenFile.changes(from: refused, before: end) else { throw error }
             }
         }
     }
@@ -304,13 +317,31 @@ public final class EnsembleClient: Sendable {
         throw failure
     }
 
+    /// Adds the token of the file. After a 401, repeats the request once if the file has changed.
     private func ask(
+        _ request: Request, _ endpoint: Endpoint, patience: Duration, mayRepeat: Bool = true
+    ) async throws(AviaryError) -> Answer {
+        guard request.headers["Authorization"] == nil, let tokenFile,
+            case let token = tokenFile.token, !token.isEmpty
+        else { return try await transmit(request, endpoint, patience: patience) }
+        do {
+            let signed = request.with(header: "Authorization", "Bearer " + token)
+            let answer = try await transmit(signed, endpoint, patience: patience)
+            if answer.isFromNode { tokenFile.noteSuccess() }
+            return answer
+        } catch var error {
+            if error.kind == .notFound { tokenFile.noteSuccess() }
+            guard error.code == "unauthenticated", error.outcome == .notApplied else { throw error }
+            error.refusedToken = token.hashValue
+            guard mayRepeat, request.file == nil, tokenFile.token != token else { throw error }
+            return try await ask(request, endpoint, patience: patience, mayRepeat: false)
+        }
+    }
+
+    private func transmit(
         _ request: Request, _ endpoint: Endpoint, patience: Duration
     ) async throws(AviaryError) -> Answer {
         var request = request
-        if request.headers["Authorization"] == nil, let token = tokenFile?.token, !token.isEmpty {
-            request.headers["Authorization"] = "Bearer " + token
-        }
         request.headers.merge(credentials) { own, _ in own }
         guard request.headers.allSatisfy({ ($0 + $1).utf8.allSatisfy { $0 >= 0x20 } }) else {
             throw AviaryError(.usage, "a token, a user, a tag or a fence must be one line")

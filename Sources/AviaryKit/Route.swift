@@ -1,13 +1,23 @@
 import Synchronization
 
 /// The order in which a client tries its addresses, as their indices.
-final class Route: Sendable {
+package final class Route: Sendable {
     private let order: Mutex<[Int]>
+    let isRandom: Bool
 
-    init(_ order: [Int]) { self.order = Mutex(order) }
+    init(_ order: [Int], isRandom: Bool = false) {
+        self.order = Mutex(order)
+        self.isRandom = isRandom
+    }
 
-    /// All addresses, beginning with the last one that has worked.
-    var round: [Int] { order.withLock { $0 } }
+    /// All addresses, beginning with the last one that has worked. A random route shuffles the
+    /// others each time. Otherwise a rolling restart would drive most clients to one node.
+    var round: [Int] {
+        order.withLock { order in
+            if isRandom { order = order.prefix(1) + order.dropFirst().shuffled() }
+            return order
+        }
+    }
 
     func prefer(_ index: Int) {
         order.withLock { order in

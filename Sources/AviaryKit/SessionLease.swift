@@ -11,6 +11,7 @@ final class SessionLease: Sendable {
     private struct State {
         /// When the last renewal that the leader has confirmed was sent.
         var renewedAt: ContinuousClock.Instant
+        var plan: RenewalPlan
         var renewal: Task<Void, Never>?
         var ending: AviaryError?
     }
@@ -35,10 +36,11 @@ final class SessionLease: Sendable {
             "timeout": timeout.text
         ]).ending(at: deadline)
         let sentAt = ContinuousClock.now
+        let answer: Answer
         let opened: Opened
         do {
-            opened = try await (isPatient ? client.persist(request) : client.send(request))
-                .decoded()
+            answer = try await (isPatient ? client.persist(request) : client.send(request))
+            opened = try answer.decoded()
         } catch var error {
             // A session whose token has not arrived can own nothing.
             error.outcome = .notApplied
@@ -47,7 +49,9 @@ final class SessionLease: Sendable {
         (self.client, id, token) = (client, opened.id, opened.token)
         self.timeout = .milliseconds(opened.timeoutMs)
         requestedTimeout = timeout
-        state = Mutex(State(renewedAt: sentAt))
+        let plan = RenewalPlan(
+            client.spreadEndpoints, openedAt: answer.endpoint, timeout: self.timeout)
+        state = Mutex(State(renewedAt: sentAt, plan: plan))
         if self.timeout < timeout {
             client.report(
                 "the ensemble has shortened the session timeout to \(self.timeout.components.seconds) s"
@@ -62,7 +66,13 @@ final class SessionLease: Sendable {
     }
 
     /// The time until the session could expire.
-    var remaining: Duration { timeout - (.now - state.withLock { $0.renewedAt }) }
+    var remaining: Duration { timeout - age }
+
+    private var age: Duration { .now - state.withLock { $0.renewedAt } }
+
+    private var renewalRequest: Request {
+        own(Request(.POST, "/v1/sessions/\(id)/keepalive")).repeatable()
+    }
 
     /// Why the session is no longer renewed.
     var ending: AviaryError? { state.withLock { $0.ending } }
@@ -76,7 +86,7 @@ final class SessionLease: Sendable {
     ///
     /// - Throws: `lockLost` if the session has ended, and `unavailable` if no node could renew it.
     func renew(until deadline: ContinuousClock.Instant? = nil) async throws(AviaryError) {
-        var request = own(Request(.POST, "/v1/sessions/\(id)/keepalive")).repeatable()
+        var request = renewalRequest
         request.patience = timeout / 8
         request.backoff.longest = min(request.backoff.longest, timeout / 12)
         let sentAt = ContinuousClock.now
@@ -85,16 +95,43 @@ final class SessionLease: Sendable {
     }
 
     private func keepAlive() async {
-        var delay = timeout / 6
-        while await pause(delay) {
-            do {
-                try await renew()
-                delay = timeout / 6
-            } catch {
-                guard error.kind == .unavailable else {
-                    return state.withLock { $0.ending = $0.ending ?? error }
+        await withDiscardingTaskGroup { attempts in
+            while ending == nil, !Task.isCancelled {
+                let age = age
+                guard age >= timeout / 6 else {
+                    _ = await pause(timeout / 6 - age)
+                    continue
                 }
-                delay = .zero
+                let attempt = state.withLock { $0.plan.next(age: age) }
+                let silence = Task { await pause(attempt.headStart) }
+                attempts.addTask {
+                    await self.make(attempt)
+                    silence.cancel()
+                }
+                if await !silence.value, self.age >= timeout / 6 {
+                    _ = await pause(state.withLock { $0.plan.pauseAfterFailure() })
+                }
+            }
+            attempts.cancelAll()
+        }
+    }
+
+    private func make(_ attempt: RenewalPlan.Attempt) async {
+        var request = renewalRequest
+        request.patience = attempt.patience
+        let sentAt = ContinuousClock.now
+        do {
+            _ = try await client.only(attempt.node).send(request, within: .zero)
+            state.withLock { state in
+                state.renewedAt = max(state.renewedAt, sentAt)
+                state.plan.confirmed(by: attempt.node)
+            }
+        } catch {
+            let age = age
+            state.withLock { state in
+                let isFinal = state.plan.isFinal(
+                    error, from: attempt.node, age: age, hasTokenFile: client.hasTokenFile)
+                if isFinal { state.ending = state.ending ?? error }
             }
         }
     }

@@ -3,6 +3,10 @@ import Synchronization
 
 /// A token that may be replaced while the program runs. A pipe is read only once.
 package final class TokenFile: Sendable {
+    /// For how long a running subscription or session waits for a new token.
+    static let longestWait: Duration = .seconds(30)
+
+    private let wasAccepted: Atomic<Bool> = Atomic(false)
     private let path: String
     private let decode: @Sendable ([UInt8]) -> String
     private let last: Mutex<String>
@@ -28,8 +32,7 @@ package final class TokenFile: Sendable {
     /// While a file is being replaced, it can be missing or empty. The last token then stays.
     var token: String {
         last.withLock { last in
-            var status = stat()
-            if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
+            if canChange,
                 let content = FileManager.default.contents(atPath: path),
                 case let token = decode(Array(content)), !token.isEmpty
             {
@@ -37,6 +40,25 @@ package final class TokenFile: Sendable {
             }
             return last
         }
+    }
+
+    /// False for a pipe. A missing file may be in the middle of its replacement.
+    var canChange: Bool {
+        var status = stat()
+        return stat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG
+    }
+
+    /// Whether a node has accepted a token of this file. A wrong first token must fail at once.
+    var hasWorked: Bool { wasAccepted.load(ordering: .relaxed) }
+
+    func noteSuccess() { wasAccepted.store(true, ordering: .relaxed) }
+
+    /// Waits for a token that has another hash.
+    func changes(from refused: Int, before end: ContinuousClock.Instant) async -> Bool {
+        while token.hashValue == refused {
+            guard canChange, .now < end, await pause(.milliseconds(250)) else { return false }
+        }
+        return true
     }
 
     private static func text(_ bytes: [UInt8]) -> String {

@@ -8,6 +8,7 @@ struct SocketTransport: AviaryTransport {
     /// False only for a request without secrets, whose answer is checked in another way.
     var checksServer: Bool = true
     private let pool: ConnectionPool = ConnectionPool(capacity: 8)
+    private let renewalPool: ConnectionPool = ConnectionPool(capacity: 4)
 
     func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
         -> Exchange.Outcome
@@ -20,6 +21,7 @@ struct SocketTransport: AviaryTransport {
             request.method == .GET && request.sink == nil
             && request.target.hasPrefix("/v1/documents")
         let request = request.with(header: "Accept-Encoding", acceptsGzip ? "gzip" : nil)
+        let pool = request.isRenewal ? renewalPool : pool
         switch await pool.send(request, to: endpoint, tls: profile, patience: patience) {
         case .success(let answer) where acceptsGzip:
             return answer.decompressed()

@@ -1,0 +1,69 @@
+/// Where and when a session is renewed: at two nodes in turn, so that the failure of one leaves an
+/// open connection.
+///
+/// - Source: docs/reference/clients.md, "Renewing a session".
+struct RenewalPlan: Sendable {
+    struct Attempt: Equatable {
+        let node: Endpoint
+        /// For how long the node may be silent.
+        let patience: Duration
+        /// After this time without an answer, the next attempt begins beside this one.
+        let headStart: Duration
+    }
+
+    private let timeout: Duration
+    /// The next node comes first.
+    private var nodes: [Endpoint]
+    private var lastGood: Endpoint?
+    /// The attempts since the last confirmation.
+    private var attempts: Int = 0
+    /// Those of them that have failed within their head start.
+    private var failures: Int = 0
+    private var backoff: Backoff = Backoff()
+
+    init(_ nodes: [Endpoint], openedAt opener: Endpoint?, timeout: Duration) {
+        precondition(!nodes.isEmpty)
+        self.nodes = nodes
+        self.timeout = timeout
+        confirmed(by: opener ?? nodes[0])
+    }
+
+    /// `age` is the time since the last confirmed renewal was sent.
+    mutating func next(age: Duration) -> Attempt {
+        let node = nodes.removeFirst()
+        nodes.append(node)
+        attempts += 1
+        let usual = min(timeout / 8, .seconds(5))
+        if attempts <= 3 { return Attempt(node: node, patience: timeout / 2, headStart: usual) }
+        // Overloaded nodes serve only some new connections, so a lease in danger needs many tries.
+        let hasty = max(usual / 10, .milliseconds(250))
+        return Attempt(node: node, patience: usual, headStart: age < timeout ? hasty : usual)
+    }
+
+    mutating func confirmed(by node: Endpoint) {
+        nodes.removeAll { $0 == node }
+        nodes.insert(node, at: min(1, nodes.count))
+        lastGood = node
+        attempts = 0
+        failures = 0
+        backoff = Backoff(longest: min(.seconds(2), timeout / 12))
+    }
+
+    mutating func pauseAfterFailure() -> Duration {
+        failures += 1
+        return failures.isMultiple(of: nodes.count) ? backoff.next() : .zero
+    }
+
+    /// Whether an error ends the session. A token may be valid at only one node.
+    func isFinal(_ error: AviaryError, from node: Endpoint, age: Duration, hasTokenFile: Bool)
+        -> Bool
+    {
+        if error.kind == .lockLost { return true }
+        if error.kind == .unavailable { return false }
+        if error.code == "unauthenticated", hasTokenFile, age < timeout / 6 + TokenFile.longestWait
+        {
+            return false
+        }
+        return age > timeout || node == lastGood && error.code != "certificate"
+    }
+}
