@@ -63,14 +63,14 @@ class Cache:
             "path": self.path,
             "values": self.values,
             "zxid": state.zxid,
-            "document": loads(state.text),
         }
+        text = f'{dumps(saved)[:-1]},"document":{state.text}}}\n'
         try:
             self._check_kind()
             descriptor, new = tempfile.mkstemp(dir=self.file.parent, prefix=f".{self.file.name}.")
             try:
                 with open(descriptor, "wb") as output:
-                    output.write(dumps(saved).encode() + b"\n")
+                    output.write(text.encode())
                     output.flush()
                     os.fsync(descriptor)
                 os.replace(new, self.file)

@@ -54,6 +54,7 @@ class Follower:
         self._warning = ""
         self._has_heard_quorum = False
         self._confirmed = Stopwatch()
+        self._last: State | None = None
         self._cached = cache.load() if cache else None
         if self._cached and not self._take(self._cached):
             self._cached = None
@@ -100,9 +101,9 @@ class Follower:
                 raise AviaryError("unavailable", "There is no leader.")
             self._confirmed = asked
             if not waits or answer.status_code != 304:
-                await in_thread(
-                    self._confirm, await self._state(reader.sender, answer, reader.text)
-                )
+                earlier = self._last if waits else None
+                self._last = await self._state(reader.sender, answer, reader.text, earlier)
+                await in_thread(self._confirm, self._last)
             return
         self._has_heard_quorum, self.failure, self.is_current = True, None, False
         self._warn("It does not exist.")
@@ -129,9 +130,19 @@ class Follower:
                 raise
             return None
 
-    async def _state(self, sender: Sender, answer: httpx.Response, text: str | bytes) -> State:
+    async def _state(
+        self,
+        sender: Sender,
+        answer: httpx.Response,
+        text: str | bytes,
+        earlier: State | None = None,
+    ) -> State:
+        """Reads the ensemble's name, unless an `earlier` state of the same epoch has it."""
         name = None
-        if self._cache:
+        zxid = answer.headers.get("Aviary-Zxid", "")
+        if earlier and earlier.zxid[:8] == zxid[:8] and earlier.zxid <= zxid:
+            name = earlier.ensemble
+        elif self._cache:
             # A token for a few folders may not read this. The nodes then identify the ensemble.
             with suppress(AviaryError):
                 name = (await sender.send(Request("GET", "/v1/node"), 2)).json().get("ensemble")

@@ -26,6 +26,9 @@ def loads(text: str | bytes) -> Any:
 
 
 def dumps(value: Any) -> str:
+    # The encoder in C is much faster, but would change the text of a `Number`.
+    if type(value) is dict and {*map(type, value), *map(type, value.values())} <= {str, int, bool}:
+        return _encode(value)
     if isinstance(value, Number):
         return value.text
     if isinstance(value, dict):
@@ -69,7 +72,7 @@ def _merged(old: Any, patch: Any) -> Any:
     return {name: members[name] for name in sorted(members, key=lambda name: (name != ".", name))}
 
 
-_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False).encode
+_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 
 
 def _name(key: Any) -> str:
