@@ -4,6 +4,7 @@ import asyncio
 import copy
 import inspect
 import os
+import sys
 import time
 import weakref
 from collections.abc import Callable
@@ -12,6 +13,7 @@ from typing import Any, Generic, TypeVar, cast
 
 from ._follower import Follower
 from ._loop import Loop, start_task
+from ._sender import log
 from ._tasks import post
 from ._threads import spawn
 from ._time import Stopwatch
@@ -30,6 +32,8 @@ class _Config(Generic[T]):
         self._starts: dict[int, object] = {os.getpid(): None}
         loop.start(self._follow)
         _configs.add(self)
+        if not getattr(sys.modules.get("uwsgi"), "has_threads", True):
+            log.warning("%s cannot follow changes: uWSGI needs --enable-threads.", follower.path)
 
     @property
     def value(self) -> T:
