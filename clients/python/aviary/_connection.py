@@ -70,6 +70,10 @@ class Request:
     shortcut: Shortcut | None = None
 
     @property
+    def is_renewal(self) -> bool:
+        return self.target.startswith("/v1/sessions/") and self.target.endswith("/keepalive")
+
+    @property
     def is_expired(self) -> bool:
         return bool(self.key_age and self.key_age.elapsed > _KEY_LIFETIME)
 
@@ -88,7 +92,7 @@ class Connection:
         cacert = options.get("cacert", os.environ.get("AVIARY_CACERT")) or None
         token = options.get("token", os.environ.get("AVIARY_TOKEN")) or ""
         file = options.get("token_file")
-        self._token = Token(f"@{os.fspath(file)}" if file else token)
+        self.token = Token(f"@{os.fspath(file)}" if file else token)
         listed = nodes.split(",") if isinstance(nodes, str) else nodes
         self.nodes = [_url(node, prefers_tls=bool(cacert) or "tls" in options) for node in listed]
         self.keeps_order = options.get("keep_order", os.environ.get("AVIARY_KEEP_ORDER") == "1")
@@ -116,7 +120,7 @@ class Connection:
         message.extensions["trace"] = trace
         try:
             async with asyncio.timeout(finite(limit)):
-                answer = await self._transfer(message)
+                answer = await self._transfer(message, request.is_renewal)
         except httpx.LocalProtocolError as error:
             raise AviaryError("bad-request", str(error)) from None
         except (httpx.RequestError, OSError) as error:
@@ -127,7 +131,7 @@ class Connection:
         return _checked(answer)
 
     def _message(self, node: str, request: Request, patience: float) -> httpx.Request:
-        headers, body = httpx.Headers(_HEADERS | self._token.headers()), request.body
+        headers, body = httpx.Headers(_HEADERS | self.token.headers()), request.body
         if not isinstance(body, str | bytes | None):
             headers["Content-Type"], body = "application/json", dumps(body)
         # The node answers before the client gives up. It can then say that nothing has changed.
@@ -149,10 +153,10 @@ class Connection:
             return next(httpx.BasicAuth(url.username, url.password).auth_flow(message))
         return message
 
-    async def _transfer(self, message: httpx.Request) -> httpx.Response:
+    async def _transfer(self, message: httpx.Request, is_renewal: bool) -> httpx.Response:
         pool = await self.pools.current()
         await pool.close_expired()
-        with pool.transport(message.url) as transport:
+        with pool.transport(message.url, is_renewal) as transport:
             return await self._transfer_by(transport, message)
 
     async def _transfer_by(

@@ -20,8 +20,10 @@ for _module in ("httpcore", "sniffio", "anyio._backends._asyncio", "anyio.stream
     with suppress(ImportError):
         importlib.import_module(_module)
 
-# After this many seconds, httpx does not use an idle connection again.
-_LONGEST_IDLE = 5
+
+def _longest_idle(is_renewal: bool) -> float:
+    """In seconds. Many proxies drop an idle connection after 60 s."""
+    return 50 if is_renewal else 5
 
 
 class Pool:
@@ -32,29 +34,32 @@ class Pool:
     def __init__(self, tls: ssl.SSLContext) -> None:
         self._tls = tls
         self._all: set[httpx.AsyncHTTPTransport] = set()
-        # By node, the one that was used last at the end.
-        self._idle: dict[bytes, deque[tuple[httpx.AsyncHTTPTransport, Stopwatch]]] = defaultdict(
-            deque
-        )
+        # By node and by use, so that no waiting read takes a renewal's connection. The newest last.
+        self._idle: dict[tuple[bytes, bool], deque[tuple[httpx.AsyncHTTPTransport, Stopwatch]]]
+        self._idle = defaultdict(deque)
         self.slots = asyncio.Semaphore(16)
         """For short requests, so that a burst opens few connections."""
         self.life = self._live()
 
     @contextmanager
-    def transport(self, url: httpx.URL) -> Iterator[httpx.AsyncHTTPTransport]:
+    def transport(self, url: httpx.URL, is_renewal: bool) -> Iterator[httpx.AsyncHTTPTransport]:
         """Unlike a client of httpx, a transport logs no requests and ignores HTTP_PROXY."""
-        idle = self._idle[url.netloc]
-        transport = idle.pop()[0] if idle else httpx.AsyncHTTPTransport(verify=self._tls)
-        self._all.add(transport)
+        idle = self._idle[url.netloc, is_renewal]
+        if idle:
+            transport, _ = idle.pop()
+        else:
+            limits = httpx.Limits(keepalive_expiry=_longest_idle(is_renewal))
+            transport = httpx.AsyncHTTPTransport(verify=self._tls, limits=limits)
+            self._all.add(transport)
         try:
             yield transport
         finally:
             idle.append((transport, Stopwatch()))
 
     async def close_expired(self) -> None:
-        for idle in list(self._idle.values()):
-            while idle and idle[0][1].elapsed > _LONGEST_IDLE:
-                transport, _ = idle.popleft()
+        for (_, is_renewal), idle in list(self._idle.items()):
+            while idle and idle[0][1].elapsed > _longest_idle(is_renewal):
+                transport = idle.popleft()[0]
                 await transport.aclose()
                 self._all.discard(transport)
 

@@ -17,6 +17,7 @@ import httpx
 from ._connection import Connection, Request, finite
 from ._tasks import Lifetime
 from ._time import Stopwatch, pause
+from ._token import LONGEST_TOKEN_WAIT
 from ._values import AviaryError, ClosedError, Outcome, expecting
 
 log = logging.getLogger("aviary")
@@ -79,6 +80,8 @@ class Sender:
         self.timeout = math.inf if timeout is None else timeout
         # The first one is asked first.
         self._nodes = list(connection.nodes)
+        self._is_random = False
+        self.token = connection.token
         self._heard: dict[str, Stopwatch] = {}
         self._tally = _Tally()
 
@@ -87,21 +90,26 @@ class Sender:
         """How many writes of this client the nodes have confirmed."""
         return self._tally.writes
 
+    @property
+    def nodes(self) -> list[str]:
+        return list(self._nodes)
+
     def spread(self) -> "Sender":
         """A sender with its own random order of the nodes, unless the client keeps the order."""
         if self._connection.keeps_order:
             return self
         sender = copy.copy(self)
-        # Programs that seed `random` alike must not all choose the same node.
-        sender._nodes = random.SystemRandom().sample(self._nodes, len(self._nodes))
+        sender._nodes = _shuffled(self._nodes)
+        sender._is_random = True
+        return sender
+
+    def only(self, node: str) -> "Sender":
+        sender = copy.copy(self)
+        sender._nodes = [node]
         return sender
 
     def for_each_node(self) -> list["Sender"]:
-        senders = []
-        for node in self._nodes:
-            senders.append(copy.copy(self))
-            senders[-1]._nodes = [node]
-        return senders
+        return [self.only(node) for node in self._nodes]
 
     async def close(self) -> None:
         self.lifetime.end()
@@ -130,9 +138,8 @@ class Sender:
             request = replace(request, key_age=Stopwatch())
         call, has_warned = _Call(request, timeout or math.inf), False
         for turn in itertools.count():
-            async with self._slot(call):
-                if answer := await self._round(call, turn):
-                    return answer
+            if answer := await self._round_with_new_tokens(call, turn, timeout == math.inf):
+                return answer
             refused = {node for node, each in call.failures.items() if each.code == "certificate"}
             if refused == set(self._nodes):
                 raise call.error("certificate")
@@ -194,12 +201,32 @@ class Sender:
         finally:
             slots.release()
 
+    async def _round_with_new_tokens(
+        self, call: _Call, turn: int, is_patient: bool
+    ) -> httpx.Response | None:
+        """After a 401, repeats the round if the token file has changed."""
+        while True:
+            sent = self.token.headers()
+            try:
+                async with self._slot(call):
+                    return await self._round(call, turn)
+            except AviaryError as error:
+                self.token.has_worked |= error.code == "no-node"
+                if error.code != "unauthenticated" or error.outcome != call.outcome:
+                    raise
+                wait = LONGEST_TOKEN_WAIT if is_patient and self.token.has_worked else 0
+                if not await self.token.changes(sent, wait):
+                    raise
+
     async def _round(self, call: _Call, turn: int) -> httpx.Response | None:
         request = call.request
         is_keyed = "Idempotency-Key" in request.headers
         repeatable = request.repeatable or is_keyed or request.method == "GET"
         is_write = is_keyed or not repeatable
         patience = request.patience or (2 + 4 * min(turn, 2) if repeatable else self.timeout + 5)
+        if self._is_random:
+            # If a failed node stayed last, a rolling restart would drive most clients to one node.
+            self._nodes = self._nodes[:1] + _shuffled(self._nodes[1:])
         for node in self._nodes:
             try:
                 if is_write and call.left > 0:
@@ -211,7 +238,8 @@ class Sender:
                     node, call, patience, max(left, 1) if is_write else left
                 )
                 answer.extensions["aviary.source"] = Source(node, not call.failures)
-                if request.method != "GET" and not request.target.endswith("/keepalive"):
+                self.token.has_worked = True
+                if request.method != "GET" and not request.is_renewal:
                     self._tally.writes += 1
                 return answer
             except AviaryError as error:
@@ -272,6 +300,11 @@ class Sender:
         self._heard.pop(node, None)
         # Other tasks and threads may be going through the old list.
         self._nodes = sorted(self._nodes, key=lambda each: each == node)
+
+
+def _shuffled(nodes: list[str]) -> list[str]:
+    # Programs that seed `random` alike must not all choose the same node.
+    return random.SystemRandom().sample(nodes, len(nodes))
 
 
 def _is_temporary(error: AviaryError, repeatable: bool) -> bool:

@@ -8,16 +8,17 @@ from dataclasses import replace
 from typing import Any
 
 from ._connection import Request
-from ._sender import ALLOWANCE, Sender, log
-from ._tasks import beside, finish
-from ._time import Stopwatch, pause
+from ._renewal_plan import Attempt, RenewalPlan
+from ._sender import ALLOWANCE, Sender, log, source_of
+from ._tasks import beside, cancel, finish
+from ._time import Stopwatch
 from ._values import AviaryError, expecting
 
 
 class Session:
     """Owns ephemeral znodes."""
 
-    def __init__(self, sender: Sender, opened: dict[str, Any], age: Stopwatch) -> None:
+    def __init__(self, sender: Sender, opened: dict[str, Any], age: Stopwatch, opener: str) -> None:
         self.id: str = opened["id"]
         self.timeout: float = opened["timeoutMs"] / 1000
         self.headers: dict[str, str] = {"Aviary-Session": opened["token"]}
@@ -26,6 +27,7 @@ class Session:
         self._sender = sender
         # The time since the last confirmed renewal was sent.
         self._age = age
+        self._plan = RenewalPlan(sender.spread().nodes, opener, self.timeout)
         self._closing_timeout: float = ALLOWANCE
         sender.sessions[self._close] = os.getpid()
 
@@ -39,21 +41,35 @@ class Session:
         return Request(method, target, {}, self.headers, repeatable=True, urgent=True)
 
     async def _keep_alive(self) -> None:
-        request = replace(self._request("POST", "/keepalive"), patience=min(self.timeout / 8, 5))
-        failures = 0
-        while True:
-            await asyncio.sleep(self.timeout / 6 - self._age.elapsed)
-            if self.ended:
-                return
-            age = Stopwatch()
-            try:
-                await self._sender.send(request, timeout=0)
-                self._age, failures = age, 0
-            except AviaryError as error:
-                if error.code not in ("unavailable", "certificate"):
-                    self.ended = error
-                await asyncio.sleep(min(pause(failures), self.timeout / 12))
-                failures += 1
+        running: set[asyncio.Task[None]] = set()
+        try:
+            while not self.ended:
+                if (age := self._age.elapsed) < self.timeout / 6:
+                    await asyncio.sleep(self.timeout / 6 - age)
+                    continue
+                attempt = self._plan.next(age)
+                task = asyncio.create_task(self._renew(attempt))
+                running.add(task)
+                task.add_done_callback(running.discard)
+                await asyncio.wait([task], timeout=attempt.head_start)
+                if task.done() and self._age.elapsed >= self.timeout / 6:
+                    await asyncio.sleep(self._plan.pause_after_failure())
+        finally:
+            await cancel(running)
+
+    async def _renew(self, attempt: Attempt) -> None:
+        request = replace(self._request("POST", "/keepalive"), patience=attempt.patience)
+        age = Stopwatch()
+        try:
+            await self._sender.only(attempt.node).send(request, timeout=0)
+        except AviaryError as error:
+            has_file = self._sender.token.can_change
+            if self._plan.is_final(error.code, attempt.node, self._age.elapsed, has_file):
+                self.ended = self.ended or error
+            return
+        if age.elapsed < self._age.elapsed:
+            self._age = age
+        self._plan.confirmed(attempt.node)
 
     async def _close(self) -> None:
         self.ended = self.ended or AviaryError("session-expired", "The session was closed.")
@@ -71,7 +87,7 @@ async def open_session(sender: Sender, timeout: float, within: float | None) -> 
     """Opens a session `within` so many seconds, by default the client's timeout."""
     age, body = Stopwatch(), {"timeout": f"{1000 * timeout:.0f}ms"}
     answer = await sender.send(Request("POST", "/v1/sessions", body=body, repeatable=True), within)
-    return Session(sender, answer.json(), age)
+    return Session(sender, answer.json(), age, source_of(answer).node)
 
 
 @asynccontextmanager

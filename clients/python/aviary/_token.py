@@ -1,10 +1,15 @@
 """The token, which can be in a file that changes."""
 
+import asyncio
 import os
 from contextlib import suppress
 from pathlib import Path
 
+from ._time import Stopwatch
 from ._values import AviaryError
+
+# For how many seconds a running subscription or session waits for a new token in its file.
+LONGEST_TOKEN_WAIT = 30
 
 
 class Token:
@@ -12,6 +17,18 @@ class Token:
         """`source` is a token, or @FILE."""
         self._file = Path(source[1:]).absolute() if source.startswith("@") else None
         self._text = _read(self._file) if self._file else _checked(source)
+        self.can_change = bool(self._file and self._file.is_file())
+        self.has_worked = False
+        """Whether a node has accepted a token. A wrong first token must fail at once."""
+
+    async def changes(self, refused: dict[str, str], within: float) -> bool:
+        """Waits until `headers` gives another result."""
+        watch = Stopwatch()
+        while self.headers() == refused:
+            if not self.can_change or watch.elapsed >= within:
+                return False
+            await asyncio.sleep(0.25)
+        return True
 
     def headers(self) -> dict[str, str]:
         # A pipe can be read only once.
