@@ -162,6 +162,9 @@ static const unsigned char client_reader_js[] = {
 static const unsigned char client_registration_js[] = {
 #embed "../../clients/javascript/client/registration.js"
 };
+static const unsigned char client_renewal_plan_js[] = {
+#embed "../../clients/javascript/client/renewal-plan.js"
+};
 static const unsigned char client_retries_js[] = {
 #embed "../../clients/javascript/client/retries.js"
 };
@@ -255,6 +258,7 @@ static const struct {
     {"/client/platform.js", client_platform_js, sizeof client_platform_js},
     {"/client/reader.js", client_reader_js, sizeof client_reader_js},
     {"/client/registration.js", client_registration_js, sizeof client_registration_js},
+    {"/client/renewal-plan.js", client_renewal_plan_js, sizeof client_renewal_plan_js},
     {"/client/retries.js", client_retries_js, sizeof client_retries_js},
     {"/client/sender.js", client_sender_js, sizeof client_sender_js},
     {"/client/session.js", client_session_js, sizeof client_session_js},

@@ -25,6 +25,7 @@ import { following } from './time.js'
  * @property {Shortcut} [shortcut]
  * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
  * @property {() => void} [onAttempt] Is called before each copy is sent.
+ * @property {() => void} [onRefusedToken] Is called before the wait for a new token.
  * @property {(headers: Headers) => void} [onHeaders]
  * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
  */

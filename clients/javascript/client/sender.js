@@ -5,7 +5,7 @@ import { environment, loadCrypto } from './platform.js'
 import { allowance, isTemporary, isWorthTrying, longestWrite, oldestKey, patienceIn, pauseAfter } from './retries.js'
 import { Slots } from './slots.js'
 import { abortAfter, following, sleep, stopwatch } from './time.js'
-import { readToken, tokenIn } from './token.js'
+import { longestTokenWait, readToken, tokenChanges, tokenIn } from './token.js'
 
 /** @typedef {import('./exchange.js').Request & import('./exchange.js').Internals} Request */
 /** @typedef {import('./exchange.js').Answer} Answer */
@@ -27,6 +27,7 @@ import { readToken, tokenIn } from './token.js'
  * @property {() => number} remaining
  * @property {() => boolean} hasTime
  * @property {boolean} isDoubtful Whether a copy may have changed something.
+ * @property {string | null} [token] That of the last attempt.
  * @property {Map<string, AviaryError>} failures The last one of each address.
  */
 
@@ -69,7 +70,8 @@ export class Sender {
     /** How many writes of this client the nodes have confirmed. */
     this.writes = 0
     const variable = token === undefined ? environment.AVIARY_TOKEN?.trim() : undefined
-    /** @private */
+    /** @private Whether a node has accepted a token. A wrong first token must fail at once. */
+    this.hasTokenWorked = false
     this.tokenFile = tokenFile ?? variable?.match(/^@(.+)/)?.[1]
     this.token = this.tokenFile ? null : tokenIn(token ?? variable)
     this.timeout = timeout
@@ -79,6 +81,8 @@ export class Sender {
     this.heard = new Map()
     /** @private */
     this.slots = new Slots(64)
+    /** @private Subscriptions read at the same moment. Many handshakes at once would all time out. */
+    this.subscriptionSlots = new Slots(6)
     /** @private */
     this.end = new AbortController()
     /** Is aborted by `close()`. */
@@ -170,9 +174,11 @@ export class Sender {
     const isShort = !patience && !onLine
     if (isShort) abortAfter(end, limit)
     const round = () => this.round(target, { ...request, signal }, progress)
+    const slots = request.spreads ? this.subscriptionSlots : this.slots
+    const roundInTurn = () => isShort && !isCleanup ? slots.use(signal, round) : round()
     try {
       do {
-        const answer = await (isShort && !isCleanup ? this.slots.use(signal, round) : round())
+        const answer = await this.withNewTokens(roundInTurn, { ...request, signal }, progress)
         if (answer) return answer
         if (!timeout) break
         await request.onOutage?.(outage(progress))
@@ -190,6 +196,25 @@ export class Sender {
   }
 
   /**
+   * After a 401, repeats a round if the token file has changed. `persist` waits a while for that.
+   * @private
+   * @param {() => Promise<Answer | null>} round
+   * @param {Request} request
+   * @param {Progress} progress
+   * @returns {Promise<Answer | null>}
+   */
+  withNewTokens(round, request, progress) {
+    return round().catch(async error => {
+      if (error?.status !== 401 || !this.tokenFile || error.outcome === 'applied') throw error
+      progress.isDoubtful = error.outcome !== 'not-applied'
+      const limit = request.onOutage && this.hasTokenWorked ? longestTokenWait : 0
+      request.onRefusedToken?.()
+      if (!await tokenChanges(this.tokenFile, progress.token ?? null, limit, request.signal)) throw error
+      return this.withNewTokens(round, request, progress)
+    })
+  }
+
+  /**
    * Asks each address once. Null if none can serve the request now.
    * @private
    * @param {string} target
@@ -201,6 +226,7 @@ export class Sender {
     const nodes = this.orderFor(request)
     for (const node of nodes) {
       if (this.tokenFile) this.token = await readToken(this.tokenFile, this.token)
+      progress.token = this.token
       signal?.throwIfAborted()
       const wasDoubtful = progress.isDoubtful
       try {
@@ -214,6 +240,7 @@ export class Sender {
         const attempt = { ...request, patience, headers: { 'Request-Timeout': limit, ...request.headers } }
         const answer = !progress.failures.size && await this.askLocally(node, target, attempt) || await this.ask(node, target, attempt)
         if (method !== 'GET' && !target.endsWith('/keepalive')) this.writes++
+        this.hasTokenWorked = true
         return answer
       } catch (error) {
         if (signal?.aborted && !progress.hasTime()) {
@@ -221,6 +248,7 @@ export class Sender {
           this.leave(node)
         }
         if (!(error instanceof AviaryError) || signal?.aborted) throw error
+        if (error.code === 'no-node') this.hasTokenWorked = true
         progress.failures.set(node, error)
         const isFinal = !isTemporary(error, repeatable) || nodes.every(each => progress.failures.get(each)?.code === 'certificate')
         if (wasDoubtful && error.outcome === 'not-applied') error.outcome = 'unknown'
@@ -232,9 +260,17 @@ export class Sender {
     return null
   }
 
+  /** The nodes in a random order, unless the client keeps the given one. */
+  spreadNodes() { return this.randomOrder ? shuffled(this.nodes) : this.nodes }
+
   /** @private @param {Request} request */
   orderFor({ nodes = this.nodes, spreads }) {
-    if (spreads && this.randomOrder) return this.randomOrder
+    if (spreads && this.randomOrder) {
+      // If a failed node stayed last, a rolling restart would drive most clients to one node.
+      const [preferred, ...others] = this.randomOrder
+      this.randomOrder = [preferred, ...shuffled(others)]
+      return this.randomOrder
+    }
     const first = Math.max(0, nodes.indexOf(this.node))
     return [...nodes.slice(first), ...nodes.slice(0, first)]
   }

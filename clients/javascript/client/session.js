@@ -1,5 +1,6 @@
 import { AviaryError, expecting } from './error.js'
-import { allowance, pauseAfter } from './retries.js'
+import { RenewalPlan } from './renewal-plan.js'
+import { allowance } from './retries.js'
 import { following, sleep, stopwatch } from './time.js'
 
 /** @typedef {import('./sender.js').Sender} Sender */
@@ -11,8 +12,9 @@ export class Session {
    * @param {{ id: string, token: string, timeoutMs: number }} opened
    * @param {() => number} age The time since the request was sent.
    * @param {boolean} spreads Whether it uses the client's random order of the nodes.
+   * @param {string} opener The node that has answered.
    */
-  constructor(sender, opened, age, spreads) {
+  constructor(sender, opened, age, spreads, opener) {
     this.id = opened.id
     this.timeout = opened.timeoutMs
     this.headers = { 'Aviary-Session': opened.token }
@@ -30,6 +32,8 @@ export class Session {
     this.spreads = spreads
     /** @private */
     this.renewals = new AbortController()
+    /** @private */
+    this.plan = new RenewalPlan(sender.spreadNodes(), opener, this.timeout)
     sender.resources.add(this)
     this.resume()
   }
@@ -39,23 +43,17 @@ export class Session {
 
   /** Starts the renewals. */
   resume() {
-    const { sender } = this
     this.rest()
-    this.renewals = following(this.signal)
-    this.keepAlive(this.renewals.signal).catch(error => {
-      if (this.signal.aborted || sender.closed.aborted) return
-      this.closing = Promise.resolve()
-      sender.resources.delete(this)
-      this.end.abort(error)
-    })
+    this.renewals = following(this.signal, this.sender.closed)
+    this.keepAlive(this.renewals.signal)
   }
 
   /** @param {Sender} sender @param {number} timeout @param {AbortSignal} [signal] */
   static async open(sender, timeout = 20_000, signal, { isPatient = false, spreads = false } = {}) {
     let age = stopwatch()
     const request = { method: 'POST', repeatable: true, body: { timeout: `${timeout}ms` }, spreads, signal, onAttempt: () => { age = stopwatch() } }
-    const { json } = await sender[isPatient ? 'persist' : 'send']('/v1/sessions', request)
-    return new Session(sender, json, age, spreads)
+    const { json, node } = await sender[isPatient ? 'persist' : 'send']('/v1/sessions', request)
+    return new Session(sender, json, age, spreads, node)
   }
 
   /** The milliseconds for which the session certainly exists. */
@@ -63,20 +61,42 @@ export class Session {
 
   /** Returns false if no node could renew it. */
   async renew() {
-    const { headers, spreads, signal } = this
+    const request = { spreads: this.spreads, patience: Math.min(this.timeout / 8, 5000) }
+    return await this.sendRenewal(request).catch(expecting('unavailable')) !== null
+  }
+
+  /** @private @param {import('./sender.js').Request} request */
+  async sendRenewal(request) {
+    const { headers, signal } = this
     const age = stopwatch()
-    const request = { method: 'POST', repeatable: true, headers, spreads, signal, patience: Math.min(this.timeout / 8, 5000), timeout: 0 }
-    const answer = await this.sender.send(`/v1/sessions/${this.id}/keepalive`, request).catch(expecting('unavailable'))
-    if (answer && age() < this.age()) this.age = age
-    return answer !== null
+    const { node } = await this.sender.send(`/v1/sessions/${this.id}/keepalive`, { method: 'POST', repeatable: true, headers, signal, timeout: 0, ...request })
+    if (age() < this.age()) this.age = age
+    this.plan.confirmed(node)
   }
 
   /** @private @param {AbortSignal} signal */
   async keepAlive(signal) {
-    for (let failures = 0; ; failures = await this.renew() ? 0 : failures + 1) {
-      await sleep(failures ? Math.min(pauseAfter(failures - 1), this.timeout / 12) : Math.max(0, this.timeout / 6 - this.age()), signal)
-      if (signal.aborted) return
+    while (!signal.aborted) {
+      if (this.age() < this.timeout / 6) {
+        await sleep(Math.max(0, this.timeout / 6 - this.age()), signal)
+        continue
+      }
+      const { node, patience, headStart } = this.plan.next(this.age())
+      const silence = following(signal)
+      this.sendRenewal({ nodes: [node], patience }).catch(error => this.judge(error, node)).finally(() => silence.abort())
+      await sleep(headStart, silence.signal)
+      if (silence.signal.aborted && this.age() >= this.timeout / 6) await sleep(this.plan.pauseAfterFailure(), signal)
     }
+  }
+
+  /** @private @param {AviaryError} error That of a renewal. @param {string} node */
+  judge(error, node) {
+    const { sender } = this
+    if (this.signal.aborted || sender.closed.aborted) return
+    if (!this.plan.isFinal(error.code, node, this.age(), Boolean(sender.tokenFile))) return
+    this.closing = Promise.resolve()
+    sender.resources.delete(this)
+    this.end.abort(error)
   }
 
   /** Stops the renewals, so that the session expires. */

@@ -1,5 +1,9 @@
 import { AviaryError } from './error.js'
 import { loadFiles } from './platform.js'
+import { sleep, stopwatch } from './time.js'
+
+/** For how long a running subscription or session waits for a new token in its file. */
+export const longestTokenWait = 30_000
 
 /** @param {string | null | undefined} text */
 export function tokenIn(text) {
@@ -18,4 +22,20 @@ export async function readToken(file, last) {
     if (last) return last
     throw new AviaryError('unauthenticated', `The token file ${file} cannot be used: ${/** @type {Error} */ (error).message}`)
   }
+}
+
+/**
+ * Waits for another token in the file. False if none comes in time.
+ * @param {string} file
+ * @param {string | null} refused
+ * @param {number} limit With 0, the file is read once.
+ * @param {AbortSignal} [signal]
+ */
+export async function tokenChanges(file, refused, limit, signal) {
+  for (const elapsed = stopwatch(); await readToken(file, refused) === refused;) {
+    if (elapsed() >= limit) return false
+    await sleep(250, signal)
+    signal?.throwIfAborted()
+  }
+  return true
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { newestFirst } from '../../../../clients/javascript/client/cache.js'
 import { LongNumber, parse, stringify } from '../../../../clients/javascript/client/json.js'
+import { RenewalPlan } from '../../../../clients/javascript/client/renewal-plan.js'
 import { isTemporary, pauseAfter } from '../../../../clients/javascript/client/retries.js'
 
 test('pauses grow, with jitter', () => {
@@ -37,5 +38,16 @@ test('numbers keep their text', () => {
 test('the higher zxid wins, unless the cache is of another ensemble', () => {
   for (const [zxid, ensemble, best] of [['1', 'a', '2'], ['3', 'a', '3'], ['3', null, '3'], ['3', 'b', '2']]) {
     assert.equal(newestFirst([{ zxid: '2', ensemble: 'a' }], { zxid, ensemble })[0].zxid, best)
+  }
+})
+
+test('two nodes renew in turn, and attempts get hasty while the lease is in danger', () => {
+  for (const [dead, expected] of [['', 'babab'], ['a', 'babcb'], ['b', 'bacac']]) {
+    const plan = new RenewalPlan([...'abc'], 'a', 20_000)
+    for (const node of expected) {
+      assert.equal(plan.next(4000).node, node)
+      if (node !== dead) plan.confirmed(node)
+    }
+    assert.deepEqual([4, 6, 9, 11, 21].map(age => plan.next(1000 * age).headStart), [2500, 2500, 2500, 250, 2500])
   }
 })
