@@ -140,3 +140,17 @@ def test_a_hand_over_takes_three_transactions(ensemble, start, relay, path):
     # Sessions are also opened and closed, and a slow answer makes a client repeat its request.
     assert round(transactions / (contenders * turns)) <= 3
     assert len(relay.connections) < contenders * turns / 2
+
+
+@pytest.mark.parametrize("start", ["javascript"], indirect=True)
+def test_many_configurations_stream_over_few_connections(ensemble, start, relay, path):
+    def followed():
+        watchers = ensemble[1].http.get("/v1/watchers").json["watchers"]
+        return sum(each["paths"][0].startswith(path) for each in watchers if each["paths"])
+
+    put(ensemble, path, {f"customer-{n}": {"settings": {"a": "b"}} for n in range(300)})
+    # It prints `current` before and after a sleep of the machine.
+    assert start([relay.port], "tenants", 1, path, 300).stdout.readline() == b"true false\n"
+    eventually(lambda: followed() == 4, "the paths are spread over four streams")
+    print(len(relay.connections), "connections")
+    assert len(relay.connections) < 64

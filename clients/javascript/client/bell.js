@@ -1,6 +1,9 @@
 import { pauseAfter } from './retries.js'
 import { following, sleep, stopwatch } from './time.js'
 
+/** The bytes of all paths in one URL. Proxies accept a request line of about 8,000. */
+const longestQuery = 6000
+
 /**
  * One stream that wakes all subscriptions of a client. Each then reads what it needs from its own
  * position. So a slow or refused one holds up no other, and a ring too many does no harm.
@@ -16,7 +19,18 @@ export class Bell {
     this.stream = new AbortController()
     /** @private Is aborted when the listeners change. */
     this.selection = new AbortController()
+    /** @private @type {Bell | undefined} Has the paths that do not fit into this stream's URL. */
+    this.overflow = undefined
+    /** @private The time since the last complete stream from a node with a leader was requested. */
+    this.age = () => Infinity
   }
+
+  /**
+   * All changes of a path that are older than this stopwatch have been rung.
+   * @param {string} path
+   * @returns {() => number}
+   */
+  ageFor(path) { return !this.overflow || this.paths().includes(path) ? this.age : this.overflow.ageFor(path) }
 
   /**
    * Yields at once, and whenever the subtree may have changed: the zxid of the change, or ''.
@@ -26,6 +40,19 @@ export class Bell {
    */
   async * changes(path, signal) {
     yield ''
+    yield * this.withRoomFor(path).rings(path, signal)
+  }
+
+  /** @private @param {string} path @returns {Bell} */
+  withRoomFor(path) {
+    const paths = [...new Set([...this.paths(), path])]
+    if (paths.length === 1 || `${new URLSearchParams(paths.map(each => ['path', each]))}`.length <= longestQuery) return this
+    this.overflow = this.overflow ?? new Bell(this.sender)
+    return this.overflow.withRoomFor(path)
+  }
+
+  /** @private @param {string} path @param {AbortSignal} [signal] @returns {AsyncGenerator<string>} */
+  async * rings(path, signal) {
     /** @type {string | null} */
     let due = null
     let wake = () => {}
@@ -56,6 +83,7 @@ export class Bell {
 
   /** Opens the stream anew, at the node that the sender prefers now. */
   restart() {
+    this.overflow?.restart()
     this.stream.abort()
     this.stream = new AbortController()
     if (this.listeners.size) this.listen(this.stream.signal)
@@ -114,12 +142,16 @@ export class Bell {
     // A node without a leader learns of no changes. The subscriptions then ask the others, or notice the outage.
     const onHeaders = (/** @type {Headers} */ headers) => headers.get('Aviary-Role') === 'looking' && this.ring('')
     const request = { query, signal, onLine, onHeaders, spreads: true, timeout: 0, patience: 3000, headers: { Accept: 'application/x-ndjson' } }
+    const noteEnd = (/** @type {import('./exchange.js').Answer} */ answer) => {
+      if (answer.headers.get('Aviary-Role') !== 'looking') this.age = age
+      return answer
+    }
     try {
       // If each new listener aborted this request too, a busy program would never hear a ring.
-      if (wasInterrupted) await this.sender.send('/v1/events', request)
+      if (wasInterrupted) await this.sender.send('/v1/events', request).then(noteEnd)
       await withConnection(mayStream => {
         query.wait = mayStream ? '10s' : ''
-        return this.sender.send('/v1/events', { ...request, signal: end.signal, patience: mayStream ? 13_000 : 3000 })
+        return this.sender.send('/v1/events', { ...request, signal: end.signal, patience: mayStream ? 13_000 : 3000 }).then(noteEnd)
       }).catch(error => { if (!end.signal.aborted) throw error })
       // In a hidden tab, Chrome delays a timer that another timer has set. So this one starts after the answer.
       await sleep(Math.max(0, 1000 - age()), end.signal)

@@ -5,7 +5,7 @@ import { stringify } from './json.js'
 import { warnOfUnknown } from './options.js'
 import { loadFiles, readyFiles } from './platform.js'
 import { Reader } from './reader.js'
-import { abortAfter, following, onAbort, sleep } from './time.js'
+import { abortAfter, following, onAbort, sleep, stopwatch } from './time.js'
 
 /** @typedef {import('./cache.js').State} State */
 /**
@@ -16,6 +16,8 @@ import { abortAfter, following, onAbort, sleep } from './time.js'
 
 /** Asking more often with a refused token would count as guessing. */
 const pauseAfterRefusal = 10_000
+/** A healthy follower has its next confirmation after two streams of 10 s. */
+const confirmationLifetime = 30_000
 
 /**
  * A document that is followed in the background.
@@ -32,8 +34,16 @@ export class Config {
     warnOfUnknown(others)
     /** The last good value. It stays the same object until the document changes. */
     this.value = /** @type {T} */ (fallback)
-    /** Whether a quorum has confirmed the value, and no outage was noticed since. */
+    /** Whether a quorum has confirmed the value within 30 s, and no outage was noticed since. */
     this.current = false
+    // The getter is the object's own, so that `{ ...config }` copies it.
+    Object.defineProperty(this, 'current', { get: () => this.isGood && this.age() < confirmationLifetime })
+    /** @private Whether the last read has given a good value. */
+    this.isGood = false
+    /** @private The time since the last confirmation. It also grows while the program is paused. */
+    this.age = stopwatch()
+    /** @private @type {{ name: string | null, zxid: string } | null} The ensemble, and the last state from it. */
+    this.ensemble = null
     /** @private */
     this.sender = sender
     /** @private */
@@ -62,7 +72,7 @@ export class Config {
       this.callbacks.add(own)
       return () => { this.callbacks.delete(own) }
     }
-    onAbort(this.end.signal, () => { this.current = false })
+    onAbort(this.end.signal, () => { this.isGood = false })
     /** @private */
     this.running = this.run(bell, cache)
     sender.resources.add(this)
@@ -114,23 +124,35 @@ export class Config {
   async follow(bell) {
     const { path, target, values } = this.source
     const { signal } = this.end
+    const onTrouble = () => {
+      this.isGood = false
+      this.ensemble = null
+    }
     const onOutage = async () => {
-      this.current = false
+      onTrouble()
       if (this.phase === 'starting') await this.startStale()
     }
-    const reader = new Reader(this.sender, target, { query: { values }, signal, onOutage })
-    let isGood = false
+    let sent = stopwatch()
+    const onAttempt = () => { sent = stopwatch() }
+    const reader = new Reader(this.sender, target, { query: { values }, signal, onOutage, onAttempt, onRefusedToken: onTrouble })
+    let isAccepted = false
     for await (const zxid of bell.changes(path, signal)) {
+      // The stream vouches for the value only while no ring is open.
+      const ageAtRing = this.age()
+      const sinceRing = stopwatch()
+      this.age = () => ageAtRing + sinceRing()
       const isNew = await reader.read(zxid)
+      this.age = sent
       if (isNew && reader.state) {
-        isGood = await this.adopt(await this.stateOf(reader.state), 'confirmed')
+        isAccepted = await this.adopt(await this.stateOf(reader.state), 'confirmed')
       } else if (isNew) {
-        isGood = this.current = false
+        isAccepted = this.isGood = false
         this.warn('no-node', `${path} does not exist.`)
         if (this.phase !== 'confirmed') this.cache?.discard()
         if (this.phase === 'starting') this.show(this.source.fallback, '')
       }
-      this.current = isGood && !signal.aborted
+      this.isGood = isAccepted && !signal.aborted
+      this.age = () => Math.min(sent(), bell.ageFor(path)())
     }
   }
 
@@ -149,16 +171,33 @@ export class Config {
 
   /** @private @param {{ text: string, zxid: string }} answer @param {string[]} [nodes] @returns {Promise<State>} */
   async stateOf({ text, zxid }, nodes) {
-    // A token for a few folders may not read the name. The endpoints then identify the ensemble.
-    const node = this.cache && await this.sender.send('/v1/node', { nodes, spreads: !nodes, timeout: 0, signal: this.end.signal }).catch(() => null)
-    return { document: this.documents.decode(this.source.path, text, this.source.values), text, zxid, ensemble: node?.json.ensemble ?? null }
+    const ensemble = this.cache ? await this.ensembleAt(zxid, nodes) : null
+    return { document: this.documents.decode(this.source.path, text, this.source.values), text, zxid, ensemble }
+  }
+
+  /**
+   * The ensemble's name. It is read once for each epoch. A lower zxid also hints at another ensemble.
+   * @private
+   * @param {string} zxid
+   * @param {string[]} [nodes]
+   * @returns {Promise<string | null>}
+   */
+  async ensembleAt(zxid, nodes) {
+    let name = this.ensemble?.name ?? null
+    if (nodes || !this.ensemble?.zxid.startsWith(zxid.slice(0, 8)) || zxid < this.ensemble.zxid) {
+      // A token for a few folders may not read the name. The endpoints then identify the ensemble.
+      const node = await this.sender.send('/v1/node', { nodes, spreads: !nodes, timeout: 0, signal: this.end.signal }).catch(() => null)
+      name = node?.json.ensemble ?? null
+    }
+    this.ensemble = nodes ? null : { name, zxid }
+    return name
   }
 
   /** @private @param {State} state @param {'stale' | 'confirmed'} phase @returns Whether the state is good. */
   async adopt(state, phase) {
     this.end.signal.throwIfAborted()
-    this.current = phase === 'confirmed'
-    if (!this.accept(state.document)) return this.current = false
+    this.isGood = phase === 'confirmed'
+    if (!this.accept(state.document)) return this.isGood = false
     this.phase = phase
     if (state.text) await this.cache?.save(state)
     this.loading.abort()
@@ -189,7 +228,7 @@ export class Config {
 
   /** @private @param {AviaryError} error */
   fail(error) {
-    this.current = false
+    this.isGood = false
     if (error.status === 401 || error.status === 403) {
       this.cache?.discard()
       if (this.phase === 'starting') this.show(this.source.fallback, '')

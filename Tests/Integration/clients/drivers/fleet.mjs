@@ -6,6 +6,15 @@ const programs = {
   async follow(client, path, values) {
     for await (const value of client.live(path, { values })) console.log(JSON.stringify(value))
   },
+  async tenants(client, path, count) {
+    const configs = Array.from({ length: count }, (_, n) => client.config(`${path}/customer-${n}/settings`))
+    await Promise.all(configs.map(each => each.loaded()))
+    const { now } = Date
+    const before = configs[0].current
+    Date.now = () => now() + 31_000
+    console.log(before, configs[0].current)
+    Date.now = now
+  },
   async contend(client, path, turns) {
     for (let turn = 0; turn < turns; turn++) await client.lock(path, () => sleep(20))
     await client.close()

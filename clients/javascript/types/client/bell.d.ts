@@ -13,6 +13,16 @@ export class Bell {
     private stream;
     /** @private Is aborted when the listeners change. */
     private selection;
+    /** @private @type {Bell | undefined} Has the paths that do not fit into this stream's URL. */
+    private overflow;
+    /** @private The time since the last complete stream from a node with a leader was requested. */
+    private age;
+    /**
+     * All changes of a path that are older than this stopwatch have been rung.
+     * @param {string} path
+     * @returns {() => number}
+     */
+    ageFor(path: string): () => number;
     /**
      * Yields at once, and whenever the subtree may have changed: the zxid of the change, or ''.
      * @param {string} path
@@ -20,6 +30,10 @@ export class Bell {
      * @returns {AsyncGenerator<string>}
      */
     changes(path: string, signal?: AbortSignal | undefined): AsyncGenerator<string>;
+    /** @private @param {string} path @returns {Bell} */
+    private withRoomFor;
+    /** @private @param {string} path @param {AbortSignal} [signal] @returns {AsyncGenerator<string>} */
+    private rings;
     /** Opens the stream anew, at the node that the sender prefers now. */
     restart(): void;
     /** @private @param {string} zxid @param {string} [changed] Without it, all are woken. */

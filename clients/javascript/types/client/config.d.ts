@@ -12,8 +12,14 @@ export class Config<T> {
     constructor({ sender, bell }: import('./coordination.js').Client, documents: import('./json.js').Documents, path: string, { default: fallback, values, decode, cache, signal, ...others }: Options<T>);
     /** The last good value. It stays the same object until the document changes. */
     value: T;
-    /** Whether a quorum has confirmed the value, and no outage was noticed since. */
+    /** Whether a quorum has confirmed the value within 30 s, and no outage was noticed since. */
     current: boolean;
+    /** @private Whether the last read has given a good value. */
+    private isGood;
+    /** @private The time since the last confirmation. It also grows while the program is paused. */
+    private age;
+    /** @private @type {{ name: string | null, zxid: string } | null} The ensemble, and the last state from it. */
+    private ensemble;
     /** @private */
     private sender;
     /** @private */
@@ -62,6 +68,14 @@ export class Config<T> {
     private startStale;
     /** @private @param {{ text: string, zxid: string }} answer @param {string[]} [nodes] @returns {Promise<State>} */
     private stateOf;
+    /**
+     * The ensemble's name. It is read once for each epoch. A lower zxid also hints at another ensemble.
+     * @private
+     * @param {string} zxid
+     * @param {string[]} [nodes]
+     * @returns {Promise<string | null>}
+     */
+    private ensembleAt;
     /** @private @param {State} state @param {'stale' | 'confirmed'} phase @returns Whether the state is good. */
     private adopt;
     /** @private @param {any} document @returns Whether the decoder accepts it. */

@@ -39,6 +39,7 @@ export function exchange(node: string, target: string, request: Request & Intern
  * @property {Shortcut} [shortcut]
  * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
  * @property {() => void} [onAttempt] Is called before each copy is sent.
+ * @property {() => void} [onRefusedToken] Is called before the wait for a new token.
  * @property {(headers: Headers) => void} [onHeaders]
  * @property {(error: AviaryError) => unknown} [onOutage] Is awaited after each round without an answer.
  */
@@ -113,6 +114,10 @@ export type Internals = {
      * Is called before each copy is sent.
      */
     onAttempt?: (() => void) | undefined;
+    /**
+     * Is called before the wait for a new token.
+     */
+    onRefusedToken?: (() => void) | undefined;
     onHeaders?: ((headers: Headers) => void) | undefined;
     /**
      * Is awaited after each round without an answer.

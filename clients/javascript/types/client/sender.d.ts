@@ -9,8 +9,9 @@ export class Sender {
     private randomOrder;
     /** How many writes of this client the nodes have confirmed. */
     writes: number;
-    /** @private */
-    private tokenFile;
+    /** @private Whether a node has accepted a token. A wrong first token must fail at once. */
+    private hasTokenWorked;
+    tokenFile: string | undefined;
     token: string | null;
     timeout: number;
     credentials: RequestCredentials;
@@ -19,6 +20,8 @@ export class Sender {
     private heard;
     /** @private */
     private slots;
+    /** @private Subscriptions read at the same moment. Many handshakes at once would all time out. */
+    private subscriptionSlots;
     /** @private */
     private end;
     /** Is aborted by `close()`. */
@@ -53,6 +56,15 @@ export class Sender {
      */
     private rounds;
     /**
+     * After a 401, repeats a round if the token file has changed. `persist` waits a while for that.
+     * @private
+     * @param {() => Promise<Answer | null>} round
+     * @param {Request} request
+     * @param {Progress} progress
+     * @returns {Promise<Answer | null>}
+     */
+    private withNewTokens;
+    /**
      * Asks each address once. Null if none can serve the request now.
      * @private
      * @param {string} target
@@ -60,6 +72,8 @@ export class Sender {
      * @param {Progress} progress
      */
     private round;
+    /** The nodes in a random order, unless the client keeps the given one. */
+    spreadNodes(): string[];
     /** @private @param {Request} request */
     private orderFor;
     /**
@@ -133,6 +147,10 @@ export type Progress = {
      * Whether a copy may have changed something.
      */
     isDoubtful: boolean;
+    /**
+     * That of the last attempt.
+     */
+    token?: string | null | undefined;
     /**
      * The last one of each address.
      */

@@ -11,12 +11,13 @@ export class Session {
      * @param {{ id: string, token: string, timeoutMs: number }} opened
      * @param {() => number} age The time since the request was sent.
      * @param {boolean} spreads Whether it uses the client's random order of the nodes.
+     * @param {string} opener The node that has answered.
      */
     constructor(sender: Sender, opened: {
         id: string;
         token: string;
         timeoutMs: number;
-    }, age: () => number, spreads: boolean);
+    }, age: () => number, spreads: boolean, opener: string);
     id: string;
     timeout: number;
     headers: {
@@ -36,6 +37,8 @@ export class Session {
     private spreads;
     /** @private */
     private renewals;
+    /** @private */
+    private plan;
     /** Pauses the renewals. */
     rest(): void;
     /** Starts the renewals. */
@@ -44,8 +47,12 @@ export class Session {
     get remaining(): number;
     /** Returns false if no node could renew it. */
     renew(): Promise<boolean>;
+    /** @private @param {import('./sender.js').Request} request */
+    private sendRenewal;
     /** @private @param {AbortSignal} signal */
     private keepAlive;
+    /** @private @param {AviaryError} error That of a renewal. @param {string} node */
+    private judge;
     /** Stops the renewals, so that the session expires. */
     abandon(): void;
     /**
