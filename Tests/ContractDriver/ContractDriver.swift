@@ -29,6 +29,12 @@ import AviaryClient
         case "lock-within-1s": try await client.withLock(path, wait: .seconds(1)) { _ in }
         case "lock-at-once": try await client.withLock(path, wait: .zero) { _ in }
         case "register": try await client.withRegistration(path + "/server") {}
+        case "outlast":
+            try await client.withLock(path, sessionTimeout: .seconds(12)) { _ in
+                try await Task.sleep(for: .seconds(12))
+            }
+        case "follow":
+            for try await state in client.live(path) where state?["."]?.text == "new" { break }
         case "hold":
             try await client.withLock(path) { _ in
                 try await client.set(path + "-held")

@@ -18,6 +18,10 @@ const calls = {
   'lock-within-1s': () => aviary.lock(path, () => {}, { wait: 1000 }),
   'lock-at-once': () => aviary.lock(path, () => {}, { wait: 0 }),
   register: async () => (await aviary.register(`${path}/server`, 'x')).close(),
+  outlast: () => aviary.lock(path, ({ signal }) => setTimeout(12_000, null, { signal }), { sessionTimeout: 12_000 }),
+  async follow() {
+    for await (const state of aviary.live(path)) if (state['.'] === 'new') return
+  },
   hold: () => aviary.lock(path, async ({ signal }) => {
     await aviary.set(`${path}-held`, 'x')
     await setTimeout(600_000, null, { signal })

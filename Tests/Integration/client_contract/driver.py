@@ -19,6 +19,11 @@ def make(aviary: Aviary, call: str, path: str) -> None:
         case "register":
             with aviary.register(f"{path}/server"):
                 pass
+        case "outlast":
+            with aviary.lock(path, session_timeout=12) as lock:
+                lock.lost.wait(12)
+        case "follow":
+            next(each for each in aviary.live(path) if each["."] == "new")
         case "hold":
             with aviary.lock(path) as lock:
                 aviary.set(f"{path}-held", "x")

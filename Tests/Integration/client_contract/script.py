@@ -7,13 +7,14 @@ import socket
 import socketserver
 import time
 from http.client import parse_headers
-from threading import Thread
+from threading import Thread, Timer
 
 from harness.ports import free_port
 
 PROBLEMS = {"electing": (503, "electing"), "denied": (401, "unauthenticated")}
 PROBLEMS["crowded"] = (429, "too-many-keys")
 WRITES_ONLY = ("crowded", "lost", "dropped", "asleep")
+TOKEN_CHANGES = ("rotated", "lagging", "revoked")
 
 
 class Address(socketserver.ThreadingTCPServer):
@@ -24,6 +25,8 @@ class Address(socketserver.ThreadingTCPServer):
         self.steps, self.node_port, self.stranger = script.split(">"), node_port, stranger
         self.clock, self.outage_seconds = clock, outage_seconds
         self.requests, self.first_asked = 0, None
+        self.renewals = 0
+        self.token_file = clock.with_suffix(".token")
         port = free_port() if script == "down" else self.server_address[1]
         self.url = f"{'https' if script == 'stranger' else 'http'}://127.0.0.1:{port}"
         # A frozen process has a listening socket too.
@@ -62,6 +65,16 @@ class _Exchange(socketserver.StreamRequestHandler):
 
     def act(self, step, line, headers):
         body = self.rfile.read(int(headers.get("Content-Length", 0)))
+        if step in TOKEN_CHANGES:
+            step = self.judge_token(step, headers["Authorization"])
+        # The real node has no tokens.
+        del headers["Authorization"]
+        if b"/keepalive" in line:
+            self.server.renewals += 1
+            delay = {"slow": 3, "deaf": None}.get(step, 0)
+            has_left = select.select([self.connection], [], [], delay)[0]
+            if has_left:
+                return
         if step.isdigit():
             self.answer(step, "Content-Type: text/html\r\nLocation: /login", "<h1>Back soon</h1>")
         elif step in PROBLEMS:
@@ -74,13 +87,22 @@ class _Exchange(socketserver.StreamRequestHandler):
             head = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
             self.relay(line + head.encode() + b"Connection: close\r\n\r\n" + body, step)
 
+    def judge_token(self, step, authorization):
+        if authorization == "Bearer new":
+            return "node"
+        if step == "rotated":
+            self.server.token_file.write_text("new")
+        if step == "lagging":
+            Timer(2, self.server.token_file.write_text, ["new"]).start()
+        return "denied"
+
     def relay(self, request, step):
         with socket.create_connection(("127.0.0.1", self.server.node_port)) as node:
             node.sendall(request)
             while node in select.select([node, self.connection], [], [])[0] and (
                 piece := node.recv(1 << 16)
             ):
-                if step == "node":
+                if step in ("node", "slow", "deaf"):
                     self.wfile.write(piece)
         if step == "asleep":
             self.server.clock.touch()

@@ -16,6 +16,11 @@ and as `b` from then on.
     dropped     loses the write on its way
     asleep      is `lost`, while the client's machine sleeps for eleven minutes
     judging     is `electing` for writes, and passes the cancellation of a key on
+    slow        holds each renewal for a quarter of its session's timeout
+    deaf        never answers a renewal
+    rotated     puts a new token into the client's file, and refuses the old one
+    lagging     refuses the old token, and puts the new one into the file 2 s later
+    revoked     refuses the old token, and the file stays as it is
 
 A probe of /readyz does not use up `crowded`, `lost`, `dropped` or `asleep`.
 """
@@ -35,6 +40,8 @@ class Row:
     timeout: int | None = None
     # For all addresses together, without probes.
     most_requests: int = 1000
+    # How many addresses get a renewal; None for any number.
+    renewing: int | None = None
 
     def __str__(self):
         return f"{self.call}: {self.addresses}"
@@ -74,4 +81,15 @@ TABLE = [
     *(Row(call, "outage", "ok", timeout=2) for call in ("live", "lock", "register")),
     # The lock's entry is deleted while the work runs.
     Row("hold", "node", "lock-lost"),
+    # Two nodes renew in turn. A slow answer counts, and no silent or refusing node is in the way.
+    Row("outlast", "node node node", "ok", renewing=2),
+    Row("outlast", "slow slow", "ok"),
+    Row("outlast", "deaf deaf node", "ok"),
+    Row("outlast", "node denied", "ok"),
+    # After a 401, the token file is read again. Only what is running waits for a new token.
+    Row("get", "rotated", "ok", most_requests=2),
+    Row("live", "lagging", "unauthenticated"),
+    Row("follow", "node>node>node>lagging", "ok"),
+    Row("outlast", "node>node>lagging", "ok"),
+    Row("outlast", "node>node>revoked", "lock-lost"),
 ]

@@ -12,6 +12,8 @@ The calls are:
     lock-at-once    does the same with a `wait` of 0
     register        registers PATH/server, and ends the registration
     hold            takes the lock PATH, creates the znode PATH-held, and works until it must stop
+    outlast         holds the lock PATH for as long as its session's timeout, which is 12 s
+    follow          follows PATH until its value is `new`
 """
 
 import contextlib
@@ -27,7 +29,7 @@ from harness.client import children, znode
 from harness.libraries import compile_library
 from harness.waiting import eventually
 
-from .script import Address
+from .script import TOKEN_CHANGES, Address
 from .table import TABLE
 
 HERE = Path(__file__).parent
@@ -50,6 +52,8 @@ def command_line(row, path):
         "lock": ["lock", path, "--", "true"],
         "lock-within-1s": ["lock", path, "--wait", "1s", "--", "true"],
         "lock-at-once": ["lock", path, "--wait", "0s", "--", "true"],
+        "outlast": ["lock", path, "--session-timeout", "12s", "--", "sleep", "12"],
+        "follow": ["watch", path],
         "register": [
             "register",
             f"{path}/server",
@@ -104,6 +108,10 @@ def play(stage, client, row):
         variables["AVIARY_KEEP_ORDER"] = "1"
         if "asleep" in row.addresses:
             variables |= {"LD_PRELOAD": str(folder / "sleep.so"), "TEST_SLEPT": str(clock)}
+        token_file = addresses[0].token_file
+        if row.addresses.endswith(TOKEN_CHANGES):
+            token_file.write_text("old")
+            variables["AVIARY_TOKEN"] = f"@{token_file}"
         command = command_line(row, path)
         if client in DRIVERS:
             command = [
@@ -127,12 +135,22 @@ def play(stage, client, row):
             eventually(lambda: http.get(znode(f"{path}-held")).status == 200, "the lock is held")
             (entry,) = http.get(children(path)).json["children"]
             http.delete(znode(f"{path}/{entry}")).expect(204)
+        if row.call == "follow":
+            # Each change makes the client ask again.
+            eventually(
+                lambda: http.put(znode(path), "value") and token_file.read_text() == "new",
+                "the token is replaced",
+            )
+            http.put(znode(path), "new").expect(200)
+            if client == "command":
+                return int("new\n" not in process.stdout), [], "`watch` has ended"
         output, errors = process.communicate(timeout=45)
         http.close()
         # Unlike a read, this waits for a write whose answer the client has not waited for.
         stat = http.put(znode(path)).expect(200).json["stat"]
         # This also shows that no entry of a lock and no registration is left.
-        assert stat["numChildren"] == row.writes, errors
+        assert stat["numChildren"] == row.writes or "revoked" in row.addresses, errors
+        assert row.renewing in (None, sum(address.renewals > 0 for address in addresses))
         assert sum(address.requests for address in addresses) <= row.most_requests
         return process.returncode, output.split(), errors
 
@@ -140,7 +158,7 @@ def play(stage, client, row):
 @pytest.fixture(scope="module", params=[*DRIVERS, "command"])
 def plays(request, stage):
     """The rows mostly wait, so several run at once."""
-    with ThreadPoolExecutor(5) as pool:
+    with ThreadPoolExecutor(8) as pool:
         yield request.param, {row: pool.submit(play, stage, request.param, row) for row in TABLE}
 
 
