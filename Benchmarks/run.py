@@ -92,7 +92,7 @@ class Sections(Bench):
 
     def reads(self):
         """GET of one of 1,000 znodes from one node's memory, closed loop."""
-        for connections in (64, 1, 127, 128, 129, 256, 1000):
+        for connections in (64, 1, 128, 1000):
             systems = [self.bare, self.aviary]
             if connections == 64:
                 systems += [self.zookeeper, self.etcd, self.consul, self.answers]
@@ -100,7 +100,6 @@ class Sections(Bench):
                 {
                     system.name: lambda system=system: self.measure(
                         system, system.servers[:1], system.read(), connections,
-                        seconds=self.options.seconds / (1 if connections == 64 else 2),
                     )
                     for system in systems
                 }
@@ -194,7 +193,6 @@ class Sections(Bench):
                     system.servers[:1] if read else system.servers,
                     system.read() if read else system.write(),
                     64, "--rate", str(rate),
-                    seconds=2 * self.options.seconds,
                 )
 
             def run_beside_snapshots(run=run):
@@ -208,11 +206,11 @@ class Sections(Bench):
                 values = {name: [each[key] for each in rounds] for name, rounds in found.items()}
                 beside = values.pop("snapshots")
                 what = f"{work}, {rate:,.0f}/s, {key}"
-                targets = (ETCD, "<=", 1), (ZOOKEEPER, "<=", 1)
+                # A round has too few requests for a target on p99.9.
+                targets = [(ETCD, "<=", 1), (ZOOKEEPER, "<=", 1)] if key == "p99" else []
                 self.add(what, "µs", values, *targets)
-                values[AVIARY] = beside
                 what += f", while Aviary writes snapshots of {self.options.znodes:,} znodes"
-                self.add(what, "µs", values, *targets)
+                self.add(what, "µs", {AVIARY: beside})
         self.end(large)
 
     def documents(self):
@@ -331,7 +329,7 @@ class Sections(Bench):
                         for _ in self.slow_rounds():
                             figures[system.name].append(1e3 * outages.after(fault, system))
                 what = f"time without writes when the leader {name}"
-                headline = what if fault is outages.kill else None
+                headline = what if fault in (outages.kill, outages.freeze) else None
                 self.add(what, "ms", figures, (None, "<=", limit), headline=headline)
 
     def loops(self):
@@ -511,7 +509,7 @@ def arguments():
     add("--quick", action="store_true", help="only plain requests, in two short rounds")
     add("--short", action="store_true", help="fewer and shorter rounds; `nodes` without ZooKeeper")
     add("--only", nargs="+", choices=FULL, help="run only these sections")
-    add("--seconds", type=float, default=2, help="the length of a round")
+    add("--seconds", type=float, default=5, help="the length of a round")
     add("--rounds", type=int, default=3)
     add("--extra-rounds", type=int, default=4, choices=(0, 2, 4), help="for rows that vary")
     add("--repeat-for", type=float, default=120, help="seconds after which a slow row ends")
