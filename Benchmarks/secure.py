@@ -33,8 +33,8 @@ def certificates(parent: Path) -> Path:
 class SecureAviary(Aviary):
     scheme = "https"
 
-    def __init__(self, folder: Path) -> None:
-        super().__init__(folder, settings=secure_settings(certificates(folder.parent)))
+    def __init__(self, folder: Path, *more: str) -> None:
+        super().__init__(folder, settings=[*secure_settings(certificates(folder.parent)), *more])
 
 
 class SecureEtcd(Etcd):

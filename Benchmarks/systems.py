@@ -119,6 +119,10 @@ class System:
         os.killpg(self.processes[index].pid, signal.SIGKILL)
         self.processes[index].wait()
 
+    def stop(self, index: int) -> None:
+        self.processes[index].terminate()
+        self.processes[index].wait(60)
+
     def alive(self):
         return [i for i, process in enumerate(self.processes) if process and process.poll() is None]
 

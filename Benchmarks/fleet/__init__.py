@@ -1,1 +1,1 @@
-"""Thousands of subscribers of one document, in one process."""
+"""Thousands of subscribers and locks, in storms of new connections."""

@@ -1,6 +1,5 @@
 """`make bench` without its measurements: its requests, its verdicts, and what it writes."""
 
-import gzip
 import importlib
 import sys
 import threading
@@ -93,17 +92,8 @@ def test_an_answer_counts_only_when_it_is_whole(module, rest, body):
     assert parse(answer).body == body
 
 
-def test_a_patch_and_consuls_list_give_the_same_state(module):
-    clients = module("fleet.clients")
-    wanted = clients.state_of({"b": "2", "a": "1"})
-    assert clients.decoded('{"a": "1", "b": "0"}', b'{"b": "2"}', None) is wanted
-    listed = b'[{"Key": "fleet/a", "Value": "MQ=="}, {"Key": "fleet/b", "Value": "Mg=="}]'
-    assert clients.decoded("{}", gzip.compress(listed), "gzip") is wanted
-
-
-def test_the_fleet_pauses_as_the_python_client_does(module):
-    for turn in range(8):
-        assert module("fleet.clients").pause(turn, 0.3) == module("aviary._time").pause(turn, 0.3)
+def test_the_generator_of_the_fleet_compiles(module, tmp_path):
+    assert module("fleet.fleet").build_generator(tmp_path).exists()
 
 
 def test_the_requests_are_those_of_the_python_client(module):
