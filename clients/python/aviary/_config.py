@@ -4,18 +4,18 @@ import asyncio
 import copy
 import inspect
 import os
-import sys
 import time
 import weakref
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from typing import Any, Generic, TypeVar, cast
 
+from . import _uwsgi
 from ._follower import Follower
 from ._loop import Loop, start_task
 from ._sender import log
 from ._tasks import post
-from ._threads import spawn
+from ._threads import spawn, wait_for_threads
 from ._time import Stopwatch
 from ._values import AviaryError, ClosedError
 
@@ -30,9 +30,12 @@ class _Config(Generic[T]):
         self._follower, self._loop, self._client = follower, loop, client
         # The processes in which it follows.
         self._starts: dict[int, object] = {os.getpid(): None}
-        loop.start(self._follow)
+        if _uwsgi.will_fork():
+            _uwsgi.after_fork(self._follow_here)
+        else:
+            loop.start(self._follow)
         _configs.add(self)
-        if not getattr(sys.modules.get("uwsgi"), "has_threads", True):
+        if _uwsgi.lacks_threads():
             log.warning("%s cannot follow changes: uWSGI needs --enable-threads.", follower.path)
 
     @property
@@ -84,6 +87,20 @@ class _Config(Generic[T]):
             with suppress(ClosedError):
                 self._loop.start(self._follow)
 
+    @contextmanager
+    def _loading(self) -> Iterator[None]:
+        """uWSGI's master follows the document only during this block."""
+        if not _uwsgi.will_fork():
+            yield
+            return
+        loop = Loop()
+        loop.start(self._follow)
+        try:
+            yield
+        finally:
+            loop.stop()
+            wait_for_threads(within=2)
+
     async def _follow(self) -> None:
         """The task keeps this object alive, also if the program only has a callback."""
         await self._follower.run()
@@ -112,8 +129,9 @@ class Config(_Config[T]):
         Fails with a node's refusal, such as `forbidden`, or with `unavailable` after `timeout`.
         """
         watch = Stopwatch()
-        while not self._is_loaded(watch, timeout):
-            time.sleep(0.02)
+        with self._loading():
+            while not self._is_loaded(watch, timeout):
+                time.sleep(0.02)
         return self.value
 
 
@@ -123,8 +141,9 @@ class AsyncConfig(_Config[T]):
     async def loaded(self, timeout: float | None = None) -> T:
         """Like `Config.loaded`."""
         watch = Stopwatch()
-        while not self._is_loaded(watch, timeout):
-            await asyncio.sleep(0.02)
+        with self._loading():
+            while not self._is_loaded(watch, timeout):
+                await asyncio.sleep(0.02)
         return self.value
 
 

@@ -28,6 +28,7 @@ def _original(name: str) -> Any:
 
 _start_thread = _original("start_new_thread")
 new_lock = _original("allocate_lock")
+_running: set[object] = set()
 
 
 def spawn(function: Callable[[], object]) -> None:
@@ -39,8 +40,19 @@ def spawn(function: Callable[[], object]) -> None:
         finally:
             if gevent():
                 gevent().get_hub().destroy(destroy_loop=True)
+            _running.discard(run)
 
+    _running.add(run)
     _start_thread(run, ())
+
+
+def wait_for_threads(within: float) -> None:
+    """Waits until the threads of `spawn` have ended."""
+    end = time.monotonic() + within
+    while _running and time.monotonic() < end:
+        time.sleep(0.005)
+    # The last one must still leave the interpreter.
+    time.sleep(0.05)
 
 
 async def in_thread(function: Callable[..., Any], *args: Any) -> Any:
