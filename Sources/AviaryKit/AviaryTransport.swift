@@ -40,6 +40,8 @@ public struct AviaryAnswer: Sendable {
     public internal(set) var endpoint: AviaryEndpoint?
     /// Whether an earlier copy of the request has had no clear answer, and may still take effect.
     package var followsLostCopy: Bool = false
+    /// When the attempt began that has got this answer.
+    var sentAt: ContinuousClock.Instant = .now
 
     /// For a transport, which passes on all header fields.
     public init(status: Int = 0, headers: [(name: String, value: String)] = [], body: [UInt8] = [])

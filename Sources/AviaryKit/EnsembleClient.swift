@@ -349,9 +349,11 @@ public final class EnsembleClient: Sendable {
         try requireValidKey(request)
         if Task.isCancelled { throw .cancelled }
         var failure: AviaryError
+        let sentAt = ContinuousClock.now
         switch await transport.send(request, to: endpoint, patience: patience) {
         case .success(var answer):
             answer.endpoint = endpoint
+            answer.sentAt = sentAt
             // The caller judges other pages, because they are harmless as answers to a probe.
             if answer.status < (answer.isFromNode ? 400 : 500) { return answer }
             guard answer.isFromNode else {

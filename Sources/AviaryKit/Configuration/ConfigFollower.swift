@@ -66,7 +66,6 @@ struct ConfigFollower<Value: Sendable>: Sendable {
 
     private mutating func poll(within limit: Duration?) async throws(AviaryError) {
         let answer: Answer?
-        let sentAt = ContinuousClock.now
         do {
             answer = try await poller.poll(within: limit)
         } catch  where error.code == "no-node" {
@@ -77,7 +76,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
             return report("\(path) does not exist; waiting for it")
         }
         hasSeenQuorum = true
-        shared.state.withLock { $0.confirmedAt = sentAt }
+        shared.state.withLock { $0.confirmedAt = poller.confirmedAt }
         guard let answer else { return }
         let name = cache == nil ? nil : await ensembleName.read(from: client, at: answer.zxid)
         let state = State(

@@ -17,6 +17,8 @@ package struct DocumentPoller: Sendable {
     private var writes: Int = 0
     /// The last state. A missing document has no text.
     private var known: (tag: String, text: [UInt8]?)?
+    /// When the request for the last answer was sent.
+    private(set) var confirmedAt: ContinuousClock.Instant = .now
 
     package init(_ client: EnsembleClient, confirmed: Request, local: Request) {
         (self.client, reads) = (client, (confirmed, local))
@@ -87,6 +89,7 @@ package struct DocumentPoller: Sendable {
     }
 
     private mutating func take(_ answer: Answer) throws(AviaryError) -> Answer? {
+        confirmedAt = answer.sentAt
         if answer.status == 304 { return nil }
         var answer = answer
         let base = known?.text

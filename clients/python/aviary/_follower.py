@@ -12,7 +12,7 @@ from ._cache import Cache, State, best_first
 from ._connection import Request, escape
 from ._json import dumps, loads
 from ._reader import Reader
-from ._sender import Sender, log
+from ._sender import Sender, log, source_of
 from ._tasks import Lifetime
 from ._threads import in_thread
 from ._time import Stopwatch, pause
@@ -92,14 +92,13 @@ class Follower:
 
     async def _step(self, reader: Reader, waits: bool) -> None:
         """Takes the present state, or waits a while for a new one."""
-        # An answer can lie unread for long, so its age counts from the request.
-        asked = Stopwatch()
         answer = await self._ask(reader, waits)
         if answer and reader.text is not None:
             self._has_heard_quorum, self.failure = True, None
             if answer.headers.get("Aviary-Role") == "looking":
                 raise AviaryError("unavailable", "There is no leader.")
-            self._confirmed = asked
+            # An answer can lie unread for long, so its age counts from the request.
+            self._confirmed = source_of(answer).age
             if not waits or answer.status_code != 304:
                 earlier = self._last if waits else None
                 self._last = await self._state(reader.sender, answer, reader.text, earlier)

@@ -34,6 +34,8 @@ _LASTING = ("held", "no-space", "too-many-keys")
 class Source:
     node: str
     is_first_attempt: bool
+    age: Stopwatch
+    """The time since the attempt was sent."""
 
 
 def source_of(answer: httpx.Response) -> Source:
@@ -233,11 +235,12 @@ class Sender:
                     await self._probe(node, min(1 + turn, 3, call.left))
                 if (left := call.left) <= 0:
                     break
+                age = Stopwatch()
                 # Cutting a write short would make its outcome unknown.
                 answer = await self._attempt(
                     node, call, patience, max(left, 1) if is_write else left
                 )
-                answer.extensions["aviary.source"] = Source(node, not call.failures)
+                answer.extensions["aviary.source"] = Source(node, not call.failures, age)
                 self.token.has_worked = True
                 if request.method != "GET" and not request.is_renewal:
                     self._tally.writes += 1
