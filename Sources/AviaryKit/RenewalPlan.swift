@@ -59,11 +59,11 @@ struct RenewalPlan: Sendable {
         -> Bool
     {
         if error.kind == .lockLost { return true }
-        if error.kind == .unavailable { return false }
+        if error.kind == .unavailable || error.code == "certificate" { return false }
         if error.code == "unauthenticated", hasTokenFile, age < timeout / 6 + TokenFile.longestWait
         {
             return false
         }
-        return age > timeout || node == lastGood && error.code != "certificate"
+        return age > timeout || node == lastGood
     }
 }

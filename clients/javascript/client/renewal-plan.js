@@ -59,8 +59,8 @@ export class RenewalPlan {
    */
   isFinal(code, node, age, hasTokenFile) {
     if (code === 'session-expired' || code === 'closed') return true
-    if (code === 'unavailable') return false
+    if (code === 'unavailable' || code === 'certificate') return false
     if (code === 'unauthenticated' && hasTokenFile && age < this.timeout / 6 + longestTokenWait) return false
-    return age > this.timeout || node === this.lastGood && code !== 'certificate'
+    return age > this.timeout || node === this.lastGood
   }
 }
