@@ -37,7 +37,7 @@ final class CurlTransport: AviaryTransport {
     func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async -> Result<
         Answer, TransportFailure
     > {
-        if request.isRenewal, let renewals {
+        if request.isAboutSession, let renewals {
             return await renewals.send(request, to: endpoint, patience: patience)
         }
         let transfer = CurlTransfer(request, endpoint, files, patience)

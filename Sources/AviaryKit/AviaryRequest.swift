@@ -73,10 +73,8 @@ public struct AviaryRequest: Sendable {
         tag == nil ? self : with(header: "If-None-Match", tag).waiting()
     }
 
-    /// Renewals have their own connections, which a waiting read must not take.
-    package var isRenewal: Bool {
-        target.hasPrefix("/v1/sessions/") && target.hasSuffix("/keepalive")
-    }
+    /// Sessions are opened and renewed on their own connections, which no waiting read can take.
+    package var isAboutSession: Bool { method == .POST && target.hasPrefix("/v1/sessions") }
 
     /// The idempotency key of a write.
     var key: String? { headers["Idempotency-Key"] }

@@ -21,7 +21,7 @@ struct SocketTransport: AviaryTransport {
             request.method == .GET && request.sink == nil
             && request.target.hasPrefix("/v1/documents")
         let request = request.with(header: "Accept-Encoding", acceptsGzip ? "gzip" : nil)
-        let pool = request.isRenewal ? renewalPool : pool
+        let pool = request.isAboutSession ? renewalPool : pool
         switch await pool.send(request, to: endpoint, tls: profile, patience: patience) {
         case .success(let answer) where acceptsGzip:
             return answer.decompressed()

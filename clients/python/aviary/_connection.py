@@ -71,7 +71,8 @@ class Request:
 
     @property
     def is_renewal(self) -> bool:
-        return self.target.startswith("/v1/sessions/") and self.target.endswith("/keepalive")
+        """The opening counts as the first renewal, so that its connection serves later ones."""
+        return self.method == "POST" and self.target.startswith("/v1/sessions")
 
     @property
     def is_expired(self) -> bool:
