@@ -262,6 +262,9 @@ public final class EnsembleClient: Sendable {
                     throw error
                 }
                 if error.outcome != .notApplied { hasLostCopy = true }
+                if tokenFile.isNewRefusal(refused) {
+                    report("the token in \(tokenFile.path) is refused; waiting 30 s for a new one")
+                }
                 let end = request.capped(.now + TokenFile.longestWait)
                 guard await tokenFile.changes(from: refused, before: end) else { throw error }
             }

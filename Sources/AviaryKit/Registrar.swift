@@ -74,11 +74,14 @@ package struct Registrar: Sendable {
 
     /// - Returns: Nil if the task is cancelled first.
     private func registerAgain() async -> Registration? {
+        var reported = ""
         repeat {
             do {
                 return try await registerPatiently()
             } catch {
-                if !Task.isCancelled { client.report("\(error)") }
+                if !Task.isCancelled, exchange(&reported, with: "\(error)") != reported {
+                    client.report(reported)
+                }
             }
         } while await pause(.seconds(2))
         return nil

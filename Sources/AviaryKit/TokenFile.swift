@@ -7,7 +7,8 @@ package final class TokenFile: Sendable {
     static let longestWait: Duration = .seconds(30)
 
     private let wasAccepted: Atomic<Bool> = Atomic(false)
-    private let path: String
+    private let lastRefused: Atomic<Int> = Atomic(0)
+    let path: String
     private let decode: @Sendable ([UInt8]) -> String
     private let last: Mutex<String>
 
@@ -52,6 +53,10 @@ package final class TokenFile: Sendable {
     var hasWorked: Bool { wasAccepted.load(ordering: .relaxed) }
 
     func noteSuccess() { wasAccepted.store(true, ordering: .relaxed) }
+
+    func isNewRefusal(_ hash: Int) -> Bool {
+        canChange && lastRefused.exchange(hash, ordering: .relaxed) != hash
+    }
 
     /// Waits for a token that has another hash.
     func changes(from refused: Int, before end: ContinuousClock.Instant) async -> Bool {

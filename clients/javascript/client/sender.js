@@ -72,6 +72,8 @@ export class Sender {
     const variable = token === undefined ? environment.AVIARY_TOKEN?.trim() : undefined
     /** @private Whether a node has accepted a token. A wrong first token must fail at once. */
     this.hasTokenWorked = false
+    /** @private @type {string | null | undefined} */
+    this.reportedToken = null
     this.tokenFile = tokenFile ?? variable?.match(/^@(.+)/)?.[1]
     this.token = this.tokenFile ? null : tokenIn(token ?? variable)
     this.timeout = timeout
@@ -209,6 +211,10 @@ export class Sender {
       progress.isDoubtful = error.outcome !== 'not-applied'
       const limit = request.onOutage && this.hasTokenWorked ? longestTokenWait : 0
       request.onRefusedToken?.()
+      if (limit && this.reportedToken !== progress.token) {
+        this.reportedToken = progress.token
+        this.onTrouble(new AviaryError(error.code, `The token in ${this.tokenFile} is refused. Waiting ${limit / 1000} s for a new one.`))
+      }
       if (!await tokenChanges(this.tokenFile, progress.token ?? null, limit, request.signal)) throw error
       return this.withNewTokens(round, request, progress)
     })

@@ -1,6 +1,7 @@
 """The token, which can be in a file that changes."""
 
 import asyncio
+import logging
 import os
 from contextlib import suppress
 from pathlib import Path
@@ -18,6 +19,7 @@ class Token:
         self._file = Path(source[1:]).absolute() if source.startswith("@") else None
         self._text = _read(self._file) if self._file else _checked(source)
         self.can_change = bool(self._file and self._file.is_file())
+        self._reported: dict[str, str] = {}
         self.has_worked = False
         """Whether a node has accepted a token. A wrong first token must fail at once."""
 
@@ -27,6 +29,10 @@ class Token:
         while self.headers() == refused:
             if not self.can_change or watch.elapsed >= within:
                 return False
+            if self._reported != refused:
+                self._reported = refused
+                text = "The token in %s is refused. Waiting %s s for a new one."
+                logging.getLogger("aviary").warning(text, self._file, within)
             await asyncio.sleep(0.25)
         return True
 
