@@ -85,6 +85,8 @@ export class Sender {
     this.slots = new Slots(64)
     /** @private Subscriptions read at the same moment. Many handshakes at once would all time out. */
     this.subscriptionSlots = new Slots(6)
+    /** @private @type {Map<string, AviaryError>} Why a subscription's round has last failed at all nodes. */
+    this.lastOutage = new Map()
     /** @private */
     this.end = new AbortController()
     /** Is aborted by `close()`. */
@@ -176,8 +178,11 @@ export class Sender {
     const isShort = !patience && !onLine
     if (isShort) abortAfter(end, limit)
     const round = () => this.round(target, { ...request, signal }, progress)
-    const slots = request.spreads ? this.subscriptionSlots : this.slots
-    const roundInTurn = () => isShort && !isCleanup ? slots.use(signal, round) : round()
+    const roundInTurn = () => {
+      if (!isShort || isCleanup) return round()
+      const isOfSubscription = request.spreads && request.onOutage && !request.method
+      return isOfSubscription ? this.amongSubscriptions(round, signal, progress) : this.slots.use(signal, round)
+    }
     try {
       do {
         const answer = await this.withNewTokens(roundInTurn, { ...request, signal }, progress)
@@ -195,6 +200,26 @@ export class Sender {
       end.abort()
     }
     throw outage(progress)
+  }
+
+  /**
+   * Runs a round in its turn. If another one has found an outage meanwhile, this one fails at once.
+   * @private
+   * @param {() => Promise<Answer | null>} round
+   * @param {AbortSignal} signal
+   * @param {Progress} progress
+   */
+  amongSubscriptions(round, signal, progress) {
+    const known = this.lastOutage
+    return this.subscriptionSlots.use(signal, async () => {
+      if (this.lastOutage !== known) {
+        progress.failures = new Map(this.lastOutage)
+        return null
+      }
+      const answer = await round()
+      if (!answer) this.lastOutage = new Map(progress.failures)
+      return answer
+    })
   }
 
   /**

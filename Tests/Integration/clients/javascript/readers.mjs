@@ -59,3 +59,11 @@ test('only subscriptions spread', async () => {
     deepEqual([...used].sort(), nodes.slice(0, count))
   }
 })
+
+test('waiting subscribers learn of an outage from the first ones', async () => {
+  const asked = script(...Array.from({ length: 90 }, () => problem(503, 'electing')))
+  const sender = new Sender({ nodes })
+  const onOutage = () => Promise.reject(new Error('enough'))
+  await Promise.allSettled(Array.from({ length: 30 }, () => new Reader(sender, '/v1/documents/a', { onOutage }).read('')))
+  equal(asked.length, 6 * nodes.length)
+})
