@@ -26,30 +26,94 @@ package struct DocumentNote: Equatable, Sendable {
         }
 
         package var text: String {
-            [isEscaped ? "escaped" : nil, type?.rawValue].compactMap(\.self).joined(separator: " ")
+            guard let type else { return isEscaped ? "escaped" : "" }
+            return isEscaped ? "escaped " + type.rawValue : type.rawValue
+        }
+
+        /// The part that counts for a leaf with this text. The text of a folder is nil.
+        package func counting(for text: [UInt8]?) -> Entry {
+            Entry(type: text.flatMap { type?.fits($0) } == true ? type : nil, isEscaped: isEscaped)
+        }
+
+        /// The JSON type with which an exact read shows a leaf.
+        package func typeName(of text: [UInt8]) -> String {
+            if let type, type.fits(text) { return type.rawValue }
+            guard JSONParser.isLiteral(text) else { return "string" }
+            return text[0] == UInt8(ascii: "[") ? "list" : text[0] > UInt8(ascii: "9") ? "boolean" : "number"
         }
     }
 
-    private var entries: [[UInt8]: Entry] = [:]
+    private struct Item {
+        /// The place in `nameBytes`.
+        let name: Range<Int>
+        /// Empty after a removal.
+        var entry: Entry
+    }
+
+    /// A note can have 20,000 names, so none of them gets an allocation of its own.
+    private var nameBytes: [UInt8] = []
+    /// Sorted by name.
+    private var items: [Item] = []
+    /// The value that was read, until an entry changes.
+    private var stored: [UInt8]?
 
     private static let mark: [UInt8] = Array(#"{"/note":{"#.utf8)
+    /// What can follow a name.
+    private static let endings: [(bytes: [UInt8], entry: Entry)] = [false, true].flatMap { isEscaped in
+        [LeafType.string, nil, .null, .object].map { Entry(type: $0, isEscaped: isEscaped) }
+    }.filter { $0 != Entry() }.map { (Array("\":\"\($0.text)\"".utf8), $0) }
 
     package init() {}
 
-    /// Nil for an ordinary value. An empty value is an empty note.
+    /// Nil for an ordinary value, which is any that `data` would not give. An empty value is an empty note.
     @export(interface)
     package init?(_ value: [UInt8]) {
         if value.isEmpty { return }
-        guard value.starts(with: Self.mark),
-            case .object(let object)? = (try? JSONParser.parse(value))?["/note"]
-        else { return nil }
-        for member in object.members {
-            let words = (member.value.text ?? "").split(separator: " ")
-            self[member.key] = Entry(
-                type: words.last.flatMap { LeafType(rawValue: String($0)) },
-                isEscaped: words.first == "escaped")
+        guard value.starts(with: Self.mark), value.suffix(2).elementsEqual("}}".utf8) else { return nil }
+        nameBytes = value
+        stored = value
+        var place = Self.mark.count
+        while true {
+            guard let end = value.withUnsafeBufferPointer({ readItem(at: place, in: $0) }) else { return nil }
+            if end == value.count - 2 { return }
+            guard value[end] == UInt8(ascii: ",") else { return nil }
+            place = end + 1
         }
-        guard data == value else { return nil }
+    }
+
+    /// Reads `"name":"entry"`, and returns the place after it. The value ends with a brace.
+    private mutating func readItem(at start: Int, in value: UnsafeBufferPointer<UInt8>) -> Int? {
+        let quote = UInt8(ascii: "\"")
+        guard value[start] == quote else { return nil }
+        var end = start + 1
+        var isPlain = true
+        while end < value.count, case let byte = value[end], byte != quote {
+            let isBackslash = byte == UInt8(ascii: "\\")
+            if isBackslash || byte < 0x20 || byte > 0x7E { isPlain = false }
+            end += isBackslash ? 2 : 1
+        }
+        guard end < value.count, let ending = Self.endings.first(where: { value[end...].starts(with: $0.bytes) })
+        else { return nil }
+        var name = start + 1..<end
+        if !isPlain {
+            let text = Array(value[start...end])
+            // A value that is no JSON is an ordinary one.
+            guard case .string(let decoded)? = try? JSONParser.parse(text), JSONValue.string(decoded).encoded == text
+            else { return nil }
+            name = keep(decoded)
+        }
+        if let last = items.last,
+            !nameBytes.withUnsafeBufferPointer({ $0[last.name].lexicographicallyPrecedes($0[name]) })
+        {
+            return nil
+        }
+        items.append(Item(name: name, entry: ending.entry))
+        return end + ending.bytes.count
+    }
+
+    private mutating func keep(_ name: [UInt8]) -> Range<Int> {
+        nameBytes += name
+        return nameBytes.count - name.count..<nameBytes.count
     }
 
     /// A quick test, which copies nothing.
@@ -57,33 +121,82 @@ package struct DocumentNote: Equatable, Sendable {
         value.first == UInt8(ascii: "{") && value.starts(with: mark)
     }
 
-    package var isEmpty: Bool { entries.isEmpty }
+    package var isEmpty: Bool { items.allSatisfy { $0.entry == Entry() } }
 
-    /// The names of the znodes, in order.
-    package var names: [[UInt8]] { entries.keys.sorted { $0.precede($1) } }
+    package static func == (one: Self, other: Self) -> Bool { one.data == other.data }
 
     package subscript(name: [UInt8]) -> Entry {
-        get { entries[name] ?? Entry() }
-        set { entries[name] = newValue == Entry() ? nil : newValue }
+        get {
+            let (place, exists) = find(name)
+            return exists ? items[place].entry : Entry()
+        }
+        set {
+            let (place, exists) = find(name)
+            if newValue == (exists ? items[place].entry : Entry()) { return }
+            stored = nil
+            if exists {
+                items[place].entry = newValue
+            } else {
+                let item = Item(name: keep(name), entry: newValue)
+                items.insert(item, at: place)
+            }
+        }
+    }
+
+    private func find(_ name: [UInt8]) -> (place: Int, exists: Bool) {
+        nameBytes.withUnsafeBufferPointer { bytes in
+            let place = items.partitionIndex { !bytes[$0.name].lexicographicallyPrecedes(name) }
+            return (place, place < items.count && bytes[items[place].name].elementsEqual(name))
+        }
     }
 
     /// The names whose entries differ, in order.
     package func differences(from other: DocumentNote) -> [[UInt8]] {
-        Set(entries.keys).union(other.entries.keys).filter { self[$0] != other[$0] }.sorted {
-            $0.precede($1)
+        var found: [[UInt8]] = []
+        var theirs = other.items[...]
+        for item in items {
+            let name = nameBytes[item.name]
+            var entry = Entry()
+            while let next = theirs.first, case let nextName = other.nameBytes[next.name],
+                !name.lexicographicallyPrecedes(nextName)
+            {
+                theirs.removeFirst()
+                if nextName == name {
+                    entry = next.entry
+                } else if next.entry != Entry() {
+                    found.append(Array(nextName))
+                }
+            }
+            if entry != item.entry { found.append(Array(name)) }
         }
+        return found + theirs.filter { $0.entry != Entry() }.map { Array(other.nameBytes[$0.name]) }
     }
 
     package var data: [UInt8] {
+        if let stored { return stored }
         if isEmpty { return [] }
         return JSONWriter.object { json in
             json.object("/note") { json in
-                for name in names {
-                    name.withUnsafeBufferPointer { json.key(utf8: $0) }
-                    json.string(self[name].text)
+                for item in items where item.entry != Entry() {
+                    nameBytes[item.name].withUnsafeBufferPointer { json.key(utf8: $0) }
+                    json.string(item.entry.text)
                 }
             }
         }
+    }
+
+    /// The escaped names in order: all of them, or those that stand for one of these keys.
+    package func escapedNames(of keys: [[UInt8]]?) -> [[UInt8]] {
+        nameBytes.withUnsafeBufferPointer { bytes in
+            items.filter { item in
+                item.entry.isEscaped && keys?.contains { EscapedName.stands(bytes[item.name], for: $0) } != false
+            }.map { Array(bytes[$0.name]) }
+        }
+    }
+
+    /// The real name of a child; nil if that is the znode's name.
+    package func key(of name: [UInt8]) -> String? {
+        self[name].isEscaped ? EscapedName.key(of: name).map { String(decoding: $0, as: UTF8.self) } : nil
     }
 }
 

@@ -19,21 +19,20 @@ struct FolderNames {
     private var znodes: [[UInt8]: [UInt8]] = [:]
     private var members: [[UInt8]: [UInt8]] = [:]
 
-    init(of path: ZnodePath, _ note: DocumentNote, in tree: DataTree) {
+    /// With `wanted`, the result may know only these members, which is quick in a large folder.
+    init(of path: ZnodePath, _ note: DocumentNote, in tree: DataTree, wanted: [[UInt8]]? = nil) {
         (self.path, self.tree) = (path, tree)
-        let escaped = note.names.filter { note[$0].isEscaped && exists($0) }
+        // A member with the name of an escaped znode depends on further members.
+        let areFew = wanted.map { $0.count <= 8 && !$0.contains { note[$0].isEscaped } } ?? false
+        let escaped = note.escapedNames(of: areFew ? wanted : nil).filter(exists)
         // A znode whose member would be there twice keeps its own name. Shorter names are decided first.
         for znode in escaped.sorted(by: { $0.count < $1.count }) {
-            let padding = znode.reversed().prefix { $0 == Self.percent }.count
-            guard let member = PercentEncoding.decode(znode.dropLast(padding), plusIsSpace: false),
-                member.withUnsafeBufferPointer(isValidUTF8), znodes[member] == nil,
+            guard let member = EscapedName.key(of: znode), znodes[member] == nil,
                 members[member] != nil || !exists(member)
             else { continue }
             (znodes[member], members[znode]) = (znode, member)
         }
     }
-
-    private static let percent: UInt8 = UInt8(ascii: "%")
 
     private func exists(_ name: [UInt8]) -> Bool {
         ZnodePath.isValidName(name) && tree.find(path.appending(name)) != nil
@@ -47,24 +46,11 @@ struct FolderNames {
     mutating func znode(for member: [UInt8], of object: Document) -> [UInt8] {
         if let known = znodes[member] { return known }
         if ZnodePath.isValidName(member), members[member] == nil { return member }
-        var name = Self.escaped(member)
+        var name = EscapedName.name(of: member)
         while name.isEmpty || exists(name) || members[name] != nil || object.has(name) {
-            name.append(Self.percent)
+            name.append(EscapedName.percent)
         }
         (znodes[member], members[name]) = (name, member)
         return name
-    }
-
-    private static func escaped(_ member: [UInt8]) -> [UInt8] {
-        let isDots = member.allSatisfy { $0 == UInt8(ascii: ".") }
-        return String(decoding: member, as: UTF8.self).unicodeScalars.flatMap { scalar -> [UInt8] in
-            let isPlain =
-                scalar == "." ? !isDots : scalar != "%" && ZnodePath.isValidName(scalar.utf8)
-            return isPlain
-                ? Array(scalar.utf8)
-                : scalar.utf8.flatMap {
-                    Array("%\(hexadecimal(UInt64($0), digits: 2).uppercased())".utf8)
-                }
-        }
     }
 }
