@@ -82,6 +82,8 @@ extension JSONValue {
             [one, other].allSatisfy({
                 $0.first == UInt8(ascii: "[") && $0.last == UInt8(ascii: "]")
             }),
+            // The items of a much longer array would only fill the memory.
+            one.count(where: ",[{".utf8.contains) <= other.count,
             let first = try? JSONParser.parse(one), let second = try? JSONParser.parse(other)
         else { return false }
         return first.sorted == second.sorted
