@@ -13,6 +13,8 @@ struct Edit: PlannedChange {
     var tag: EntityTag?
     /// The checks that fail if the plan is out of date.
     private var guards: [TransactionStep] = []
+    /// The same for the folders of `add(KeyNotes)`, which can be above the subtree.
+    private var noteGuards: [TransactionStep] = []
     private var size = RequestSize()
 
     var tree: DataTree { basis.tree }
@@ -28,6 +30,30 @@ struct Edit: PlannedChange {
     /// Makes the write fail unless a znode still meets a condition.
     mutating func require(_ condition: Condition, of path: ZnodePath) {
         guards.append(TransactionStep(.check(path: path, version: -1), condition))
+    }
+
+    /// Adds the planned notes. Then adds a write of each key whose entry alone would change.
+    mutating func add(_ notes: KeyNotes) throws(Problem) {
+        for (folder, data) in notes.values {
+            let unchanged = Condition.mzxid([tree.stat(of: folder)?.mzxid ?? .zero])
+            noteGuards.append(TransactionStep(.check(path: folder, version: -1), unchanged))
+            try add(.setData(path: folder, data: data, version: -1))
+        }
+        var result = resultingNotes
+        let written = Set(operations.compactMap(\.path))
+        for key in result.affectedKeys() where !written.contains(key) {
+            guard basis.credentials.mayRead(tree.acl(of: key) ?? []) else { throw OwnerAccess.hidden }
+            require(.mzxid([tree.stat(of: key)?.mzxid ?? .zero]), of: key)
+            try add(.setData(path: key, data: tree.data(of: key) ?? nil, version: -1))
+        }
+    }
+
+    private var resultingNotes: KeyNotes {
+        var notes = KeyNotes(tree)
+        for operation in operations {
+            if let path = operation.path, let value = operation.newValue { notes.expect(value, at: path) }
+        }
+        return notes
     }
 
     /// Ends the plan. One guard of the whole subtree at `top` replaces those of single znodes if
@@ -69,8 +95,13 @@ struct Edit: PlannedChange {
 
     var deletions: [ZnodePath] { operations.filter { $0.code == .delete }.compactMap(\.path) }
 
-    var writesNote: Bool {
-        operations.contains { $0.newValue.flatMap(DocumentNote.init)?.isEmpty == false }
+    /// Whether a note gets something new. An older member does not mind the removal of an entry.
+    var addsToNote: Bool {
+        operations.contains { operation in
+            guard let new = operation.newValue.flatMap(DocumentNote.init), !new.isEmpty else { return false }
+            let old = DocumentNote(presentValue(operation.path)) ?? DocumentNote()
+            return new.differences(from: old).contains { new[$0].type != nil || new[$0].isEscaped && !old[$0].isEscaped }
+        }
     }
 
     private func presentValue(_ path: ZnodePath?) -> [UInt8] {
@@ -83,7 +114,7 @@ struct Edit: PlannedChange {
             condition.czxid = tree.stat(of: path)?.czxid
             return .setACL(path, acl, condition)
         }
-        return .transaction(guards + operations.map { TransactionStep($0) })
+        return .transaction(noteGuards + guards + operations.map { TransactionStep($0) })
     }
 
     func write(at step: Int) -> PlannedWrite? { step == 0 ? PlannedWrite(write: write) : nil }
@@ -114,7 +145,13 @@ struct Edit: PlannedChange {
     /// Writes the members of the answer to a dry run.
     func writePreview(to json: inout JSONWriter) {
         json.member("zxid", tree.lastApplied)
-        json.objects("results", operations) { describe($1, to: &$0) }
+        var notes = resultingNotes
+        let folders = Set(operations.filter { $0.code != .delete }.map { $0.path?.parent })
+        json.objects("results", operations) { json, operation in
+            describe(operation, to: &json)
+            let text = folders.contains(operation.path) ? nil : operation.newValue
+            notes.describe(operation.path ?? .root, becoming: text, to: &json)
+        }
         json.member("kept", kept)
         if tag != nil { json.member("plan", planTag) }
     }

@@ -36,7 +36,7 @@ struct DocumentChange: Sendable {
         try checkCondition(basis, comparesState: comparesState)
         let planner = try DocumentPlanner(self, basis)
         var edit = planner.edit
-        if edit.writesNote { try basis.tree.requireUpgraded(otherMembers) }
+        if edit.addsToNote { try basis.tree.requireUpgraded(otherMembers) }
         if basis.tree.hasQuotas { edit.shrinkFirst() }
         if approvedPlans?.contains(edit.planTag) == false {
             throw Problem(

@@ -30,11 +30,35 @@ struct DocumentPlanner {
         while let only = part.flatMap({ passage(through: $0) }) {
             (top, part) = (try path(of: only.name, in: top), only.content)
         }
-        guard let znode = tree.find(top) else {
-            try createTop()
-            return
+        let shape = if let znode = tree.find(top) { try bring(znode, at: top, to: part) } else { try createTop() }
+        let notes = noteOfTop(as: shape)
+        try edit.add(notes)
+    }
+
+    /// An exact write that leaves its top without children gives it its type in the enclosing document.
+    /// The write must not fail for a folder that it does not name, so it does that only where it can.
+    private func noteOfTop(as shape: Shape) -> KeyNotes {
+        var notes = KeyNotes(tree)
+        guard change.values == .exact, case .leaf(let text) = shape, !edit.operations.isEmpty,
+            let folder = top.parent, !folder.isRoot, tree.find(folder) != nil,
+            notes.refusal(toNoteIn: folder, for: edit.basis.credentials) == nil,
+            change.otherMembers.allSatisfy(tree.hasRecord)
+        else { return notes }
+        var entry = notes.entry(of: top)
+        entry.type = text.isEmpty ? .object : nil
+        notes.set(entry, of: top)
+        return notes
+    }
+
+    private func checkSize(_ path: ZnodePath, _ data: [UInt8], _ acl: [ACL]?) throws(Problem) {
+        do {
+            try ZnodeBody.checkSize(path, data, acl, extra: edit.basis.options.extraBytes)
+        } catch var problem {
+            if data.withUnsafeBytes(DocumentNote.mayBe) {
+                problem.detail = "The note with the types and escaped names of this folder's keys is too large. Spread the keys over several folders."
+            }
+            throw problem
         }
-        _ = try bring(znode, at: top, to: part)
     }
 
     /// The only member of the patch at `top`, if its znode exists and no note can be concerned.
@@ -142,7 +166,7 @@ struct DocumentPlanner {
         if case .ephemeral = tree.mode(of: znode) {
             throw Problem(.owned, "A document cannot change an ephemeral znode.", path: path)
         }
-        try ZnodeBody.checkSize(path, value, nil, extra: edit.basis.options.extraBytes)
+        try checkSize(path, value, nil)
         try edit.add(.setData(path: path, data: value, version: -1), before: place)
     }
 
@@ -206,7 +230,7 @@ struct DocumentPlanner {
 
     // MARK: New znodes
 
-    private mutating func createTop() throws(Problem) {
+    private mutating func createTop() throws(Problem) -> Shape {
         let missing = tree.missingAncestors(of: top)
         guard missing.allSatisfy({ edit.basis.credentials.role(at: $0) >= .write }),
             let above = (missing.first ?? top).parent.flatMap(tree.find)
@@ -218,7 +242,7 @@ struct DocumentPlanner {
         for ancestor in missing {
             try edit.add(.create(CreateOperation(path: ancestor, data: [], acl: acl)))
         }
-        _ = try create(change.document, at: top, acl)
+        return try create(change.document, at: top, acl)
     }
 
     private mutating func create(_ document: Document, at path: ZnodePath, _ inherited: [ACL])
@@ -233,7 +257,7 @@ struct DocumentPlanner {
         let hasChildren = edit.operations.count > place
         let data = try plan.data(
             own: plan.value ?? [], hasChildren: hasChildren, isObject: document.isObject)
-        try ZnodeBody.checkSize(path, data, acl, extra: edit.basis.options.extraBytes)
+        try checkSize(path, data, acl)
         try edit.add(.create(CreateOperation(path: path, data: data, acl: acl)), before: place)
         return hasChildren ? .folder : .leaf(data)
     }
