@@ -14,6 +14,8 @@ struct Reversal: Sendable {
     /// The deepest path that contains all changes.
     let top: ZnodePath
     private let credentials: Credentials
+    /// See `HistoryReader.notes(around:)`.
+    var earlierNotes: [ZnodePath: DocumentNote] = [:]
 
     init(_ transaction: HistoricTransaction, for credentials: Credentials) throws(Problem) {
         changes = transaction.changes.filter { !$0.path.isAtOrBelow(SystemPath.outcomes) }
@@ -39,13 +41,13 @@ struct Reversal: Sendable {
     }
 
     /// Adds the rollbacks that bring back the state before the transaction.
-    func namingRollback(_ refusal: Problem) -> Problem {
+    func namingRollback(_ refusal: Problem, inSteps: Bool = true) -> Problem {
         let paths = subtrees
         let names = paths.prefix(8).map { "\($0)" } + (paths.count > 8 ? ["the other paths"] : [])
+        let manner = inSteps ? #", with --in-steps or "atomic":false"# : ""
         var problem = refusal
         problem.detail += """
-             Roll \(names.joined(separator: " and ")) back to \(zxid.previous) instead, with \
-            --in-steps or "atomic":false. That also reverts the later changes there.
+             Roll \(names.joined(separator: " and ")) back to \(zxid.previous) instead\(manner). That also reverts the later changes there.
             """
         if paths.count == 1 { problem.members.append(("rollbackPath", paths[0])) }
         problem.members.append(("rollbackTo", zxid.previous))
@@ -91,14 +93,18 @@ struct Reversal: Sendable {
         let touched = Set(changes.map(\.path))
         let counts = Dictionary(changes.map { ($0.path, 1) }, uniquingKeysWith: +)
         var checked: Set<ZnodePath> = []
+        var present = KeyNotes(basis.tree)
+        var restored = present
         do throws(Problem) {
             for change in changes.reversed() {
                 if checked.insert(change.path).inserted {
-                    if counts[change.path] == 1, try undoNote(change, &edit) { continue }
-                    try requireUnchanged(after: change, &edit)
+                    if counts[change.path] == 1, try undoNote(change, touched, &restored) { continue }
+                    try requireUnchanged(after: change, &present, &edit)
                 }
                 try edit.add(opposite(of: change, in: basis.tree, touched))
             }
+            try restoreEntries(besides: edit, &restored)
+            try edit.add(restored)
             try edit.finish(within: top)
         } catch  where error.code == .transactionTooLarge {
             var problem = error
@@ -111,33 +117,69 @@ struct Reversal: Sendable {
     /// Undoes the change of a note key by key, so that later changes of other keys stay.
     ///
     /// - Returns: False for any other change, and if one of its keys has changed again.
-    private func undoNote(_ change: Change, _ edit: inout Edit) throws(Problem) -> Bool {
+    private func undoNote(_ change: Change, _ touched: Set<ZnodePath>, _ notes: inout KeyNotes) throws(Problem) -> Bool {
         guard change.kind == .dataChanged, let old = DocumentNote(change.replaced.data ?? []),
             let new = DocumentNote(change.data ?? []), old != new,
-            let stat = edit.tree.stat(of: change.path), stat.czxid == change.znode.stat.czxid,
-            var note = DocumentNote((edit.tree.data(of: change.path) ?? nil) ?? [])
+            notes.tree.stat(of: change.path)?.czxid == change.znode.stat.czxid,
+            let note = DocumentNote(notes.tree.value(at: change.path)),
+            case let names = new.differences(from: old),
+            names.allSatisfy({ note[$0] == new[$0] && ZnodePath.isValidName($0) }),
+            // Without children, a note decides the type of its own znode.
+            notes.tree.leafText(at: change.path) == nil
         else { return false }
-        for name in new.differences(from: old) {
-            guard note[name] == new[name] else { return false }
-            note[name] = old[name]
+        for name in names {
+            let key = change.path.appending(name)
+            // Version 0.4, and a raw write of the folder, change an entry without its key.
+            if !touched.contains(key), let stat = notes.tree.stat(of: key), stat.mzxid > zxid,
+                case let text = notes.tree.leafText(at: key),
+                old[name].counting(for: text).type != new[name].counting(for: text).type
+            {
+                throw changed(key)
+            }
+            notes.set(old[name], of: key)
         }
-        edit.require(.mzxid([stat.mzxid]), of: change.path)
-        try edit.add(.setData(path: change.path, data: note.data, version: -1))
         return true
     }
 
-    /// Checks that a znode is still as its last change in the transaction has left it.
-    private func requireUnchanged(after change: Change, _ edit: inout Edit) throws(Problem) {
-        let (now, then) = (
-            edit.tree.stat(of: change.path), change.kind == .deleted ? nil : change.znode.stat
-        )
-        guard (now?.czxid, now?.mzxid, now?.aversion) == (then?.czxid, then?.mzxid, then?.aversion)
-        else {
-            throw Problem(
-                .cannotUndo, "The znode has changed since then. A rollback can restore it.",
-                path: change.path)
+    /// Gives the restored keys the entries that the transaction did not change, but later ones did.
+    private func restoreEntries(besides edit: Edit, _ notes: inout KeyNotes) throws(Problem) {
+        let written = Set(edit.operations.map(\.path))
+        var before = earlierNotes
+        for change in changes where change.kind == .dataChanged && before[change.path] != nil {
+            before[change.path] = DocumentNote(change.replaced.data ?? [])
         }
+        for change in changes where change.replacesData && written.contains(change.path) {
+            guard let folder = change.path.parent, !written.contains(folder), let note = before[folder] else { continue }
+            try notes.carry(note[Array(change.path.name)], to: change.path, text: change.replaced.data ?? [], for: credentials)
+        }
+    }
+
+    /// Checks that a znode is as its last change in the transaction has left it: still, or again.
+    private func requireUnchanged(after change: Change, _ notes: inout KeyNotes, _ edit: inout Edit) throws(Problem) {
+        let now = edit.tree.stat(of: change.path)
+        let then = change.kind == .deleted ? nil : change.znode.stat
+        let isUntouched = (now?.czxid, now?.mzxid, now?.aversion) == (then?.czxid, then?.mzxid, then?.aversion)
+        guard isUntouched || hasContent(of: change, &notes) else { throw changed(change.path) }
         if let now { edit.require(.mzxid([now.mzxid]), of: change.path) }
+    }
+
+    private func hasContent(of change: Change, _ notes: inout KeyNotes) -> Bool {
+        let tree = notes.tree
+        // After a `forget`, the comparison could confirm a guess of the forgotten value.
+        guard change.kind != .deleted, ForgottenValues.version(in: tree) < zxid,
+            let znode = tree.find(change.path), tree.mode(of: znode) == change.znode.mode,
+            tree.acl(of: znode) == change.znode.acl
+        else { return false }
+        // An earlier ACL could reveal a later value.
+        if change.kind == .aclChanged { return tree.stat(of: znode).mzxid == change.znode.stat.mzxid }
+        guard tree.value(at: change.path) == change.data ?? [], let folder = change.path.parent else { return false }
+        if let stat = tree.stat(of: folder), stat.mzxid <= zxid { return true }
+        return earlierNotes[folder]?[Array(change.path.name)].counting(for: tree.leafText(at: change.path))
+            == notes.countingEntry(of: change.path)
+    }
+
+    private func changed(_ path: ZnodePath) -> Problem {
+        namingRollback(Problem(.cannotUndo, "The znode has changed since then.", path: path), inSteps: false)
     }
 
     private func opposite(of change: Change, in tree: DataTree, _ touched: Set<ZnodePath>)
@@ -148,7 +190,7 @@ struct Reversal: Sendable {
         case .dataChanged: return .setData(path: path, data: change.replaced.data, version: -1)
         case .aclChanged:
             return .setACL(
-                path: path, acl: change.replaced.acl ?? [], version: change.znode.stat.aversion)
+                path: path, acl: change.replaced.acl ?? [], version: tree.stat(of: path)?.aversion ?? 0)
         case .created:
             var hasOthers = false
             if let znode = tree.find(path) {

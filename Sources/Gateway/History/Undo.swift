@@ -22,11 +22,13 @@ struct Undo: Sendable {
         let mostBytes = juteMaximumLength + call.site.options.extraBytes
         return .current { () throws(Problem) in
             guard zxid <= node.servedZxid else { throw Reversal.nothingToUndo }
-            return past.lookBack(to: .zxid(zxid), call) { reader, _ throws(HistoryGone) in
-                try reader.transaction(zxid, mostReplacedBytes: mostBytes)
-            } answer: { found throws(Problem) in
+            return past.lookBack(to: .zxid(zxid), call) { reader, moment throws(HistoryGone) in
+                let found = try reader.transaction(zxid, mostReplacedBytes: mostBytes)
+                return (found, try reader.notes(around: found?.0.changes ?? [], at: moment))
+            } answer: { found, notes throws(Problem) in
                 guard let (transaction, isWhole) = found else { throw Reversal.nothingToUndo }
-                let reversal = try Reversal(transaction, for: call.credentials)
+                var reversal = try Reversal(transaction, for: call.credentials)
+                reversal.earlierNotes = notes
                 call.audit(subtree: reversal.top, isDryRun: isDryRun)
                 guard isWhole else {
                     throw reversal.namingRollback(
