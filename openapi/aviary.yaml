@@ -3781,6 +3781,13 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         old: {$ref: '#/components/schemas/DocumentValue'}
         new: {$ref: '#/components/schemas/DocumentValue'}
+        label:
+          description: In a dry run, the path with the real names of escaped keys, such as `/app/"a/b"`.
+          type: string
+        types:
+          description: In a dry run, the old and the new type of a key in an exact read, if they differ.
+          type: array
+          items: {type: string}
         notes:
           description: >-
             In a dry run, the children whose entry in this folder's note changes. An entry has the words
@@ -3927,6 +3934,16 @@ components:
           allOf: [{$ref: '#/components/schemas/Zxid'}]
         protected:
           description: True if not everyone may read the existing znode.
+          type: boolean
+        label:
+          description: In a dry run, the path with the real names of escaped keys, such as `/app/"a/b"`.
+          type: string
+        types:
+          description: In a dry run, the old and the new type of a key in an exact read, if they differ.
+          type: array
+          items: {type: string}
+        onlyNote:
+          description: True for a folder in which only the note about its keys changes.
           type: boolean
         thenMzxid:
           description: Deprecated. Its `mzxid` in the earlier state.

@@ -37,7 +37,7 @@ struct OldRestore {
             throw Problem(.badSnapshot, "The body is empty.")
         }
         return .task { () throws(Problem) in
-            let target = try await trees.tree(in: upload, at: .root, mustBeSnapshot: true)
+            let target = try await trees.tree(in: upload, at: .root, mustBeSnapshot: true).tree
             try await node.linearized(call)
             guard node.status.protocolStatus.isLedByAviary else {
                 throw Problem(.needsAviaryLeader)

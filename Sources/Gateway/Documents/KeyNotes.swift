@@ -123,5 +123,7 @@ extension DataTree {
     func leafText(at path: ZnodePath) -> [UInt8]? { stat(of: path)?.numChildren == 0 ? value(at: path) : nil }
 
     /// Whether a znode exists, and is no ephemeral.
-    func hasLasting(_ path: ZnodePath) -> Bool { find(path).map { !mode(of: $0).isEphemeral } ?? false }
+    func hasLasting(_ path: ZnodePath) -> Bool { find(path).map { !isEphemeral($0) } ?? false }
+
+    func isEphemeral(_ znode: ZnodeID) -> Bool { if case .ephemeral = mode(of: znode) { true } else { false } }
 }

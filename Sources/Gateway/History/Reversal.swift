@@ -148,7 +148,7 @@ struct Reversal: Sendable {
         for change in changes where change.kind == .dataChanged && before[change.path] != nil {
             before[change.path] = DocumentNote(change.replaced.data ?? [])
         }
-        for change in changes where change.replacesData && written.contains(change.path) {
+        for change in changes where [.dataChanged, .deleted].contains(change.kind) && written.contains(change.path) {
             guard let folder = change.path.parent, !written.contains(folder), let note = before[folder] else { continue }
             try notes.carry(note[Array(change.path.name)], to: change.path, text: change.replaced.data ?? [], for: credentials)
         }

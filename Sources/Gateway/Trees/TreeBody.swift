@@ -13,6 +13,7 @@ struct TreeBody {
     private let mostBytes: Int
     private var extraBytes = 0
     private var tree = DataTree()
+    private var topKey: TopKey = TopKey()
     /// The number of lines with a znode.
     private var lineCount = 0
     /// The number of lines that were read, including empty ones.
@@ -41,7 +42,7 @@ struct TreeBody {
     static func read(
         _ path: String, on disk: any Disk, at top: ZnodePath, mustBeSnapshot: Bool = false,
         extraBytes: Int = 0, isOwners: Bool = false
-    ) throws(Problem) -> DataTree {
+    ) throws(Problem) -> (tree: DataTree, top: TopKey) {
         let file = try reading { () throws(StorageError) in try disk.open(path, .read) }
         let magic = try reading { () throws(StorageError) in try file.read(4, at: 0) }
         // The tree may use a quarter of the memory. The served tree has the same limit.
@@ -54,7 +55,8 @@ struct TreeBody {
             let size = try reading { () throws(StorageError) in try file.size() }
             guard size <= mostBytes else { throw needsTooMuchMemory }
             do throws(StorageError) {
-                return try SnapshotStore.verifiedTree(path, on: disk)
+                let tree = try SnapshotStore.verifiedTree(path, on: disk)
+                return (tree, TopKey(top, in: tree))
             } catch {
                 throw Problem(.badSnapshot, "The body is not an intact snapshot: \(error).")
             }
@@ -75,7 +77,7 @@ struct TreeBody {
         guard !isOwners || SubtreeSurvey(top, in: tree, OwnerAccess.limits).isWithinLimits else {
             throw OwnerAccess.tooLarge
         }
-        return tree
+        return (tree, body.topKey)
     }
 
     private static let needsTooMuchMemory = Problem(
@@ -138,7 +140,7 @@ struct TreeBody {
                 "Each znode must be one object on one line, not indented and not in an array.")
         }
         let object = try JSONObject(
-            line, ["path", "text", "base64", "mode", "ttlMs", "acl", "znodes"],
+            line, ["path", "text", "base64", "mode", "ttlMs", "acl", "znodes", "type", "key"],
             else: #"A line must be {"path":…}."#)
         let relative = try object.path()
         guard relative.isRoot == (lineCount == 0) else {
@@ -165,6 +167,11 @@ struct TreeBody {
                 throw Problem(.badRequest, "znodes must be the number of lines.")
             }
             expectedCount = count
+        }
+        if lineCount == 0 {
+            topKey = try TopKey(line: object, at: top)
+        } else if object["type"] != nil || object["key"] != nil {
+            throw Problem(.badRequest, "Only the first line can have a type or a key.", path: path)
         }
         lineCount += 1
     }

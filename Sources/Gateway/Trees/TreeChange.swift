@@ -14,6 +14,7 @@ struct TreeChange: Sendable {
     var path: ZnodePath
     /// The tree that has the wanted state of the subtree.
     var target: DataTree
+    var top: TopKey = TopKey()
     /// The last transaction in `target`. Nil for an import, because its target is not an earlier
     /// state of this tree.
     var moment: Zxid?
@@ -43,13 +44,13 @@ struct TreeChange: Sendable {
             let plan = try await runner.preview(call, as: caller, on: .comparing, compare)
             return call.json(
                 zxid: plan.difference.currentTree.lastApplied, tag: plan.tag
-            ) { plan.write(moment, limit: limit, to: &$0) }
+            ) { TreePreview(plan: plan, moment: moment, limit: limit).write(to: &$0) }
         }
         let done = try await runner.run(call, as: caller, on: .comparing, .attempts(16), plan)
         return call.json(zxid: done.last.zxid) { json in
             json.member("zxid", done.last.zxid)
             for (name, count) in done.progress.counts.members { json.member(name, count) }
-            json.member("kept", done.plan.difference.kept.count)
+            json.member("kept", done.plan.difference.kept.count + done.plan.noted.conflicts.count)
             json.member("warning", ifPresent: done.progress.disorderedQueue.map(Self.warning))
         }
     }
@@ -79,10 +80,10 @@ struct TreeChange: Sendable {
             }
         }
         let conflicts = plan.difference.kept.filter { $0.reason == .conflict }
-        if let first = conflicts.first, !skipsConflicts {
+        if let first = conflicts.first.map(plan.difference.path) ?? plan.noted.conflicts.first, !skipsConflicts {
             throw Problem(
                 .nodeExists, "The znode exists with another value, mode or ACL.",
-                path: plan.difference.path(of: first), members: ["conflicts": conflicts.count])
+                path: first, members: ["conflicts": conflicts.count + plan.noted.conflicts.count])
         }
         if isAtomic, !plan.fits { throw basis.tooLarge(plan.size, path: path) }
         return plan
@@ -93,8 +94,7 @@ struct TreeChange: Sendable {
             throw Problem(.contended, "Values were forgotten during this rollback. Send it again.")
         }
         try OwnerAccess.requireWhole(path, in: basis.tree, basis.credentials)
-        var plan = try TreePlan(
-            TreeDifference(from: basis.tree, to: target, at: path, rules), basis)
+        var plan = try TreePlan(NotedDifference(self, basis), basis)
         (plan.isAtomic, plan.changesACL) = (isAtomic, changesACL)
         if basis.credentials.role < .admin, moment == nil, let entry = plan.difference.acl.first {
             throw Problem(

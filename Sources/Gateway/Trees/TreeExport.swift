@@ -12,6 +12,7 @@ struct TreeExport: Sendable {
     let tree: DataTree
     /// The top of the subtree.
     let path: ZnodePath
+    var top: TopKey = TopKey()
     /// How many levels below the top are written.
     let depth: Int
     /// The znodes to write, with their ancestors; nil for all.
@@ -72,6 +73,7 @@ struct TreeExport: Sendable {
             json.member("ttlMs", ifPresent: state.ttl)
             json.member("acl", tree.acl(of: znode))
             json.member("znodes", ifPresent: count)
+            if count != nil { top.write(path, in: tree, to: &json) }
         }
     }
 }

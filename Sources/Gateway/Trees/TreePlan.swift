@@ -5,10 +5,13 @@ import ZnodeTree
 
 /// The writes that remove a difference between two trees.
 struct TreePlan: PlannedChange {
-    let difference: TreeDifference
+    private typealias Step = (operation: Operation, effect: TreeDifference.Step.Effect, mzxid: Zxid?)
+
+    let noted: NotedDifference
+    var difference: TreeDifference { noted.znodes }
     /// A hash of the operations. All members compute the same tag for the same two trees. The tag
     /// changes when the difference or one of its znodes changes.
-    let tag: EntityTag
+    private(set) var tag: EntityTag = .missing
     /// The size of all steps, without their guard.
     private(set) var size = RequestSize()
     /// Whether all steps fit into one transaction.
@@ -22,11 +25,11 @@ struct TreePlan: PlannedChange {
     ///
     /// - Throws: `bad-acl`, `bad-path`, `too-large`, and `not-enabled` for a TTL if
     ///   `extendedTypesEnabled` is off.
-    init(_ difference: TreeDifference, _ basis: PlanBasis) throws(Problem) {
-        self.difference = difference
+    init(_ noted: NotedDifference, _ basis: PlanBasis) throws(Problem) {
+        self.noted = noted
         var hash = SHA256()
-        for index in 0..<difference.stepCount {
-            let step = difference.step(index)
+        for index in 0..<stepCount {
+            let step = self.step(index)
             let body = step.operation.body
             try TreePlan.check(step.operation, bytes: body.count, basis.options)
             size.add(step.operation, bytes: body.count)
@@ -71,8 +74,20 @@ struct TreePlan: PlannedChange {
 
     // MARK: Transactions
 
+    private var stepCount: Int { noted.rewrites.count + difference.stepCount }
+
+    /// The notes come first, so that no new key is ever without its entry.
+    private func step(_ index: Int) -> Step {
+        guard index < noted.rewrites.count else {
+            let step = difference.step(index - noted.rewrites.count)
+            return (step.operation, step.effect, step.mzxid)
+        }
+        let (path, data) = noted.rewrites[index]
+        return (.setData(path: path, data: data, version: -1), .changed, difference.currentTree.stat(of: path)?.mzxid)
+    }
+
     func write(at step: Int) -> PlannedWrite? {
-        if step < difference.stepCount { return isAtomic && fits ? all : batch(from: step) }
+        if step < stepCount { return isAtomic && fits ? all : batch(from: step) }
         if step == 0, isAtomic, !changesACL || difference.acl.isEmpty,
             difference.currentTree.find(difference.path) != nil
         {
@@ -80,7 +95,7 @@ struct TreePlan: PlannedChange {
             return PlannedWrite(write: all.write)
         }
         // ACLs change one by one, because ZooKeeper's transactions cannot contain this operation.
-        guard changesACL, let entry = difference.acl.dropFirst(step - difference.stepCount).first,
+        guard changesACL, let entry = difference.acl.dropFirst(step - stepCount).first,
             let stat = entry.current.map(difference.currentTree.stat)
         else { return nil }
         var condition = Condition.version(stat.aversion)
@@ -93,7 +108,7 @@ struct TreePlan: PlannedChange {
 
     /// A batch with all steps. Its transaction fails if anything in the subtree has changed.
     private var all: PlannedWrite {
-        let steps = (0..<difference.stepCount).map { difference.step($0) }
+        let steps = (0..<stepCount).map { self.step($0) }
         // If the top does not exist yet, the first step creates it. This step fails if another
         // client has created the top since the comparison. So check only that the parent of the top
         // was not replaced by a new znode.
@@ -105,7 +120,11 @@ struct TreePlan: PlannedChange {
             condition.unchangedSince = difference.currentTree.lastApplied
         }
         let check = TransactionStep(.check(path: top, version: -1), condition)
-        return planned(steps, from: 0, as: [check] + steps.map { TransactionStep($0.operation) })
+        // The note of the top is outside the subtree, so it needs a guard of its own.
+        let outer = steps.prefix(1).filter { $0.operation.path == difference.path.parent }.compactMap { step in
+            step.mzxid.map { TransactionStep(.check(path: step.operation.path ?? .root, version: -1), .mzxid([$0])) }
+        }
+        return planned(steps, from: 0, as: [check] + outer + steps.map { TransactionStep($0.operation) })
     }
 
     /// The largest size of a batch. It is far below the limit of a transaction, so that a batch
@@ -115,10 +134,10 @@ struct TreePlan: PlannedChange {
 
     /// A batch with the next steps. Its transaction fails if the znode of a step has changed.
     private func batch(from start: Int) -> PlannedWrite {
-        var batch: (steps: [TreeDifference.Step], conditions: [TransactionStep]) = ([], [])
+        var batch: (steps: [Step], conditions: [TransactionStep]) = ([], [])
         var bytes = 0
-        for index in start..<difference.stepCount {
-            let step = difference.step(index)
+        for index in start..<stepCount {
+            let step = self.step(index)
             let pathBytes = step.operation.path?.bytes.count ?? 0
             bytes += step.operation.body.count + pathBytes + 64
             if !batch.steps.isEmpty,
@@ -137,7 +156,7 @@ struct TreePlan: PlannedChange {
     }
 
     private func planned(
-        _ steps: [TreeDifference.Step], from start: Int, as transaction: [TransactionStep]
+        _ steps: [Step], from start: Int, as transaction: [TransactionStep]
     ) -> PlannedWrite {
         let missing = start == 0 ? difference.currentTree.missingAncestors(of: difference.path) : []
         let parents = missing.map { TransactionStep(.create(CreateOperation(path: $0))) }
@@ -146,61 +165,5 @@ struct TreePlan: PlannedChange {
         planned.counts.changed = steps.count { $0.effect == .changed }
         planned.counts.deleted = steps.count { $0.effect == .deleted }
         return planned
-    }
-
-    /// Writes the members of the answer to a dry run.
-    ///
-    /// - Parameters:
-    ///   - moment: The last transaction in the target tree, if this tree is an earlier state.
-    ///   - limit: The largest number of znodes in each list. The counts include all znodes.
-    ///   - json: The writer. The caller begins and ends the JSON object.
-    func write(_ moment: Zxid?, limit: Int, to json: inout JSONWriter) {
-        let lists: [(name: StaticString, entries: [TreeDifference.Entry])] = [
-            ("create", difference.create), ("change", difference.change),
-            ("delete", difference.delete), ("kept", difference.kept), ("acl", difference.acl),
-        ]
-        json.member("to", ifPresent: moment)
-        json.member("path", difference.path)
-        json.member("zxid", difference.currentTree.lastApplied)
-        json.member("fits", fits)
-        json.member("bytes", size.bytes)
-        json.object("counts") { json in
-            for (name, entries) in lists {
-                json.member(name, entries.count)
-            }
-        }
-        let shown = lists.map { beginning(of: $0.entries, limit: limit) }
-        json.member("truncated", zip(lists, shown).contains { $0.entries.count > $1.count })
-        for (list, entries) in zip(lists, shown) {
-            json.objects(list.name, entries) { write($1, to: &$0) }
-        }
-    }
-
-    /// A list of a dry run ends when its paths have this total size.
-    private static let listBytes = 4 << 20
-
-    private func beginning(
-        of entries: [TreeDifference.Entry], limit: Int
-    ) -> ArraySlice<TreeDifference.Entry> {
-        var bytes = 0
-        return entries.prefix(limit).prefix { entry in
-            bytes += difference.path(of: entry).bytes.count
-            return bytes <= TreePlan.listBytes
-        }
-    }
-
-    private func write(_ entry: TreeDifference.Entry, to json: inout JSONWriter) {
-        json.member("path", difference.path(of: entry))
-        if let znode = entry.current {
-            json.member("mzxid", difference.currentTree.stat(of: znode).mzxid)
-            if difference.currentTree.acl(of: znode).protects { json.member("protected", true) }
-        }
-        // Deprecated. The znodes in JSON lines have no zxids.
-        let then = entry.target.map { difference.targetTree.stat(of: $0).mzxid }
-        json.member("thenMzxid", ifPresent: then == .zero ? nil : then)
-        if entry.isRecreated {
-            json.member("recreated", true)
-        }
-        json.member("reason", ifPresent: entry.reason?.rawValue)
     }
 }

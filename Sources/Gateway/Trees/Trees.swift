@@ -40,11 +40,11 @@ struct Trees: Sendable {
         let depth = try call.query.integer("depth", in: 0...1_000_000).map { Int($0) } ?? .max
         if let point = try call.query.point("at") {
             return try past.readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
-                (try reader.tree(path, at: moment, mostBytes: call.pastBytes), moment)
-            } answer: { tree, moment throws(Problem) in
+                (try reader.tree(path, at: moment, mostBytes: call.pastBytes), try TopKey(path, at: moment, reader), moment)
+            } answer: { tree, top, moment throws(Problem) in
                 try OwnerAccess.requireWhole(path, in: moment.present, call.credentials)
                 guard let tree else { throw OwnerAccess.tooLarge }
-                return .now(try self.export(tree, path, depth: depth, zxid: moment.zxid, call))
+                return .now(try self.export(tree, path, depth: depth, zxid: moment.zxid, call, key: top))
             }
         }
         return try freshness.whenFresh(call) { () throws(Problem) in
@@ -74,14 +74,14 @@ struct Trees: Sendable {
 
     private func export(
         _ tree: DataTree, _ path: ZnodePath, depth: Int, zxid: Zxid, _ call: Call,
-        only: Set<ZnodeID>? = nil
+        only: Set<ZnodeID>? = nil, key: TopKey? = nil
     ) throws(Problem) -> HTTPResponse {
         try OwnerAccess.requireWhole(path, in: tree, call.credentials)
         guard let top = tree.find(path) else { throw Problem(.noNode, path: path, zxid: zxid) }
         var headers = call.responseHeaders(zxid: zxid)
         headers.add("Content-Type", "application/x-ndjson")
         let lines = Mutex(
-            TreeExport(tree: tree, path: path, depth: depth, only: only, pending: [(top, 0)]))
+            TreeExport(tree: tree, path: path, top: key ?? TopKey(path, in: tree), depth: depth, only: only, pending: [(top, 0)]))
         let stream = HTTPBodyStream()
         let slot =
             if let own = try slot(for: call) { own } else {
@@ -145,9 +145,9 @@ struct Trees: Sendable {
         }
         return .task { () throws(Problem) in
             defer { withExtendedLifetime(slot) {} }
-            let target = try await self.tree(in: upload, at: path, isOwners: slot != nil)
+            let (target, top) = try await self.tree(in: upload, at: path, isOwners: slot != nil)
             let change = TreeChange(
-                path: path, target: target,
+                path: path, target: target, top: top,
                 rules: .init(replaces: rule == .replace, prunes: prunes),
                 skipsConflicts: rule == .skip, isAtomic: isAtomic, isDryRun: isDryRun,
                 createsParents: createsParents, approved: approved)
@@ -159,7 +159,7 @@ struct Trees: Sendable {
     func tree(
         in upload: UploadFile, at path: ZnodePath, mustBeSnapshot: Bool = false,
         isOwners: Bool = false
-    ) async throws(Problem) -> DataTree {
+    ) async throws(Problem) -> (tree: DataTree, top: TopKey) {
         defer { upload.abandon() }
         do throws(StorageError) {
             try await upload.finish()
@@ -190,12 +190,12 @@ struct Trees: Sendable {
         try OwnerAccess.require(path, call.credentials)
         let slot = try slot(for: call)
         return past.lookBack(to: request.to, call) { reader, moment throws(HistoryGone) in
-            (try reader.tree(path, at: moment, mostBytes: call.pastBytes), moment)
-        } answer: { tree, moment throws(Problem) in
+            (try reader.tree(path, at: moment, mostBytes: call.pastBytes), try TopKey(path, at: moment, reader), moment)
+        } answer: { tree, top, moment throws(Problem) in
             guard let tree else { throw OwnerAccess.tooLarge }
             try OwnerAccess.requireWhole(path, in: tree, call.credentials)
             let change = TreeChange(
-                path: path, target: tree, moment: moment.zxid,
+                path: path, target: tree, top: top, moment: moment.zxid,
                 forgotten: ForgottenValues.version(in: moment.present),
                 changesACL: request.restoresACL, isAtomic: request.isAtomic,
                 isDryRun: request.isDryRun, approved: approved, limit: request.limit)

@@ -1,0 +1,55 @@
+import JSON
+import Jute
+import Storage
+import ZnodeTree
+
+/// The entry of a subtree's top. Its note is outside the subtree, so an export has it in its first line.
+struct TopKey: Sendable {
+    private var entry: DocumentNote.Entry = DocumentNote.Entry()
+    /// Where the source says nothing, as an export of version 0.4, the key keeps what it has.
+    private var statesType: Bool = false
+    private var statesName: Bool = false
+
+    init() {}
+
+    private init(_ entry: DocumentNote.Entry) {
+        self.entry = entry
+        statesType = true
+        statesName = true
+    }
+
+    init(_ path: ZnodePath, in tree: DataTree) {
+        var notes = KeyNotes(tree)
+        self.init(notes.entry(of: path))
+    }
+
+    init(_ path: ZnodePath, at moment: PastReads.PastMoment, _ reader: HistoryReader) throws(HistoryGone) {
+        if let folder = path.parent, let note = try reader.note(of: folder, at: moment) {
+            self.init(note[Array(path.name)])
+        } else {
+            self.init()
+        }
+    }
+
+    /// Reads the first line of an export that is imported at `path`.
+    init(line: JSONObject, at path: ZnodePath) throws(Problem) {
+        statesType = line["type"] != nil
+        entry.type = line["type"]?.text.flatMap(DocumentNote.LeafType.init)
+        guard !statesType || entry.type != nil || line["type"] == .text("plain") else {
+            throw Problem(.badRequest, "type must be string, null, object or plain.")
+        }
+        statesName = EscapedName.key(of: Array(path.name)).map { line["key"] == .string($0) } ?? false
+        entry.isEscaped = statesName && path.name.contains(EscapedName.percent)
+    }
+
+    /// Adds to the first line of an export what its path and text cannot say.
+    func write(_ path: ZnodePath, in tree: DataTree, to json: inout JSONWriter) {
+        if entry.isEscaped, let key = EscapedName.key(of: Array(path.name)) { json.member("key", utf8: key) }
+        guard statesType, let text = tree.leafText(at: path), text.isEmpty || JSONParser.isLiteral(text) else { return }
+        json.member("type", entry.counting(for: text).type?.rawValue ?? "plain")
+    }
+
+    func replacing(_ present: DocumentNote.Entry) -> DocumentNote.Entry {
+        .init(type: statesType ? entry.type : present.type, isEscaped: statesName ? entry.isEscaped : present.isEscaped)
+    }
+}
