@@ -22,6 +22,7 @@ struct ChangeRunner: Sendable {
     let node: any NodeInterface
     let lanes: WorkLanes
     let metrics: RequestMetrics
+    let turns: FolderTurns = FolderTurns()
 
     /// The plan that `run` would carry out now, or its refusal.
     func preview<Plan: PlannedChange>(
@@ -49,11 +50,18 @@ struct ChangeRunner: Sendable {
         // Once is enough. A leader's refusal is a transaction, so it brings this node up to date too.
         try await node.linearized(call)
         var progress = ChangeProgress()
+        var turn: (folder: ZnodePath, ticket: FolderTurns.Ticket)?
+        defer { if let turn { turns.leave(turn.folder, turn.ticket) } }
         do throws(Problem) {
             while true {
+                let plannedAt = node.servedZxid
                 let plan = try await lanes[lane].run { [progress] () throws(Problem) in
                     try patience.require(after: progress.collisions, isLate: .now > deadline)
                     return try self.plan(call, caller, progress, planner)
+                }
+                if turn == nil, let folder = plan.contendedFolder(hasCollided: progress.collisions > 0) {
+                    turn = (folder, await turns.enter(folder, until: deadline))
+                    if node.servedZxid != plannedAt || .now >= deadline { continue }
                 }
                 guard try await apply(plan, call, caller, &progress, willApply) else {
                     progress.collisions += 1

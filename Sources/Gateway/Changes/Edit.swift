@@ -104,6 +104,12 @@ struct Edit: PlannedChange {
         }
     }
 
+    func contendedFolder(hasCollided: Bool) -> ZnodePath? {
+        let note = operations.first { $0.newValue?.withUnsafeBytes(DocumentNote.mayBe) == true }
+        let names = guards.last { $0.condition.pzxid != nil && tree.leafText(at: $0.operation.path ?? .root) == nil }
+        return note?.path ?? names?.operation.path ?? (hasCollided ? operations.last?.path?.parent : nil)
+    }
+
     private func presentValue(_ path: ZnodePath?) -> [UInt8] {
         path.flatMap { tree.data(of: $0) ?? nil } ?? []
     }

@@ -30,10 +30,14 @@ protocol PlannedChange: Sendable {
     func write(at step: Int) -> PlannedWrite?
     /// Whether another plan must follow this one.
     var isPartial: Bool { get }
+    /// The folder in which this plan collides with plans for other keys; see `FolderTurns`.
+    func contendedFolder(hasCollided: Bool) -> ZnodePath?
 }
 
 extension PlannedChange {
     var isPartial: Bool { false }
+
+    func contendedFolder(hasCollided: Bool) -> ZnodePath? { nil }
 
     var writes: some Sequence<PlannedWrite> {
         sequence(state: 0) { step -> PlannedWrite? in
