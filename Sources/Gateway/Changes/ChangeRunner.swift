@@ -2,6 +2,7 @@ import Dispatch
 import HTTPServer
 import Jute
 import Node
+import NodeCore
 import Replica
 import Storage
 import ZnodeTree
@@ -22,6 +23,8 @@ struct ChangeRunner: Sendable {
     let node: any NodeInterface
     let lanes: WorkLanes
     let metrics: RequestMetrics
+    /// The memory that the tree may use.
+    let mostTreeBytes: Int
     let turns: FolderTurns = FolderTurns()
 
     /// The plan that `run` would carry out now, or its refusal.
@@ -31,7 +34,11 @@ struct ChangeRunner: Sendable {
         try await node.linearized(call)
         return try await lanes[lane].run { () throws(Problem) in
             if caller.hasLeft() { throw Problem(.abandoned) }
-            return try plan(call, caller, ChangeProgress(), planner)
+            let plan = try plan(call, caller, ChangeProgress(), planner)
+            if node.status.isOutOfSpace, plan.write(at: 0)?.needsRoom(for: caller) == true {
+                throw call.problem(.refused(.init(.noSpace)), nil)
+            }
+            return plan
         }
     }
 
@@ -87,6 +94,9 @@ struct ChangeRunner: Sendable {
         var rehearsal = Rehearsal(on: basis.tree, for: caller, extraBytes: basis.extraBytes)
         for (index, planned) in plan.writes.enumerated() {
             if index > 0, caller.hasLeft() { throw Problem(.abandoned) }
+            if index > 0, planned.needsRoom(for: caller), rehearsal.finish().liveBytes > mostTreeBytes {
+                throw Problem(.noSpace, "The result would not fit into this node's memory. Nothing was changed.")
+            }
             do {
                 try rehearsal.run(planned.write)
             } catch {

@@ -11,7 +11,14 @@ struct Editor: Sendable {
         -> Reply
     {
         .task { () throws(Problem) in
-            try await isDryRun ? preview(call, planner) : apply(call, planner)
+            do throws(Problem) {
+                return try await isDryRun ? preview(call, planner) : apply(call, planner)
+            } catch var problem {
+                if problem.code == .noSpace || problem.code == .tooManyKeys {
+                    problem.detail += " Removing a key can need a write of its folder's note; `aviary rm` and DELETE /v1/znodes need none."
+                }
+                throw problem
+            }
         }
     }
 

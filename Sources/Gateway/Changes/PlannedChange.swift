@@ -66,6 +66,10 @@ struct PlannedWrite: PlannedChange {
         return steps.allSatisfy { $0.operation.code == .check }
     }
 
+    func needsRoom(for caller: Caller) -> Bool {
+        !changesNothing && write.grows(for: caller) && !caller.identities.contains(AccessZnode.keeper)
+    }
+
     /// The znode that a refusal is about.
     func path(of refusal: WriteOutcome.Refusal) -> ZnodePath? {
         guard case .transaction(let steps) = write else { return write.path }
