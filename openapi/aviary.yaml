@@ -3811,6 +3811,12 @@ components:
         paths:
           type: array
           items: {$ref: '#/components/schemas/Path'}
+        keys:
+          description: >-
+            For each path, the real name of an escaped key, such as `a/b`, or else null. A search finds
+            both names. Missing if no match is escaped.
+          type: array
+          items: {type: [string, 'null']}
         next:
           description: Null if this is the last page.
           type: [string, 'null']

@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryKit
+import Glibc
 import JSON
 import Jute
 
@@ -26,10 +27,16 @@ struct FindCommand: ClientCommand {
                 .GET, "/v1/search", path.path,
                 ["name": name, "cursor": cursor, "consistency": local ? nil : "linearizable"])
             let page = try await client.send(request).json()
-            for found in page[all: "paths"].compactMap(\.string) {
+            for (place, found) in page[all: "paths"].compactMap(\.string).enumerated() {
+                let key = page[all: "keys"].dropFirst(place).first?.string
                 if format.json {
-                    output(JSONWriter.line { $0.member("path", found) })
-                } else {
+                    output(JSONWriter.line { json in
+ json.member("path", found)
+ json.member("key", ifPresent: key)
+ })
+                } else if let key, isatty(STDOUT_FILENO) == 1 {
+ output(line: "\(found)  (\(oneLine(Array(key.utf8))))")
+ } else {
                     output(line: found)
                 }
             }

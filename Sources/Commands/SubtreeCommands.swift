@@ -16,11 +16,14 @@ func show(difference: JSONValue, changesACLs: Bool, isQuiet: Bool = false) -> Bo
     let changesAnything = counts.contains { $0 > 0 }
     defer { warn(ofProtected: difference[all: "delete"]) }
     if isQuiet { return changesAnything }
+    let hasKeys = kinds.contains { difference[all: $0].contains { $0["onlyNote"] == nil } }
     for kind in kinds {
-        for znode in difference[all: kind] { output(line: "\(kind)\t\(znode[cell: "path"])") }
+        for znode in difference[all: kind] where !hasKeys || znode["onlyNote"] == nil {
+            output(line: "\(kind)\t\(znode.previewLabel)\(znode.typeChange)")
+        }
     }
     for znode in difference[all: "kept"] {
-        output(line: "keep\t\(znode[cell: "path"]) (\(znode[cell: "reason"]))")
+        output(line: "keep\t\(znode.previewLabel) (\(znode[cell: "reason"]))")
     }
     if difference["truncated"] == .bool(true) {
         let totals = zip(kinds, counts).map { "\($0) \($1)" }.joined(separator: ", ")

@@ -37,10 +37,11 @@ struct Preview {
         { $1 }
         let changed = Set(results.map { $0[cell: "path"] })
         for change in results {
-            let path = change[cell: "path"]
+            let path = change.previewLabel
+            let entry = notes[change[cell: "path"]]
             let (old, new) = (
-                Self.value(change["old"], notes[path]?["old"]),
-                Self.value(change["new"], notes[path]?["new"])
+                Self.value(change["old"], entry?["old"]),
+                Self.value(change["new"], entry?["new"])
             )
             // The output often ends in the log of a deployment.
             let isHidden =
@@ -55,7 +56,7 @@ struct Preview {
             case "create": output(line: "+ " + path + (new.isEmpty ? "" : " = " + oneLine(new)))
             case "delete": output(line: "- " + path + (old.isEmpty ? "" : " = " + oneLine(old)))
             case "acl": output(line: "~ \(path): its earlier ACL")
-            default: Self.show(path, from: old, to: new)
+            default: Self.show(path, from: old, to: new, mark: change.typeChange)
             }
             for entry in change[all: "notes"] where !changed.contains(entry[cell: "path"]) {
                 let names: [Substring?: String] = [
@@ -73,8 +74,21 @@ struct Preview {
         warn(ofProtected: deletions)
     }
 
+    private static func show(_ path: String, from old: [UInt8], to new: [UInt8], mark: String) {
+        if max(old.count, new.count) > 80, let before = lines(ofList: old), let after = lines(ofList: new), before != after {
+            return showLines(path, from: before, to: after, mark: mark)
+        }
+        showLines(path, from: old, to: new, mark: mark)
+    }
+
+    /// A JSON array as YAML, in which each value has a line. Nil for any other text.
+    private static func lines(ofList text: [UInt8]) -> [UInt8]? {
+        guard text.first == UInt8(ascii: "["), JSONParser.isLiteral(text) else { return nil }
+        return Array(YAMLWriter(infersTypes: false).text(of: Document(text, kind: .literal)).utf8)
+    }
+
     /// Of a value with several lines, only those between the first and the last difference.
-    private static func show(_ path: String, from old: [UInt8], to new: [UInt8]) {
+    private static func showLines(_ path: String, from old: [UInt8], to new: [UInt8], mark: String) {
         var (before, after) = (
             old.split(separator: 0x0A, omittingEmptySubsequences: false)[...],
             new.split(separator: 0x0A, omittingEmptySubsequences: false)[...]
@@ -84,7 +98,7 @@ struct Preview {
                 $0.isEmpty || $0.first == 0x20 || $0.last == 0x20
                     ? "\"\(oneLine($0))\"" : oneLine($0)
             }
-            return output(line: "~ \(path): \(texts[0]) -> \(texts[1])")
+            return output(line: "~ \(path): \(texts[0]) -> \(texts[1])\(mark)")
         }
         while !before.isEmpty, before.first == after.first {
             (before, after) = (before.dropFirst(), after.dropFirst())
@@ -92,7 +106,7 @@ struct Preview {
         while !before.isEmpty, before.last == after.last {
             (before, after) = (before.dropLast(), after.dropLast())
         }
-        output(line: "~ \(path), from line \(before.startIndex + 1):")
+        output(line: "~ \(path)\(mark), from line \(before.startIndex + 1):")
         for line in before { output(line: "    - " + oneLine(Array(line), keeping: "\t\\")) }
         for line in after { output(line: "    + " + oneLine(Array(line), keeping: "\t\\")) }
     }
@@ -112,6 +126,16 @@ struct Preview {
         }
         if case .string(let digits)? = json?["/base64"] { return Base64.decode(digits) ?? [] }
         return []
+    }
+}
+
+extension JSONValue {
+    /// The path of a row of a dry run, with real names.
+    var previewLabel: String { self["label"]?.string.map { oneLine(Array($0.utf8), keeping: "\\") } ?? self[cell: "path"] }
+
+    /// Empty unless a row of a dry run changes the type of a key.
+    var typeChange: String {
+        self["types"] == nil ? "" : " (\(self[all: "types"].compactMap(\.string).joined(separator: " -> ")))"
     }
 }
 

@@ -33,16 +33,25 @@ struct Explorer: Sendable {
             var walk = Walk(below: top, in: tree, call.credentials)
             walk.skip(through: cursor)
             var (found, work, last) = ([ZnodePath](), 0, ZnodeID?.none)
+            var notes = KeyNotes(tree)
             while found.count < limit, work < Self.workOfPage {
                 last = walk.next()?.znode
                 guard let last else { break }
                 let name = tree.name(of: last)
                 work += 64 + name.count
-                guard pattern.matches(name) else { continue }
+                if !pattern.matches(name) {
+                    guard name.contains(EscapedName.percent), EscapedName.key(of: name).map(pattern.matches) == true
+                    else { continue }
+                    let path = tree.path(of: last)
+                    work += path.bytes.count
+                    if notes.realName(of: path) == nil { continue }
+                }
                 found.append(tree.path(of: last))
                 work += found[found.count - 1].bytes.count
             }
             json.member("paths", found)
+            let keys = found.map { notes.realName(of: $0) }
+            if keys.contains(where: { $0 != nil }) { json.member("keys", keys) }
             json.member("next", last.map { tree.path(of: $0) })
             json.member("hidden", walk.hidden)
         }
