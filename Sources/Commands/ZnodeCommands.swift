@@ -116,7 +116,24 @@ struct SetCommand: ClientCommand {
         ).with(header: "If-None-Match", ifAbsent ? "*" : nil)
         let answer = try await client.send(
             request.with(value: bytes, acl: acl.entries).fenced().once())
-        if format.json { output(json: try answer.receipt(path.path)) }
+        let receipt = try answer.receipt(path.path)
+        if format.json { output(json: receipt) }
+        if receipt["stat"]?["numChildren"]?.integer ?? 0 > 0, let zxid = answer.zxid.flatMap({ Zxid(parsing: $0) }),
+            await hasReplacedNote(with: bytes, at: zxid, client)
+        {
+            note("warning: this has replaced the note of \(path.path), so its keys have lost their exact types and names; `aviary undo \(zxid)` brings them back")
+        }
+    }
+
+    private func hasReplacedNote(with new: [UInt8], at zxid: Zxid, _ client: EnsembleClient) async -> Bool {
+        do {
+            let read = Request(.GET, "/v1/znodes", path.path, ["at": "\(zxid.previous)"])
+            let old = try await client.send(read, within: .zero).json().znodeValue ?? []
+            return old != new && DocumentNote(old)?.isEmpty == false
+        } catch {
+            // The write has worked, also for a client that may not read the history.
+            return false
+        }
     }
 }
 

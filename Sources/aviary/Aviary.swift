@@ -94,6 +94,9 @@ enum Program {
             let (status, message) = (Aviary.exitCode(for: error), Aviary.fullMessage(for: error))
             if status.isSuccess || message.isEmpty { Aviary.exit(withError: error) }
             writeLine(message, to: STDERR_FILENO)
+            if message.contains(/Unknown option '-[0-9.]/) {
+                writeLine("Put -- before a value that begins with a dash: aviary set /app/limit -- -1", to: STDERR_FILENO)
+            }
             exit(status.rawValue)
         }
     }
