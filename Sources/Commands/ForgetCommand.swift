@@ -30,13 +30,17 @@ struct ForgetCommand: ClientCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let history = Request(
-            .GET, "/v1/history", nil, ["path": path.text, "scope": "subtree", "limit": "1"])
-        let hasPast = try await !client.send(history).json()[all: "transactions"].isEmpty
+        let hasPast = try await Self.hasPast(path.path, client)
+        let warning = hasPast ? nil : try await warningOfUnknownPath(client)
+        func withWarning(_ answer: JSONValue) -> JSONValue {
+            guard let warning, answer["exists"] != .bool(true), case .object(let object) = answer else { return answer }
+            return .object(JSONObject(object.members + [.init(key: Array("warning".utf8), value: .text(warning))]))
+        }
         let change = ConfirmedChange(
             name: "it", question: "Forget them?", approval: .tag, request: request
         ) {
             preview, asJSON in
+            if let warning, preview["exists"] != .bool(true) { note("warning: \(warning)") }
             if asJSON { return true }
             output(
                 line:
@@ -50,11 +54,13 @@ struct ForgetCommand: ClientCommand {
                         : "\(path.path) is neither in the tree nor in this node's history; check its spelling."
             )
             return true
-        }
+        } printed: {
+ withWarning($0)
+ }
         let manner = ConfirmedChange.Manner(isDryRun: dryRun, isAgreed: yes, asJSON: format.json)
         guard let done = try await change.carryOut(manner, client)?.json() else { return }
         if format.json {
-            output(json: done)
+            output(json: withWarning(done))
         } else {
             output(line: "Forgotten as \(done[cell: "zxid"]).")
         }
@@ -65,6 +71,25 @@ struct ForgetCommand: ClientCommand {
                 If it is only cut off, it serves the values until it is back.
                 """)
         }
+    }
+
+    private static func hasPast(_ path: ZnodePath, _ client: EnsembleClient) async throws(AviaryError) -> Bool {
+        let text = String(decoding: path.bytes, as: UTF8.self)
+        let history = Request(.GET, "/v1/history", nil, ["path": text, "scope": "subtree", "limit": "1"])
+        return try await !client.send(history).json()[all: "transactions"].isEmpty
+    }
+
+    /// Looks for the znode of a key that has the last slashes of the path in its name.
+    private func warningOfUnknownPath(_ client: EnsembleClient) async throws(AviaryError) -> String {
+        let start = "this node has never seen \(path.path), so your secret may still be readable."
+        let guesses = sequence(first: path.path, next: \.parent).dropFirst(2).prefix(8).map { folder in
+            let key = path.path.bytes.dropFirst(folder.isRoot ? 1 : folder.bytes.count + 1)
+            return folder.appending(EscapedName.name(of: Array(key)))
+        }
+        for guess in guesses where try await Self.hasPast(guess, client) {
+            return "\(start) Did you mean \(guess)?"
+        }
+        return start + " A slash inside a key is written %2F."
     }
 
     private func request(dryRun: Bool) -> Request {
