@@ -29,7 +29,7 @@ struct RenderCommand: ClientCommand {
     var check: String?
     @Option(help: "With json or exact, values have types, and a section loops over a list.")
     var values: Document.Values = .text
-    @Flag(help: "If a value is missing, keep OUTPUT as it is.") var strict: Bool = false
+    @Flag(help: "If a value is missing or is not text, keep OUTPUT as it is.") var strict: Bool = false
     @Option(
         help: .init(
             "Stop COMMAND after this time (default: 60s, and no limit with --once).",
@@ -144,7 +144,7 @@ struct RenderCommand: ClientCommand {
         for warning in warnings where !warned.contains(warning) { note("warning: \(warning.text)") }
         warned = Set(warnings)
         if strict, warnings.contains(where: \.isMissing) {
-            throw AviaryError(.notFound, "a value is missing, so nothing is written")
+            throw AviaryError(.notFound, "a value is missing or is not text, so nothing is written")
         }
         return Array(text.utf8)
     }

@@ -6,7 +6,7 @@ import Mustache
 struct Template: Sendable {
     struct Warning: Hashable, Sendable {
         let text: String
-        /// Whether a tag has no value, which `--strict` refuses.
+        /// Whether a tag has no usable value, which `--strict` refuses.
         let isMissing: Bool
     }
 
@@ -39,14 +39,14 @@ struct Template: Sendable {
         var troubles: [Int: TemplateScope.Trouble] = [:]
         let top = TemplateScope(value: TemplateValue(name, document, values), outer: [], tags: tags)
         {
-            if troubles[$0] != .missing { troubles[$0] = $1 }
+            if troubles[$0]?.damagesText != true { troubles[$0] = $1 }
         }
         let text = parsed.render(top)
         let warnings = troubles.sorted { $0.key < $1.key }.map { number, trouble in
             Warning(
                 text:
                     "\(file): line \(tags[number].line): \(tags[number].expression) \(trouble.rawValue)",
-                isMissing: trouble == .missing)
+                isMissing: trouble.damagesText)
         }
         return (text, warnings)
     }

@@ -7,6 +7,9 @@ struct TemplateScope: MustacheParent {
         case missing = "has no value"
         case listAsText = "is a list, but counts as one text; --values json loops over it"
         case falseAsText = "counts as true; with --values json it is false"
+        case notText = "is not text in UTF-8, so it would be damaged"
+
+        var damagesText: Bool { self == .missing || self == .notText }
     }
 
     /// A `TemplateValue`, or the result of a function.
@@ -32,8 +35,15 @@ struct TemplateScope: MustacheParent {
             if !isQuestion { report(number, .missing) }
             return tag.isSection ? false : ""
         }
+        if let found = argument as? TemplateValue, found.isBinary, tag.functions.first != "json", !tag.isSection || !tag.functions.isEmpty {
+            report(number, .notText)
+        }
+        if let found = result as? TemplateValue ?? argument as? TemplateValue, found.isBareFolder, !tag.isSection, tag.functions.first != "json" {
+            report(number, .missing)
+        }
         if tag.isSection { return section(result, number) }
         if let list = result as? [TemplateValue] { return TemplateValue.json(of: list) }
+        if (result as? TemplateValue)?.isBinary == true { report(number, .notText) }
         return (result as? TemplateValue)?.text ?? "\(result)"
     }
 

@@ -12,6 +12,10 @@ final class TemplateValue {
 
     private(set) lazy var text: String = String(decoding: content.value ?? [], as: UTF8.self)
 
+    var isBinary: Bool { content.value?.withUnsafeBufferPointer(isValidUTF8) == false }
+
+    var isBareFolder: Bool { content.value == nil && !content.children.isEmpty }
+
     var json: String {
         String(decoding: (values == .text ? Self.untyped(content) : content).json(), as: UTF8.self)
     }
