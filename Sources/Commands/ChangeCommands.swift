@@ -84,8 +84,10 @@ struct WatchCommand: ClientCommand {
     }
 
     private func followDocument(_ client: EnsembleClient) async throws(AviaryError) {
+        let document = try document.withDefault(of: connection)
         var follower = DocumentFollower(client, path.path, values: document.values ?? .text)
         var state: Document? = try await follower.first()
+        if let state { document.warnOfTypes(in: state, tag: follower.tag) }
         while let present = state {
             let text = try document.text(of: present, isCompact: format.json)
             // An empty line shows where a state of several lines ends.

@@ -33,9 +33,10 @@ struct GetCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         if document.isWanted {
-            let whole = try Document(
-                await client.send(
-                    freshness.read("/v1/documents", path.path, values: document.values)))
+            let document = try document.withDefault(of: connection)
+            let answer = try await client.send(freshness.read("/v1/documents", path.path, values: document.values))
+            let whole = try Document(answer)
+            document.warnOfTypes(in: whole, tag: answer.tag)
             return output(
                 try document.text(of: whole, isCompact: format.json) + [0x0A])
         }

@@ -11,6 +11,8 @@ package struct Connection: Codable, Equatable, Sendable {
     package var cacert: String?
     var cert: String?
     var key: String?
+    /// The default of `--values`. Only a context has it.
+    var values: String?
 
     private static let fields:
         [(variable: String, path: any WritableKeyPath<Connection, String?> & Sendable)] = [
@@ -39,6 +41,7 @@ extension Connection {
     /// Takes each missing value from another connection.
     func over(_ other: Connection) -> Connection {
         var merged = self
+        merged.values = values ?? other.values
         for field in Self.fields where self[keyPath: field.path] == nil {
             merged[keyPath: field.path] = other[keyPath: field.path]
         }

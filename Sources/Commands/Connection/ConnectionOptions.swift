@@ -1,6 +1,7 @@
 package import ArgumentParser
 import AviaryKit
 import Foundation
+import JSON
 
 /// Where the nodes are, and who the user is.
 package struct ConnectionOptions: ParsableArguments {
@@ -75,6 +76,19 @@ package struct ConnectionOptions: ParsableArguments {
             from: { () throws(AviaryError) in try Contexts.atStart.get() })
     }
 
+    /// The mode for documents: that of `--values`, of AVIARY_VALUES or of the context. Nil if nobody has
+    /// chosen one. As for the connection, `--context` wins over the variable.
+    func values(stated: Document.Values? = nil) throws(AviaryError) -> Document.Values? {
+        if let stated { return stated }
+        let saved = try chosen().values
+        let exported = environment("AVIARY_VALUES")
+        guard let text = context == nil ? exported ?? saved : saved ?? exported else { return nil }
+        guard let values = Document.Values(rawValue: text.lowercased().trimmingCharacters(in: .whitespacesAndNewlines)) else {
+            throw AviaryError(.usage, "AVIARY_VALUES, or `values` in the context, must be text, json or exact")
+        }
+        return values
+    }
+
     /// If nothing names the nodes, this is the managed node of this machine. With `anyService`, the
     /// package's node need not be managed.
     func effective(anyService: Bool = false) throws(AviaryError) -> Connection {
@@ -104,6 +118,8 @@ package struct ConnectionOptions: ParsableArguments {
         // A command has ended at its start if `effective` fails.
         var variables = ((try? effective()) ?? flags).variables(over: Self.exported)
         if keepOrder { variables["AVIARY_KEEP_ORDER"] = "1" }
+        // A wrong mode is reported by the command that uses it.
+        variables["AVIARY_VALUES"] = (try? values())?.rawValue
         return variables
     }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryKit
+import JSON
 
 struct ContextCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -36,6 +37,7 @@ struct ContextCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Save these options as a context, or replace it. Variables are not saved.")
         @Argument(help: "The name of the context.") var name: String
+        @Option(help: "The default of --values in this context.") var values: Document.Values?
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
         func validate() throws {
@@ -50,6 +52,7 @@ struct ContextCommand: AsyncParsableCommand {
 
         func carryOut() throws(AviaryError) {
             var context = connection.flags.withAbsolutePaths
+            context.values = values?.rawValue
             // The token may come from a pipe, which can be read only once.
             context.token = try context.token.map(readToken)
             _ = try context.client(timeout: nil)
@@ -62,6 +65,7 @@ struct ContextCommand: AsyncParsableCommand {
             abstract: "Choose the context of commands that name no nodes.")
         @Argument(help: "The name of the context.") var name: String?
         @Flag(help: "Have no default context.") var none: Bool = false
+        @Option(help: "Also save this default of --values in the context.") var values: Document.Values?
 
         func validate() throws {
             if none == (name != nil) { throw ValidationError("Give a name or --none.") }
@@ -70,6 +74,7 @@ struct ContextCommand: AsyncParsableCommand {
         func carryOut() throws(AviaryError) {
             try Contexts.change { saved throws(AviaryError) in
                 if let name { _ = try saved.context(name) }
+                if let name, let values { saved.contexts[name]?.values = values.rawValue }
                 saved.current = name
             }
             if name != nil { ConnectionOptions.warnOfWinningVariables() }

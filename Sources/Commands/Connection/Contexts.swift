@@ -30,6 +30,8 @@ struct Contexts: Codable, Equatable {
             )
         }
         if contexts.isEmpty { current = name }
+        var new = new
+        new.values = contexts[name]?.values
         contexts[name] = new
     }
 

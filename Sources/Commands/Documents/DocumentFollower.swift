@@ -10,7 +10,7 @@ struct DocumentFollower: Sendable {
     private let path: ZnodePath
     private var poller: DocumentPoller
     /// The tag of the last state that was given.
-    private var tag: String?
+    private(set) var tag: String?
     private(set) var zxid: String?
     /// The last trouble that was reported.
     private var trouble: String?

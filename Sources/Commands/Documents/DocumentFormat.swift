@@ -17,7 +17,7 @@ struct DocumentOptions: ParsableArguments {
     var format: DocumentFormat?
     @Option(
         help:
-            "With json, numbers, booleans and lists are no strings. With exact, all values are as `apply --values exact` got them."
+            "With json, numbers, booleans and lists are no strings. With exact, all values are as `apply --values exact` got them (AVIARY_VALUES)."
     )
     var values: Document.Values?
     @Option(help: .init("With --format env: put this in front of each name.", valueName: "text"))
@@ -38,6 +38,24 @@ struct DocumentOptions: ParsableArguments {
         if format == .env, values != nil {
             throw ValidationError("Variables have no types, so --format env takes no --values.")
         }
+    }
+
+    /// These options with the user's default mode. Variables have no types.
+    func withDefault(of connection: ConnectionOptions) throws(AviaryError) -> Self {
+        var options = self
+        if format != .env { options.values = try connection.values(stated: values) }
+        return options
+    }
+
+    /// Says so if nobody has chosen a mode, and the text will have other types than an exact read.
+    func warnOfTypes(in document: Document, tag: String?) {
+        func hasLiteral(_ part: Document) -> Bool {
+            JSONParser.isLiteral(part.value ?? []) || part.entries.contains { hasLiteral($0.content) }
+        }
+        // The tag of a document with noted types ends with x.
+        guard values == nil, format != .env, tag?.hasSuffix("x\"") == true || format != .yaml && hasLiteral(document)
+        else { return }
+        note("warning: this output does not keep all types; --values exact or AVIARY_VALUES=exact keeps them")
     }
 
     /// The text, without a newline at its end.

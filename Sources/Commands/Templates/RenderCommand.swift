@@ -27,8 +27,8 @@ struct RenderCommand: ClientCommand {
             "A shell command that must accept the new file, $AVIARY_FILE, before it replaces OUTPUT.",
             valueName: "line"))
     var check: String?
-    @Option(help: "With json or exact, values have types, and a section loops over a list.")
-    var values: Document.Values = .text
+    @Option(help: "With json or exact, values have types, and a section loops over a list (AVIARY_VALUES; default: text).")
+    var values: Document.Values?
     @Flag(help: "If a value is missing or is not text, keep OUTPUT as it is.") var strict: Bool = false
     @Option(
         help: .init(
@@ -57,6 +57,10 @@ struct RenderCommand: ClientCommand {
             throw ValidationError("--check and a command need a file as the output.")
         }
     }
+
+    private var mode: Document.Values {
+ get throws(AviaryError) { try connection.values(stated: values) ?? .text }
+ }
 
     /// Collects what arrives while a file is being checked or reloaded.
     private final class Inbox: Sendable {
@@ -88,7 +92,7 @@ struct RenderCommand: ClientCommand {
     private func keepCurrent(_ first: Template, _ client: EnsembleClient, _ inbox: Inbox)
         async throws(AviaryError)
     {
-        var feed = DocumentFeed(client, path, values: values, follow)
+        var feed = DocumentFeed(client, path, values: try mode, follow)
         var (template, state) = (first, try await feed.first())
         var warned: Set<Template.Warning> = []
         if follow.once { return try await publish(text(template, state, &warned), state, feed) }
@@ -140,7 +144,7 @@ struct RenderCommand: ClientCommand {
         _ template: Template, _ state: DocumentState, _ warned: inout Set<Template.Warning>
     ) throws(AviaryError) -> [UInt8] {
         let (text, warnings) = template.render(
-            state.document, named: String(decoding: path.path.name, as: UTF8.self), values: values)
+            state.document, named: String(decoding: path.path.name, as: UTF8.self), values: try mode)
         for warning in warnings where !warned.contains(warning) { note("warning: \(warning.text)") }
         warned = Set(warnings)
         if strict, warnings.contains(where: \.isMissing) {
