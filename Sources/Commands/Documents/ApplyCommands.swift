@@ -3,21 +3,20 @@ import AviaryKit
 import Foundation
 import JSON
 import Jute
-import Text
 
 /// What `diff` and `apply` compare.
 struct SourceOptions: ParsableArguments {
     @Argument(help: "The top of the subtree.") var path: PathArgument
     @Argument(
-        help: "A JSON, YAML, .env or .properties file, a folder, or - for standard input.",
+        help: "A JSON, YAML, .env or .properties file, a folder, or - for standard input. Several ones are merged in order.",
         completion: .file())
-    var source: String
+    var source: [String]
     @Flag(help: "Also delete the znodes that the source does not have.") var prune: Bool = false
     @Option(
         help:
             "The format, if the name of the file does not tell it. consul and etcd are their dumps."
     ) var format: SourceFormat?
-    @Option(help: "With exact, every value keeps its type: also null, {} and a number in quotes.")
+    @Option(help: "With exact, every value keeps its type: also null, {} and a number in quotes (AVIARY_VALUES).")
     var values: Document.Values?
     @Option(help: .init("Which document of a YAML file to read, from 1.", valueName: "n"))
     var document: Int?
@@ -26,14 +25,18 @@ struct SourceOptions: ParsableArguments {
     @OptionGroup var acl: ACLOptions
     @OptionGroup var preview: PreviewOptions
 
-    private var isExact: Bool { values == .exact }
+    func validate() throws {
+        if source.count(where: { $0 == "-" }) > 1 { throw ValidationError("Only one source can be standard input.") }
+    }
 
-    func change(_ client: EnsembleClient, approval: ConfirmedChange.Approval)
+    func change(_ client: EnsembleClient, _ connection: ConnectionOptions, approval: ConfirmedChange.Approval)
         async throws(AviaryError) -> ConfirmedChange
     {
-        let reading = try await read(client)
-        for remark in reading.remarks { note("warning: \(source): \(remark)") }
-        let body = (isExact ? reading.document : reading.document.additive).json()
+        let values = try connection.values(stated: values)
+        let isExact = values == .exact
+        let merged = try await read(client, values)
+        if !isExact, !prune { await warnOfLeftovers(merged, client) }
+        let body = (isExact ? merged : merged.additive).json()
         let acl = try acl.entries?.parameter()
         return .edit(approval: approval, preview) { isDryRun in
             Request(
@@ -47,79 +50,34 @@ struct SourceOptions: ParsableArguments {
         }
     }
 
-    private func read(_ client: EnsembleClient) async throws(AviaryError) -> Reading {
-        // An empty source usually comes from a step that has failed, and --prune would delete everything.
-        let empty = AviaryError(.usage, "\(source) is empty; an empty document is a file with {}")
-        let stated = format ?? SourceFormat(ofFile: source)
-        if document != nil, stated != .yaml {
-            throw AviaryError(.usage, "--document is only for YAML")
-        }
-        if FolderSource.isFolder(source) {
-            let document = try FolderSource.read(source)
-            if document.children.isEmpty { throw empty }
-            return Reading(document)
-        }
-        if stated == .properties {
-            let content = try readInput(source == "-" ? source : "@" + source)
-            return try naming { try Reading(properties: content) }
-        }
-        let text = try readText(source)
-        if text.trimmed.isEmpty { throw empty }
-        var reading: Reading
-        switch stated ?? (["{", "//", "/*"].contains(where: text.trimmed.hasPrefix) ? .json : nil) {
-        case nil, .properties: throw unknownFormat
-        case .json: reading = try naming { try JSONFile.read(text, isExact: isExact) }
-        case .yaml:
-            reading = try naming { try YAMLFile.read(text, number: document, isExact: isExact) }
-        case .consul: return try naming { try KeyDump.consul(text) }
-        case .etcd: return try naming { try KeyDump.etcd(text) }
-        case .env:
-            if isExact {
-                throw AviaryError(
-                    .usage, "variables have no types, so a .env file takes no --values exact")
+    private func read(_ client: EnsembleClient, _ values: Document.Values?) async throws(AviaryError) -> Document {
+        var merged = Document(children: [])
+        for name in source {
+            let file = Source(source: name, format: format, document: document, values: values, keepCase: keepCase)
+            let reading = try await file.read { () throws(AviaryError) in
+                try await present(client, isExact: values == .exact).merging(merged)
             }
-            let file = try naming { try EnvFile(text) }
-            if file.values.isEmpty, file.kept.isEmpty { throw empty }
-            let slip =
-                source.hasSuffix(".properties")
-                ? ["Java's escapes and comments need --format properties"] : []
-            return Reading(
-                try Variables.document(of: file, like: await present(client), keepsCase: keepCase),
-                remarks: file.remarks + slip)
+            for remark in reading.remarks { note("warning: \(name): \(remark)") }
+            merged = merged.merging(reading.document)
         }
-        if values == nil { reading.warnOfTypes() }
-        return reading
+        return merged
     }
 
-    private var unknownFormat: AviaryError {
-        guard source.lowercased().hasSuffix(".toml") else {
-            return AviaryError(
-                .usage,
-                "the format of \(source) is unknown; add --format json, yaml, env, properties, consul or etcd"
-            )
-        }
-        return AviaryError(
-            .usage,
-            """
-            \(source): TOML is not supported. Convert it, for example with Python 3.11 or later:
-              python3 -c 'import json, sys, tomllib; print(json.dumps(tomllib.load(sys.stdin.buffer), default=str))' < FILE |
-                aviary apply PATH - --format json --values exact -y
-            """)
-    }
-
-    private func naming<Content>(_ parse: () throws -> Content) throws(AviaryError) -> Content {
+    private func warnOfLeftovers(_ wanted: Document, _ client: EnsembleClient) async {
         do {
-            return try parse()
+            let keys = wanted.leftovers(in: try await present(client, isExact: false, within: .zero))
+            if keys.isEmpty { return }
+            note("warning: the old content of \(shortList(keys)) stays. Removing it needs --prune")
         } catch {
-            throw AviaryError(.usage, "\(source): \(error)")
+            // A client may write keys of a document that it cannot read. The write reports other errors.
         }
     }
 
-    private func present(_ client: EnsembleClient) async throws(AviaryError) -> Document {
+    private func present(_ client: EnsembleClient, isExact: Bool, within limit: Duration? = nil) async throws(AviaryError) -> Document {
         do {
             return try Document(
                 await client.send(
-                    Request(.GET, "/v1/documents", path.path, ["consistency": "linearizable"])))
+                    Request(.GET, "/v1/documents", path.path, ["consistency": "linearizable", "values": isExact ? "exact" : nil]), within: limit))
         } catch  where error.code == "no-node" {
             return Document(children: [])
         }
@@ -142,7 +100,7 @@ struct DiffCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let preview = Preview(
-            answer: try await source.change(client, approval: .none).preview(client).json(),
+            answer: try await source.change(client, connection, approval: .none).preview(client).json(),
             options: source.preview)
         if format.json { output(json: preview.json) } else { preview.show() }
         if !preview.isEmpty { Foundation.exit(1) }
@@ -159,6 +117,7 @@ struct ApplyCommand: ClientCommand {
             changed. Without --prune, no znode is deleted.
 
               aviary apply /app app.yaml --values exact
+              aviary apply /prod base.yaml prod.yaml    # objects merge, all else replaces
               aviary apply /app config/ --prune -y
             """)
 
@@ -175,7 +134,7 @@ struct ApplyCommand: ClientCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let change = try await source.change(client, approval: yes ? .plan : .tag)
+        let change = try await source.change(client, connection, approval: yes ? .plan : .tag)
         let done = try await change.carryOut(.init(isAgreed: yes, asJSON: format.json), client)
         if let done { show(edit: done, asJSON: format.json) }
     }

@@ -1,0 +1,81 @@
+import AviaryKit
+import Foundation
+import JSON
+import Text
+
+/// One file or folder of `diff` and `apply`.
+struct Source {
+    let source: String
+    let format: SourceFormat?
+    /// Which document of a YAML file is read.
+    let document: Int?
+    let values: Document.Values?
+    let keepCase: Bool
+
+    private var isExact: Bool { values == .exact }
+
+    /// `base` gives the document whose keys the names of a `.env` file refer to.
+    func read(over base: () async throws(AviaryError) -> Document) async throws(AviaryError) -> Reading {
+        // An empty source usually comes from a step that has failed, and --prune would delete everything.
+        let empty = AviaryError(.usage, "\(source) is empty; an empty document is a file with {}")
+        let stated = format ?? SourceFormat(ofFile: source)
+        if document != nil, stated != .yaml {
+            throw AviaryError(.usage, "--document is only for YAML")
+        }
+        if FolderSource.isFolder(source) {
+            let document = try FolderSource.read(source)
+            if document.children.isEmpty { throw empty }
+            return Reading(document)
+        }
+        if stated == .properties {
+            let content = try readInput(source == "-" ? source : "@" + source)
+            return try naming { try Reading(properties: content) }
+        }
+        let text = try readText(source)
+        if text.trimmed.isEmpty { throw empty }
+        var reading: Reading
+        switch stated ?? (["{", "//", "/*"].contains(where: text.trimmed.hasPrefix) ? .json : nil) {
+        case nil, .properties: throw unknownFormat
+        case .json: reading = try naming { try JSONFile.read(text, isExact: isExact) }
+        case .yaml:
+            reading = try naming { try YAMLFile.read(text, number: document, isExact: isExact) }
+        case .consul: return try naming { try KeyDump.consul(text) }
+        case .etcd: return try naming { try KeyDump.etcd(text) }
+        case .env:
+            let file = try naming { try EnvFile(text) }
+            if file.values.isEmpty, file.kept.isEmpty { throw empty }
+            let slip =
+                source.hasSuffix(".properties")
+                ? ["Java's escapes and comments need --format properties"] : []
+            let known = try await base()
+            let texts = try Variables.document(of: file, like: known.asTexts, keepsCase: keepCase)
+            return Reading(isExact ? texts.typed(like: known) : texts, remarks: file.remarks + slip + (keepCase ? [] : file.remarksOnCase))
+        }
+        reading.warnOfTypes(in: values)
+        return reading
+    }
+
+    private var unknownFormat: AviaryError {
+        guard source.lowercased().hasSuffix(".toml") else {
+            return AviaryError(
+                .usage,
+                "the format of \(source) is unknown; add --format json, yaml, env, properties, consul or etcd"
+            )
+        }
+        return AviaryError(
+            .usage,
+            """
+            \(source): TOML is not supported. Convert it, for example with Python 3.11 or later:
+              python3 -c 'import json, sys, tomllib; print(json.dumps(tomllib.load(sys.stdin.buffer), default=str))' < FILE |
+                aviary apply PATH - --format json --values exact -y
+            """)
+    }
+
+    private func naming<Content>(_ parse: () throws -> Content) throws(AviaryError) -> Content {
+        do {
+            return try parse()
+        } catch {
+            throw AviaryError(.usage, "\(source): \(error)")
+        }
+    }
+}
