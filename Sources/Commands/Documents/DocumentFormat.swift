@@ -136,7 +136,7 @@ struct DocumentBudget {
     private var (znodes, bytes): (Int, Int) = (0, 0)
 
     static let limits: String =
-        "a document has at most 20,000 znodes, 30 levels and 16 MiB; see `aviary import`"
+        "a document has at most 20,000 znodes, 30 levels and 16 MiB; apply it in parts, such as one file or dump for each prefix"
 
     mutating func count(znodes: Int = 1, bytes: Int, level: Int) throws(AviaryError) {
         (self.znodes, self.bytes) = (self.znodes + znodes, self.bytes + bytes)

@@ -33,6 +33,11 @@ struct EnvFile {
             ]
     }
 
+    var remarksOnCase: [String] {
+        let names = values.keys.filter { $0 != $0.uppercased() }.sorted()
+        return names.isEmpty ? [] : ["a program gets \(shortList(names)) in upper case, unless you use `exec --keep-case`"]
+    }
+
     private mutating func next() throws(AviaryError) -> (String, [UInt8])? {
         take { $0 <= 0x20 }
         while rest.first == UInt8(ascii: "#") {

@@ -18,6 +18,9 @@ enum JSONFile {
                     "it looks like a dump of etcdctl; --format etcd would read its keys"
                 ]
             }
+            var names = NameChanges()
+            names.check(try JSONParser.document(strict, mostMembers: 3 * Document.mostZnodes))
+            reading.remarks += names.remarks
             return reading
         } catch {
             throw AviaryError(.usage, "\(error)")

@@ -13,7 +13,8 @@ enum SourceFormat: String, CaseIterable, ExpressibleByArgument {
             "json": .json, "jsonc": .json, "yaml": .yaml, "yml": .yaml, "env": .env,
             "properties": .properties,
         ]
-        guard
+        let others = [".toml", ".xml", ".ini", ".hcl"]
+        guard !others.contains(where: path.lowercased().hasSuffix),
             let format = (path.split(separator: "/").last ?? "").lowercased().split(separator: ".")
                 .compactMap({ known[$0] }).last
         else { return nil }
@@ -37,7 +38,8 @@ struct Reading {
         )
         let lines = SavedText.lines(of: content)
         if lines.contains(where: { $0.contains(0) }) { throw AviaryError(.usage, "it is not text") }
-        for line in PropertiesFile(lines: lines, keepsBlanks: true).lines {
+        let file = PropertiesFile(lines: lines, keepsBlanks: true)
+        for line in file.lines {
             try budget.count(bytes: line.key.utf8.count + line.value.utf8.count, level: 1)
             if values.updateValue(Document(Array(line.value.utf8)), forKey: Array(line.key.utf8))
                 != nil
@@ -53,14 +55,21 @@ struct Reading {
                 : [
                     "line \(shortList(repeated)): a key is repeated; the last value counts, as in Java"
                 ])
+        if let place = lines.firstIndex(where: { $0.elementsEqual("#---".utf8) || $0.elementsEqual("!---".utf8) }) {
+            remarks.append("line \(place + 1): Spring begins another profile here, but all keys become one document")
+        }
+        if case let numbers = file.lines.filter(\.isLatin1).map({ "\($0.number)" }), !numbers.isEmpty {
+            remarks.append("line \(shortList(numbers)): this is not UTF-8, so it is read as ISO 8859-1")
+        }
     }
 
     /// Names the values that only an exact write would bring back.
-    mutating func warnOfTypes() {
+    mutating func warnOfTypes(in values: Document.Values?) {
+        guard values == nil || values == .json else { return }
         func lost(in document: Document, at path: String) -> [String] {
             document.members.flatMap { child -> [String] in
                 let place = path + oneLine(child.name)
-                guard let content = child.content, content.notedType == nil,
+                guard let content = child.content, content.notedType == nil, values == .json || content.kind != .literal,
                     !content.isObject || !content.children.isEmpty
                 else { return [place] }
                 return lost(in: content, at: place + "/")
@@ -69,7 +78,7 @@ struct Reading {
         let paths = lost(in: document, at: "")
         if paths.isEmpty { return }
         remarks.append(
-            "null, {} and numbers or booleans in quotes will not come back with their type: \(shortList(paths)). --values exact keeps them"
+            "these values will not come back with their type: \(shortList(paths)). --values exact keeps them, as does AVIARY_VALUES=exact"
         )
     }
 }

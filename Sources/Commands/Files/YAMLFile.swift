@@ -8,6 +8,9 @@ struct YAMLFile {
     private var budget = DocumentBudget()
     /// The lines whose scalars stay text, although other readers give them a type.
     private var doubtful: Set<Int> = []
+    private var names: NameChanges = NameChanges()
+    /// The numbers that stand before a colon, without quotes.
+    private var numbers: Set<[UInt8]> = []
 
     /// `number` chooses one of several documents, from 1.
     static func read(_ text: String, number: Int? = nil, isExact: Bool = false) throws(AviaryError)
@@ -30,6 +33,11 @@ struct YAMLFile {
             )
         }
         var file = YAMLFile(isExact: isExact)
+        for line in text.utf8.split(separator: 0x0A) {
+            let start = line.drop { $0 == 0x20 }
+            let digits = start.prefix { 0x30...0x39 ~= $0 }
+            if !digits.isEmpty, start[digits.endIndex...].first == UInt8(ascii: ":") { file.numbers.insert(Array(digits)) }
+        }
         var reading = Reading(try file.document(top, level: 0))
         if !file.doubtful.isEmpty {
             let lines = shortList(file.doubtful.sorted().map(String.init))
@@ -37,12 +45,14 @@ struct YAMLFile {
                 "line \(lines): a value such as yes, off or 0644\(isExact ? "" : " (without --values exact, also True or .5)") stays text, although some readers of YAML give it a type; write true, false or a decimal number, or add quotes"
             ]
         }
+        reading.remarks += file.names.remarks
         return reading
     }
 
     private mutating func document(_ node: YAMLNode, level: Int) throws(AviaryError) -> Document {
         switch node.content {
         case .mapping(let members):
+            names.check(members.map { $0.0 }, numbers: numbers)
             return Document(
                 members: try members.map { name, value throws(AviaryError) in
                     try budget.count(bytes: name.count, level: level + 1)

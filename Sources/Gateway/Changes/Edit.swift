@@ -69,7 +69,7 @@ struct Edit: PlannedChange {
 
     private var tooLarge: Problem {
         var problem = basis.tooLarge(size)
-        problem.detail += " /v1/tree and /v1/rollbacks can use several transactions."
+        problem.detail += " Write it in parts, such as one for each prefix. Only /v1/tree and /v1/rollbacks can use several transactions."
         return problem
     }
 
