@@ -5,16 +5,18 @@ struct Descendant {
     let pid: pid_t
     let parent: pid_t
     let group: pid_t
+    let isKeeper: Bool
 
     /// Reads `/proc`. Daemons are left out: they have their own session, and must stay alive.
-    static func all() -> [Descendant] {
+    /// With `leavesKept`, so are the processes below a further `Keeper`.
+    static func all(leavesKept: Bool = false) -> [Descendant] {
         let session = getsid(0)
         let members = numbers(in: "/proc").filter { getsid($0) == session }
         let children = Dictionary(grouping: members.compactMap(Descendant.init), by: \.parent)
         var found = children[getpid()] ?? []
         var visited = 0
         while visited < found.count, found.count <= members.count {
-            found += children[found[visited].pid] ?? []
+            if !leavesKept || !found[visited].isKeeper { found += children[found[visited].pid] ?? [] }
             visited += 1
         }
         return found
@@ -39,6 +41,7 @@ struct Descendant {
             let group = pid_t(fields[3])
         else { return nil }
         (self.pid, self.parent, self.group) = (pid, parent, group)
+        isKeeper = line.starts(with: "\(pid) (\(Keeper.name))".utf8)
     }
 }
 

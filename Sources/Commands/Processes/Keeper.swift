@@ -94,7 +94,8 @@ final class Keeper: Sendable {
     private func send(_ signal: Int32) {
         isInterrupted.store(true, ordering: .relaxed)
         if signal == Self.noSignal { return }
-        let others = Descendant.all().filter { (hasGroup ? $0.group : $0.pid) != command }
+        // An inner `aviary` passes the signal on by itself, when it has removed its registration.
+        let others = Descendant.all(leavesKept: signal != SIGKILL).filter { (hasGroup ? $0.group : $0.pid) != command }
         var targets = others.map(\.pid)
         if hasGroup {
             targets.append(-command)
