@@ -8,6 +8,8 @@ struct DocumentFeed: Sendable {
     private let path: ZnodePath
     private let options: FollowOptions
     private let cache: DocumentCache?
+    /// What the cache had at the start.
+    private(set) var cached: DocumentState?
     private var follower: DocumentFollower
     private var ensembleName: EnsembleName = EnsembleName()
 
@@ -39,14 +41,16 @@ struct DocumentFeed: Sendable {
     }
 
     private mutating func begin() async throws(AviaryError) -> DocumentState {
-        var cached = cache?.load()
+        cached = cache?.load()
         let acceptsStale = options.stale || cache != nil
         var isKnownMissing = false
         repeat {
             do {
                 let limit = options.once && !acceptsStale ? nil : Self.patience
                 let document = try await follower.current(within: limit)
-                return await state(of: document)
+                let state = await state(of: document)
+                if let ours = cached?.ensemble, let theirs = state.ensemble, ours != theirs { cached = nil }
+                return state
             } catch  where error.code == "no-node" {
                 isKnownMissing = true
                 if cached.take() != nil { cache?.discard() }

@@ -9,17 +9,15 @@ import TLS
 struct HealthCheck: ParsableArguments, Sendable {
     @Option(
         help: .init(
-            "List it only while this http(s):// URL answers below 400, or tcp://host:port accepts.",
+            "It is healthy if this http(s):// URL answers below 400, or tcp://host:port accepts.",
             valueName: "url"))
     var check: String?
-    @Option(help: .init("List it only while this shell command succeeds.", valueName: "line"))
+    @Option(help: .init("It is healthy if this shell command succeeds.", valueName: "line"))
     var checkCommand: String?
     @Option(help: .init("The time between two checks.", valueName: "duration"))
     var checkInterval: DurationArgument = DurationArgument(.seconds(2))
     @Option(help: .init("The time that a check may take.", valueName: "duration"))
     var checkTimeout: DurationArgument = DurationArgument(.seconds(2))
-    @Option(help: .init("How many checks in a row must fail.", valueName: "n")) var checkFailures:
-        Int = 2
     @Option(
         help: .init("The CA certificate of an https service.", valueName: "file"),
         completion: .file())
@@ -31,9 +29,9 @@ struct HealthCheck: ParsableArguments, Sendable {
         if check != nil, address == nil {
             throw ValidationError("--check needs http://…, https://… or tcp://host:port.")
         }
-        guard checkFailures > 0, min(checkInterval.value, checkTimeout.value) >= .milliseconds(10)
+        guard min(checkInterval.value, checkTimeout.value) >= .milliseconds(10)
         else {
-            throw ValidationError("A check needs at least 10ms and one failure.")
+            throw ValidationError("A check needs at least 10ms.")
         }
     }
 
@@ -64,7 +62,7 @@ struct HealthCheck: ParsableArguments, Sendable {
     }
 
     /// - Returns: The reason; nil if the task is cancelled first.
-    func waitUntilSick() async -> String? {
+    func waitUntilSick(after checkFailures: Int) async -> String? {
         var failures = 0
         while await pause(checkInterval.value) {
             let failure = await failure()

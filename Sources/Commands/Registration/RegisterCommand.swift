@@ -20,10 +20,12 @@ struct RegisterCommand: ClientCommand {
     @Argument(help: valueHelp) var value: String?
     @OptionGroup var acl: ACLOptions
     @OptionGroup(title: "Health") var health: HealthCheck
+    @Option(help: .init("How many checks in a row must fail.", valueName: "n")) var checkFailures: Int = 2
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func validate() throws {
+        if checkFailures < 1 { throw ValidationError("A check needs at least one failure.") }
         guard health.isWanted || !supervision.command.isEmpty else {
             throw ValidationError(
                 "The command is missing: add -- COMMAND, or --check for a server that already runs."
@@ -57,32 +59,31 @@ struct RegisterCommand: ClientCommand {
     {
         do {
             guard health.isWanted else { return registrar.keep(try await registrar.register()) }
-            try await checkRights(client)
+            try await client.checkRight(toWrite: path.path)
         } catch  where error.kind == .unavailable {
             note("no node is available; \(path.path) will be listed later")
         }
         return health.isWanted ? Task { await keepWhileHealthy(registrar) } : registrar.keep()
     }
 
-    /// Wrong credentials must end the command at its start, and not only when the service is healthy.
-    /// No znode has the tag in this write, so it changes nothing.
-    private func checkRights(_ client: EnsembleClient) async throws(AviaryError) {
-        let request = Request(.PUT, "/v1/znodes", path.path).with(header: "If-Match", #""0""#)
-            .repeatable()
-        do { _ = try await client.send(request) } catch
-            where [.conflict, .notFound].contains(error.kind)
-        {}
-    }
-
     private func keepWhileHealthy(_ registrar: Registrar) async {
         while await health.waitUntilHealthy() {
             note("the service is healthy: listing \(path.path)")
             let registration = registrar.keep()
-            if let reason = await health.waitUntilSick() {
+            if let reason = await health.waitUntilSick(after: checkFailures) {
                 note("the check has failed (\(reason)): removing \(path.path)")
             }
             registration.cancel()
             await registration.value
         }
+    }
+}
+
+extension EnsembleClient {
+    /// Wrong credentials must end a command at its start, and not only at its first write.
+    /// No znode has the tag in this write, so it changes nothing.
+    func checkRight(toWrite path: ZnodePath, within limit: Duration? = nil) async throws(AviaryError) {
+        let request = Request(.PUT, "/v1/znodes", path).with(header: "If-Match", #""0""#).repeatable()
+        do { _ = try await send(request, within: limit) } catch where [.conflict, .notFound].contains(error.kind) || error.code == "no-space" {}
     }
 }

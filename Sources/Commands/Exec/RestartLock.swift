@@ -1,0 +1,42 @@
+import AviaryKit
+import Foundation
+import JSON
+import Jute
+
+/// The lock of `exec --rolling`. It only orders restarts, so its loss has no consequence.
+actor RestartLock {
+    private let candidacy: Candidacy
+    private let supervisor: Supervisor
+    private var held: AviaryLock?
+
+    init(_ client: EnsembleClient, _ path: PathArgument, _ supervisor: Supervisor) {
+        let request = Request(.POST, "/v1/locks", path.path).with { json in
+            json.member("value", "\(machineName()), process \(getpid())")
+        }
+        candidacy = Candidacy(client, path.text, request, wait: nil)
+        self.supervisor = supervisor
+    }
+
+    /// Waits through outages and refusals, until it has the lock or the task is cancelled.
+    func acquire() async {
+        var reported = ""
+        repeat {
+            do {
+                held = try await win()
+                return
+            } catch {
+                if !Task.isCancelled, exchange(&reported, with: "\(error)") != reported {
+                    note("the restart must wait: \(error)")
+                }
+            }
+        } while await pause(.seconds(2))
+    }
+
+    private nonisolated func win() async throws(AviaryError) -> AviaryLock {
+        try await candidacy.win(sessionTimeout: .seconds(20), isPatient: true) { session in
+            supervisor.beforeExit { await session.close() }
+        }
+    }
+
+    func release() async { await held.take()?.session.close() }
+}
