@@ -71,7 +71,7 @@ public final class AviaryConfig<Value: Sendable>: Sendable {
         }
     }
 
-    /// Calls back after each later change of `value`.
+    /// Calls back with the first loaded value, and after each change.
     ///
     /// - Parameter callback: Gets the new value. The next change waits until it returns.
     /// - Returns: A function that removes the callback.

@@ -17,6 +17,8 @@ struct ConfigFollower<Value: Sendable>: Sendable {
     private var shown: State?
     private var poller: DocumentPoller
     private var ensembleName: EnsembleName = EnsembleName()
+    /// Whether the value has come from the cache, before a callback could exist.
+    private var isUnannounced: Bool = false
     private var hasSeenQuorum: Bool = false
     /// What was reported since the last good state.
     private var troubles: Set<String> = []
@@ -40,7 +42,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
     mutating func loadCache() {
         var cached: State?
         useCache("used") { cached = try $0.load() }
-        if let cached { _ = show(cached, isCurrent: false) }
+        if let cached { isUnannounced = show(cached, isCurrent: false) }
     }
 
     mutating func run() async {
@@ -96,7 +98,8 @@ struct ConfigFollower<Value: Sendable>: Sendable {
             return
         }
         report("\(error)")
-        if error.refusesCredentials {
+        // A new protected child also gives `forbidden`, and does not spoil the last good value.
+        if error.refusesCredentials, error.code != "forbidden" || !isLoaded {
             useCache("deleted") { try $0.discard() }
             if !isLoaded, shown.take() != nil { publish(fallback, isCurrent: false) }
         }
@@ -156,7 +159,8 @@ struct ConfigFollower<Value: Sendable>: Sendable {
         }
     }
 
-    private func publish(_ value: Value, isCurrent: Bool) {
+    private mutating func publish(_ value: Value, isCurrent: Bool) {
+        isUnannounced = false
         let callbacks = shared.state.withLock { state in
             (state.value, state.isCurrent) = (value, isCurrent)
             return state.callbacks
@@ -164,7 +168,11 @@ struct ConfigFollower<Value: Sendable>: Sendable {
         for callback in callbacks { callback.call(value) }
     }
 
-    private func finishLoading() { shared.state.withLock { $0.isLoaded = shown != nil } }
+    private mutating func finishLoading() {
+        let state = shared.state.withLock { $0 }
+        if isUnannounced { publish(state.value, isCurrent: state.isCurrent) }
+        shared.state.withLock { $0.isLoaded = shown != nil }
+    }
 
     /// Trouble with the cache never stops a program.
     private mutating func useCache(_ verb: String, _ action: (ConfigCache) throws -> Void) {

@@ -197,11 +197,19 @@ export class Config {
   async adopt(state, phase) {
     this.end.signal.throwIfAborted()
     this.isGood = phase === 'confirmed'
-    if (!this.accept(state.document)) return this.isGood = false
+    const before = this.shown
+    const isAccepted = this.accept(state.document)
+    if (!isAccepted) {
+      this.isGood = false
+      // If the decoder refuses a quorum's first document, the cache has the last good one.
+      if (this.phase !== 'starting' || phase !== 'confirmed' || !before) return false
+    }
+    // The cache was taken before a callback could exist.
+    if (this.phase === 'starting' && this.shown === before) this.announce()
     this.phase = phase
-    if (state.text) await this.cache?.save(state)
+    if (isAccepted && state.text) await this.cache?.save(state)
     this.loading.abort()
-    return true
+    return isAccepted
   }
 
   /** @private @param {any} document @returns Whether the decoder accepts it. */
@@ -221,6 +229,12 @@ export class Config {
     if (json === this.shown) return
     this.value = value
     this.shown = json
+    this.announce()
+  }
+
+  /** @private */
+  announce() {
+    const { value } = this
     for (const callback of [...this.callbacks]) {
       new Promise(resolve => resolve(callback(value))).catch(error => this.warn('callback', `A callback for ${this.source.path} has failed: ${error}`))
     }
@@ -229,7 +243,8 @@ export class Config {
   /** @private @param {AviaryError} error */
   fail(error) {
     this.isGood = false
-    if (error.status === 401 || error.status === 403) {
+    // A new protected child also gives 403, and does not spoil the last good value.
+    if (error.status === 401 || error.status === 403 && this.phase === 'starting') {
       this.cache?.discard()
       if (this.phase === 'starting') this.show(this.source.fallback, '')
     }

@@ -160,6 +160,8 @@ class Follower:
     def _confirm(self, state: State) -> None:
         if self._take(state, is_loaded=True, is_current=True):
             self._warning = ""
+        elif self._cached and not self.is_loaded:
+            self._take(self._cached, is_loaded=True)
 
     def _take(self, state: State, is_loaded: bool = False, is_current: bool = False) -> bool:
         """Returns whether the decoder accepts the state."""
@@ -174,13 +176,16 @@ class Follower:
         if self._cache and is_loaded:
             self._cache.save(state)
         self.value, self._text = value, state.text
+        # The cache was taken before a callback could exist.
+        is_first = is_loaded and not self.is_loaded
         self.is_current, self.is_loaded = is_current, is_loaded
-        if is_new:
+        if is_new or is_first:
             self._announce()
         return True
 
     def _fail(self, error: AviaryError) -> None:
-        if error.code in _REFUSALS:
+        # A new protected child also gives `forbidden`, and does not spoil the last good value.
+        if error.code == "unauthenticated" or error.code == "forbidden" and not self.is_loaded:
             self._forget()
         self.failure = None if error.code == "unavailable" else error
         self._warn(error.detail, topic=error.code)

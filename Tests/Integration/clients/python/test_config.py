@@ -150,3 +150,21 @@ def test_a_decoder_that_exits_refuses(client, path):
     eventually(lambda: not config.current, "it is refused")
     client.set(f"{path}/n", "2")
     eventually(lambda: config.value == 2, "it goes on")
+
+
+@pytest.mark.parametrize("port", ["80", "eighty"])
+def test_a_start_with_a_cache_loads_and_calls_back(client, path, tmp_path, port):
+    options = {"decode": lambda document: int(document["port"]), "cache": tmp_path / "cache"}
+    client.set(f"{path}/port", "80")
+    first = client.config(path, **options)
+    first.loaded()
+    first.close()
+    client.set(f"{path}/port", port)
+    heard = []
+    is_listening = threading.Event()
+    client._loop._current().call_soon_threadsafe(is_listening.wait)
+    config = client.config(path, **options)
+    config.on_change(heard.append)
+    is_listening.set()
+    assert (config.loaded(30), config.current) == (80, port == "80")
+    eventually(lambda: heard == [80], "the callback has run")
