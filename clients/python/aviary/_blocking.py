@@ -65,12 +65,34 @@ async def _next(items: AsyncGenerator[T, None], locks: list[Lock]) -> T:
         await cancel([task])
 
 
+class _Block:
+    """Also a decorator, which makes a new block for each call."""
+
+    def __init__(self, make: Callable[[], AbstractContextManager[Any]]) -> None:
+        self._make = make
+        self._first = make()
+
+    def __enter__(self) -> Any:
+        return self._first.__enter__()
+
+    def __exit__(self, *failure: Any) -> bool | None:
+        return self._first.__exit__(*failure)
+
+    def __call__(self, function: Callable[P, T]) -> Callable[P, T]:
+        @wraps(function)
+        def call(*args: P.args, **kwargs: P.kwargs) -> T:
+            with self._make():
+                return function(*args, **kwargs)
+
+        return call
+
+
 def _enter(
     method: Callable[Concatenate[AsyncAviary, P], AbstractAsyncContextManager[T]],
 ) -> Callable[Concatenate["Aviary", P], AbstractContextManager[T]]:
     @wraps(method)
     def enter(self: "Aviary", /, *args: P.args, **kwargs: P.kwargs) -> AbstractContextManager[T]:
-        return self._block(method(self._client, *args, **kwargs))
+        return _Block(lambda: self._block(method(self._client, *args, **kwargs)))
 
     return enter
 

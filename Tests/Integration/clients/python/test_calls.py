@@ -190,3 +190,8 @@ def test_live_can_be_cancelled_at_any_moment(url):
     client = AsyncAviary(url)
     for steps in range(40):
         asyncio.run(main(client, steps))
+
+
+def test_a_lock_decorates_a_function(client, path):
+    holders = client.lock(path)(lambda: len(client.children(path)))
+    assert [holders(), holders()] == [1, 1]
