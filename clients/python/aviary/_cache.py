@@ -1,8 +1,10 @@
 """The last good state of a document in a file. See "The cache file" in docs/guides/programs.md."""
 
+import glob
 import os
 import re
 import tempfile
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -67,7 +69,7 @@ class Cache:
         text = f'{dumps(saved)[:-1]},"document":{state.text}}}\n'
         try:
             self._check_kind()
-            descriptor, new = tempfile.mkstemp(dir=self.file.parent, prefix=f".{self.file.name}.")
+            descriptor, new = tempfile.mkstemp(dir=self.file.parent, prefix=self._draft_prefix)
             try:
                 with open(descriptor, "wb") as output:
                     output.write(text.encode())
@@ -78,6 +80,19 @@ class Cache:
                 Path(new).unlink(missing_ok=True)
         except (OSError, ValueError) as error:
             log.warning("The cache %s is not written: %s", self.file, error)
+
+    @property
+    def _draft_prefix(self) -> str:
+        return f".{self.file.name}.draft-"
+
+    def remove_old_drafts(self) -> None:
+        """A program that ends while it saves leaves one. A young one may be another worker's."""
+        try:
+            for draft in self.file.parent.glob(glob.escape(self._draft_prefix) + "*"):
+                if draft.stat().st_mtime < time.time() - 60:
+                    draft.unlink()
+        except OSError as error:
+            log.debug("A draft of the cache %s stays: %s", self.file, error)
 
     def discard(self) -> None:
         """Deletes the file if it is the cache of this document."""

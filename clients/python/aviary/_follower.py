@@ -55,6 +55,8 @@ class Follower:
         self._has_heard_quorum = False
         self._confirmed = Stopwatch()
         self._last: State | None = None
+        if cache:
+            cache.remove_old_drafts()
         self._cached = cache.load() if cache else None
         if self._cached and not self._take(self._cached):
             self._cached = None
