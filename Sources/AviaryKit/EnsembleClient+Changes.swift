@@ -9,9 +9,10 @@ extension EnsembleClient {
     /// - Returns: A sequence that throws refusals. It reports and skips a state that does not fit
     ///   `type`.
     public func live<Value: Decodable & Sendable>(
-        _ path: String, as type: Value.Type = DocumentValue.self, values: DocumentValue.Form = .text
+        _ path: String, as type: Value.Type = DocumentValue.self, values: DocumentValue.Form? = nil
     ) -> AviaryChanges<Value?> {
-        AviaryChanges { (last: DocumentPoller?) throws(AviaryError) in
+        let values = form(values)
+        return AviaryChanges { (last: DocumentPoller?) throws(AviaryError) in
             var poller =
                 if let last { last } else { try DocumentPoller(self.spreading(), path, values) }
             let answer: Answer?

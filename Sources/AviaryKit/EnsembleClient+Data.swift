@@ -142,8 +142,9 @@ extension EnsembleClient {
     ///   it does not fit `type`; `unavailable`, or a refusal such as `denied`.
     public func getDocument<Value: Decodable>(
         _ path: String, as type: Value.Type = DocumentValue.self,
-        values: DocumentValue.Form = .text, local: Bool = false
+        values: DocumentValue.Form? = nil, local: Bool = false
     ) async throws(AviaryError) -> (value: Value, tag: String, zxid: String?)? {
+        let values = form(values)
         guard let answer = try await read(Request(document: path, values, isLocal: local)) else {
             return nil
         }
@@ -171,7 +172,7 @@ extension EnsembleClient {
     ) async throws(AviaryError) -> ZnodeWrite {
         try await write(
             Request(
-                .PUT, "documents", at: path, ["acl": acl?.parameter(), "values": values?.rawValue]
+                .PUT, "documents", at: path, ["acl": acl?.parameter(), "values": (values ?? defaultForm)?.rawValue]
             ).with(body: spellings.json(of: value, at: path)),
             ifMatch, fence)
     }
@@ -195,7 +196,7 @@ extension EnsembleClient {
         try await write(
             Request(
                 .PATCH, "documents", at: path,
-                ["acl": acl?.parameter(), "values": values?.rawValue]
+                ["acl": acl?.parameter(), "values": (values ?? defaultForm)?.rawValue]
             ).with(
                 body: spellings.json(of: changes, at: path)), ifMatch, fence)
     }

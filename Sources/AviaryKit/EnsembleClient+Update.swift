@@ -37,9 +37,10 @@ extension EnsembleClient {
     @discardableResult
     public func updateDocument<Value: Codable>(
         _ path: String, as type: Value.Type,
-        values: DocumentValue.Form = .text,
+        values: DocumentValue.Form? = nil,
         fence: String? = nil, _ change: (Value?) async throws -> Value
     ) async throws -> Value {
+        let values = form(values)
         let request = try Request(.PUT, "documents", at: path, ["values": values.rawValue])
         var backoff = Backoff(step: .milliseconds(10))
         while true {
@@ -58,7 +59,7 @@ extension EnsembleClient {
     /// `updateDocument(_:as:values:fence:_:)` for a `DocumentValue`.
     @discardableResult
     public func updateDocument(
-        _ path: String, values: DocumentValue.Form = .text, fence: String? = nil,
+        _ path: String, values: DocumentValue.Form? = nil, fence: String? = nil,
         _ change: (DocumentValue?) async throws -> DocumentValue
     ) async throws -> DocumentValue {
         try await updateDocument(path, as: DocumentValue.self, values: values, fence: fence, change)

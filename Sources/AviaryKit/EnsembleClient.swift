@@ -21,6 +21,8 @@ public final class EnsembleClient: Sendable {
     private let statedTimeout: Duration?
     private let route: Route
     private let keepsOrder: Bool
+    /// The default of `values` for documents; nil if nobody has chosen one.
+    let defaultForm: DocumentValue.Form?
     /// The node that has last served a write, and when.
     private let lastWrite: Mutex<(endpoint: Endpoint, time: ContinuousClock.Instant)?> = Mutex(nil)
     let writes: WriteCount
@@ -35,11 +37,12 @@ public final class EnsembleClient: Sendable {
     ///   - transport: Sends single requests.
     ///   - timeout: The limit of a call. With zero, each address is asked once.
     ///   - keepsOrder: Subscriptions and registrations use this order too, and not a random one.
+    ///   - values: The default of `values` for documents.
     ///   - onTrouble: Hears of outages that are waited out.
     /// - Throws: `usage` if the token file cannot be read.
     public convenience init(
         _ endpoints: [AviaryEndpoint], token: String?, transport: any AviaryTransport,
-        timeout: Duration = .seconds(10), keepsOrder: Bool = false,
+        timeout: Duration = .seconds(10), keepsOrder: Bool = false, values: DocumentValue.Form? = nil,
         onTrouble: @escaping @Sendable (String) -> Void
     ) throws(AviaryError) {
         let token = withoutBlanks(token ?? "")
@@ -47,14 +50,14 @@ public final class EnsembleClient: Sendable {
         self.init(
             endpoints,
             credentials: token.isEmpty || file != nil ? [:] : ["Authorization": "Bearer " + token],
-            tokenFile: file, transport: transport, timeout: timeout, keepsOrder: keepsOrder,
+            tokenFile: file, transport: transport, timeout: timeout, keepsOrder: keepsOrder, values: values,
             wording: nil, report: onTrouble)
     }
 
     package init(
         _ endpoints: [Endpoint], credentials: [String: String], tokenFile: TokenFile? = nil,
         transport: any AviaryTransport,
-        timeout: Duration?, keepsOrder: Bool = false, route: Route? = nil,
+        timeout: Duration?, keepsOrder: Bool = false, values: DocumentValue.Form? = nil, route: Route? = nil,
         writes: WriteCount = WriteCount(),
         wording: (any Wording)?, report: @escaping @Sendable (String) -> Void,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
@@ -64,6 +67,7 @@ public final class EnsembleClient: Sendable {
         (statedTimeout, self.tokenFile, self.writes) = (timeout, tokenFile, writes)
         self.route = route ?? Route(Array(endpoints.indices))
         self.keepsOrder = keepsOrder
+        defaultForm = values
     }
 
     /// A client for one subscription or registration. It shares the connections, and tries the nodes
@@ -79,6 +83,8 @@ public final class EnsembleClient: Sendable {
 
     /// The nodes in a random order, unless the client keeps the given one.
     var spreadEndpoints: [Endpoint] { keepsOrder ? endpoints : endpoints.shuffled() }
+
+    func form(_ stated: DocumentValue.Form?) -> DocumentValue.Form { stated ?? defaultForm ?? .text }
 
     var hasTokenFile: Bool { tokenFile?.canChange == true }
 

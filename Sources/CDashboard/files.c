@@ -186,6 +186,9 @@ static const unsigned char client_time_js[] = {
 static const unsigned char client_token_js[] = {
 #embed "../../clients/javascript/client/token.js"
 };
+static const unsigned char client_defaults_js[] = {
+#embed "../../clients/javascript/client/defaults.js"
+};
 // From Debian's libjs-codemirror.
 static const unsigned char codemirror_js[] = {
 #embed "/usr/share/javascript/codemirror/lib/codemirror.js"
@@ -249,6 +252,7 @@ static const struct {
     {"/client/cache.js", client_cache_js, sizeof client_cache_js},
     {"/client/config.js", client_config_js, sizeof client_config_js},
     {"/client/coordination.js", client_coordination_js, sizeof client_coordination_js},
+    {"/client/defaults.js", client_defaults_js, sizeof client_defaults_js},
     {"/client/error.js", client_error_js, sizeof client_error_js},
     {"/client/exchange.js", client_exchange_js, sizeof client_exchange_js},
     {"/client/idle-sessions.js", client_idle_sessions_js, sizeof client_idle_sessions_js},

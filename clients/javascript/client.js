@@ -172,7 +172,7 @@ export class Aviary {
    * @returns {Promise<{ value: any, tag: string, zxid: string } | null>}
    */
   async getDocument(path, options) {
-    const { values, ...reading } = options ?? {}
+    const { values = this.sender.values, ...reading } = options ?? {}
     const answer = await this.read('documents', path, reading, { values })
     return answer && { value: this.documents.decode(path, answer.text, values), tag: answer.tag, zxid: answer.zxid }
   }
@@ -238,7 +238,7 @@ export class Aviary {
    * @param {Form & { signal?: AbortSignal }} options
    * @returns {AsyncGenerator<any>}
    */
-  live(path, { values, signal, ...others } = {}) {
+  live(path, { values = this.sender.values, signal, ...others } = {}) {
     warnOfUnknown(others)
     return subscription(this, signal, end => states(this, path, values, text => this.documents.decode(path, text, values), end))
   }
@@ -333,7 +333,7 @@ export class Aviary {
   writeDocument(method, path, value, options = {}) {
     const canDelete = method === 'PUT' && Boolean(options.ifMatch)
     const body = isRaw(value) ? value : this.documents.encode(path, value, canDelete)
-    return this.write(method, 'documents' + escapePath(path), body, options, { values: options.values })
+    return this.write(method, 'documents' + escapePath(path), body, options, { values: options.values ?? this.sender.values })
   }
 
   /** @private @param {string} method @param {string} target @param {unknown} body @param {Writing} options @returns {Promise<Written>} */

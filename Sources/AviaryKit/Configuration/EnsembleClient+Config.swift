@@ -1,3 +1,5 @@
+import Synchronization
+
 extension EnsembleClient {
     /// Follows a document in the background.
     ///
@@ -6,13 +8,14 @@ extension EnsembleClient {
     ///   - fallback: The value until a document is loaded.
     ///   - values: The form of the leaves.
     ///   - cache: A file for the last good state, for a start without any node.
+    ///   - fill: Takes missing keys from `fallback`, which must then be `Encodable`.
     /// - Returns: An object whose value never waits for the network.
     /// - Throws: `bad-path`.
     public func config<Value: Decodable & Sendable>(
-        _ path: String, default fallback: Value, values: DocumentValue.Form = .text,
-        cache: String? = nil
+        _ path: String, default fallback: Value, values: DocumentValue.Form? = nil,
+        cache: String? = nil, fill: Bool = false
     ) throws(AviaryError) -> AviaryConfig<Value> {
-        try config(path, default: fallback, values: values, cache: cache) { (value: Value) in value
+        try config(path, default: fallback, values: values, cache: cache, fill: fill) { (value: Value) in value
         }
     }
 
@@ -23,17 +26,28 @@ extension EnsembleClient {
     ///   - fallback: The value until a document is loaded.
     ///   - values: The form of the leaves.
     ///   - cache: A file for the last good state, for a start without any node.
+    ///   - fill: Takes missing keys from `fallback`, which must then be `Encodable`.
     ///   - decode: Checks or converts a document. If it throws, the last good value stays.
     /// - Returns: An object whose value never waits for the network.
     /// - Throws: `bad-path`.
     public func config<Document: Decodable & Sendable, Value: Sendable>(
-        _ path: String, default fallback: Value, values: DocumentValue.Form = .text,
-        cache: String? = nil,
+        _ path: String, default fallback: Value, values: DocumentValue.Form? = nil,
+        cache: String? = nil, fill: Bool = false,
         decode: @escaping @Sendable (Document) throws -> Value
     ) throws(AviaryError) -> AviaryConfig<Value> {
-        AviaryConfig(
-            try ConfigFollower(spreading(), path, fallback, values, cache: cache) {
-                try decode($0.decoded(as: Document.self, values))
+        let form = form(values)
+        let filling = fill ? try JSONTree(default: fallback) : nil
+        // Types of the program's own convert text by themselves.
+        let expected = Mutex(values ?? defaultForm == nil ? fallback as? DocumentValue : nil)
+        return AviaryConfig(
+            try ConfigFollower(spreading(), path, fallback, form, cache: cache) { [report] tree in
+                let value = try decode(tree.filled(from: filling).decoded(as: Document.self, form))
+                let paths = expected.withLock { $0?.turnedToText(in: value as? DocumentValue, at: path) } ?? []
+                if !paths.isEmpty {
+                    expected.withLock { $0 = nil }
+                    report("text replaces the default's type at \(paths.prefix(8).joined(separator: ", ")); use values: .exact or AVIARY_VALUES=exact")
+                }
+                return value
             })
     }
 }

@@ -1,4 +1,5 @@
 import { Cache, newestFirst } from './cache.js'
+import { filled, turnedToText } from './defaults.js'
 import { AviaryError } from './error.js'
 import { escapePath } from './exchange.js'
 import { stringify } from './json.js'
@@ -11,7 +12,7 @@ import { abortAfter, following, onAbort, sleep, stopwatch } from './time.js'
 /**
  * @template T
  * @typedef {{ default?: T, values?: 'text' | 'json' | 'exact', decode?: (document: any) => T, cache?: string,
- *   signal?: AbortSignal }} Options
+ *   fill?: boolean, signal?: AbortSignal }} Options
  */
 
 /** Asking more often with a refused token would count as guessing. */
@@ -30,7 +31,7 @@ export class Config {
    * @param {string} path
    * @param {Options<T>} options
    */
-  constructor({ sender, bell }, documents, path, { default: fallback, values, decode = document => document, cache, signal, ...others }) {
+  constructor({ sender, bell }, documents, path, { default: fallback, values = sender.values, fill = false, decode = document => document, cache, signal, ...others }) {
     warnOfUnknown(others)
     /** The last good value. It stays the same object until the document changes. */
     this.value = /** @type {T} */ (fallback)
@@ -49,7 +50,9 @@ export class Config {
     /** @private */
     this.documents = documents
     /** @private */
-    this.source = { path, target: '/v1/documents' + escapePath(path), values, decode, fallback: this.value }
+    this.source = { path, target: '/v1/documents' + escapePath(path), values, decode, fill, fallback: this.value }
+    /** @private True until the first warning, if nobody has chosen a mode. */
+    this.warnsOfText = !values
     /** @private The JSON behind `value`; empty for the default. */
     this.shown = ''
     /** @private @type {'starting' | 'stale' | 'confirmed'} */
@@ -216,12 +219,24 @@ export class Config {
   accept(document) {
     try {
       const json = stringify(document)
-      if (json !== this.shown) this.show(this.source.decode(document), json)
+      if (json !== this.shown) this.show(this.decoded(document), json)
       return true
     } catch (error) {
       this.warn('bad-document', `The decoder refuses ${this.source.path}: ${error}`)
       return false
     }
+  }
+
+  /** @private @param {any} document */
+  decoded(document) {
+    const { decode, fill, fallback, path } = this.source
+    const value = decode(fill ? filled(document, fallback) : document)
+    const paths = this.warnsOfText ? turnedToText(value, fallback, path.replace(/\/$/, '')) : []
+    if (paths.length) {
+      this.warnsOfText = false
+      this.warn('values', `Text replaces the default's type at ${paths.slice(0, 8).join(', ')}. Use values: 'exact' or AVIARY_VALUES=exact.`)
+    }
+    return value
   }
 
   /** @private @param {T} value @param {string} json */

@@ -18,6 +18,7 @@ import { longestTokenWait, readToken, tokenChanges, tokenIn } from './token.js'
  * @property {number} [timeout] How many milliseconds a call may take; 10,000 by default.
  * @property {(error: AviaryError) => void} [onTrouble] Hears of outages that are waited out; `console.warn` by default.
  * @property {boolean} [keepOrder] Subscriptions and registrations begin at the first node too; by default AVIARY_KEEP_ORDER.
+ * @property {'text' | 'json' | 'exact'} [values] The default of `values` for documents; by default AVIARY_VALUES, or else `text`.
  * @property {RequestCredentials} [credentials] `same-origin` lets a browser send its certificate.
  */
 
@@ -59,7 +60,7 @@ function shuffled(nodes) {
 /** Sends requests to whichever node can serve them. */
 export class Sender {
   /** @param {Options} options */
-  constructor({ endpoints, nodes = endpoints, token, tokenFile, timeout = 10_000, onTrouble, credentials = 'omit', keepOrder, ...others }) {
+  constructor({ endpoints, nodes = endpoints, token, tokenFile, timeout = 10_000, onTrouble, credentials = 'omit', keepOrder, values, ...others }) {
     warnOfUnknown(others)
     const home = import.meta.url?.match(/^(http.*)\/client\/sender\.js$/)?.[1] ?? '127.0.0.1'
     this.nodes = `${nodes ?? (environment.AVIARY_ENDPOINTS || home)}`.split(',').map(urlOf)
@@ -76,6 +77,8 @@ export class Sender {
     this.reportedToken = null
     this.tokenFile = tokenFile ?? variable?.match(/^@(.+)/)?.[1]
     this.token = this.tokenFile ? null : tokenIn(token ?? variable)
+    this.values = /** @type {Options['values']} */ (values ?? (environment.AVIARY_VALUES?.trim().toLowerCase() || undefined))
+    if (![undefined, 'text', 'json', 'exact'].includes(this.values)) throw new TypeError('values and AVIARY_VALUES are text, json or exact.')
     this.timeout = timeout
     this.credentials = credentials
     this.onTrouble = onTrouble ?? (error => console.warn(`Aviary${error.code === 'unavailable' ? ' keeps trying' : ''}: ${error.message}`))

@@ -9,9 +9,9 @@ from contextlib import AbstractAsyncContextManager, AbstractContextManager, cont
 from functools import wraps
 from typing import Any, Concatenate, ParamSpec, Self, TypeVar, Unpack
 
-from ._client import AsyncAviary, Values
+from ._client import AsyncAviary
 from ._config import Config
-from ._connection import Options
+from ._connection import Options, Values
 from ._coordination import Lock
 from ._registration import AsyncRegistration, Registration
 from ._tasks import cancel
@@ -127,18 +127,20 @@ class Aviary:
         path: str,
         default: Any = None,
         *,
-        values: Values = "text",
+        values: Values | None = None,
         decode: Callable[[dict[str, Any]], Any] | None = None,
         cache: str | os.PathLike[str] | None = None,
+        fill: bool = False,
     ) -> Config[Any]:
         """Returns an object that follows the document `path`, also in forked processes.
 
         Its value is `default` until there is a document. `decode` turns each document into the
         value, or refuses it with an exception. The file `cache` keeps the last good document for
-        the next start. Fails only with `bad-path` or `closed`.
+        the next start. With `fill`, missing keys come from `default`.
+        Fails only with `bad-path` or `closed`.
         """
         return Config(
-            self._client._follower(path, default, values, decode, cache), self._loop, self
+            self._client._follower(path, default, values, decode, cache, fill), self._loop, self
         )
 
     def update(
@@ -161,7 +163,7 @@ class Aviary:
         path: str,
         function: Callable[[dict[str, Any] | None], dict[str, Any]],
         *,
-        values: Values = "text",
+        values: Values | None = None,
         fence: str | None = None,
     ) -> Written:
         """Like `update`. The function turns the document's value, or None, into a new one."""
@@ -169,7 +171,7 @@ class Aviary:
         while True:
             old = self.get_document(path, values=values)
             new = function(old.value if old else None)
-            if written := self._swap(path, old, new, values, fence, turn):
+            if written := self._swap(path, old, new, self._client._mode(values), fence, turn):
                 return written
             turn += 1
 

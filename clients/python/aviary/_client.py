@@ -15,8 +15,9 @@ import httpx
 
 from ._cache import Cache
 from ._config import AsyncConfig
-from ._connection import Connection, Options, Request, escape
+from ._connection import Connection, Options, Request, Values, escape
 from ._coordination import Lock, hold
+from ._defaults import Decoder
 from ._follower import Follower
 from ._idle_sessions import IdleSessions
 from ._json import keeping_numbers, loads
@@ -42,9 +43,6 @@ from ._values import (
     with_parents,
 )
 
-# With "json", numbers, booleans and arrays are not strings. With "exact" on the write and the read,
-# every value comes back with its type.
-Values = Literal["text", "json", "exact"]
 
 
 class Writing(TypedDict, total=False):
@@ -158,13 +156,13 @@ class AsyncAviary:
         return await self._write("POST", "transactions", {"operations": operations}, how)
 
     async def get_document(
-        self, path: str, *, values: Values = "text", local: bool = False
+        self, path: str, *, values: Values | None = None, local: bool = False
     ) -> Document | None:
         """Returns the subtree `path` as one object, or None if it does not exist.
 
         `values` selects the types, and `local` needs no quorum. Fails with `document-too-large`.
         """
-        answer = await self._read("documents", path, local, values=values)
+        answer = await self._read("documents", path, local, values=self._mode(values))
         if not answer:
             return None
         return Document(
@@ -172,19 +170,19 @@ class AsyncAviary:
         )
 
     async def put_document(
-        self, path: str, value: dict[str, Any], *, values: Values = "text", **how: Unpack[Writing]
+        self, path: str, value: dict[str, Any], *, values: Values | None = None, **how: Unpack[Writing]
     ) -> Written:
         """Replaces the subtree `path` with `value`. To delete znodes, it needs `if_match`.
 
         `values="exact"` stores the types too. The result and errors are those of `set`.
         """
-        return await self._write("PUT", "documents" + escape(path), value, how, values=values)
+        return await self._write("PUT", "documents" + escape(path), value, how, values=self._mode(values))
 
     async def patch_document(
-        self, path: str, changes: dict[str, Any], *, values: Values = "text", **how: Unpack[Writing]
+        self, path: str, changes: dict[str, Any], *, values: Values | None = None, **how: Unpack[Writing]
     ) -> Written:
         """Like `put_document`, but merges `changes` into the subtree; None deletes."""
-        return await self._write("PATCH", "documents" + escape(path), changes, how, values=values)
+        return await self._write("PATCH", "documents" + escape(path), changes, how, values=self._mode(values))
 
     async def update(
         self,
@@ -211,7 +209,7 @@ class AsyncAviary:
         path: str,
         function: Callable[[dict[str, Any] | None], dict[str, Any] | Awaitable[dict[str, Any]]],
         *,
-        values: Values = "text",
+        values: Values | None = None,
         fence: str | None = None,
     ) -> Written:
         """Like `update`. The function turns the document's value, or None, into a new one."""
@@ -220,7 +218,7 @@ class AsyncAviary:
             old = await self.get_document(path, values=values)
             result = function(old.value if old else None)
             new = await result if isawaitable(result) else result
-            if written := await self._swap(path, old, new, values, fence, turn):
+            if written := await self._swap(path, old, new, self._mode(values), fence, turn):
                 return written
             turn += 1
 
@@ -229,26 +227,28 @@ class AsyncAviary:
         path: str,
         default: Any = None,
         *,
-        values: Values = "text",
+        values: Values | None = None,
         decode: Callable[[dict[str, Any]], Any] | None = None,
         cache: str | os.PathLike[str] | None = None,
+        fill: bool = False,
     ) -> AsyncConfig[Any]:
         """Returns an object that follows the document `path`. It needs no running event loop.
 
         Its value is `default` until there is a document. `decode` turns each document into the
         value, or refuses it with an exception. The file `cache` keeps the last good document for
-        the next start. Fails only with `bad-path` or `closed`.
+        the next start. With `fill`, missing keys come from `default`.
+        Fails only with `bad-path` or `closed`.
         """
-        return AsyncConfig(self._follower(path, default, values, decode, cache), self._loop, self)
+        return AsyncConfig(self._follower(path, default, values, decode, cache, fill), self._loop, self)
 
     async def live(
-        self, path: str, *, values: Values = "text"
+        self, path: str, *, values: Values | None = None
     ) -> AsyncGenerator[dict[str, Any] | None, None]:
         """Yields the document `path` now and after each change, and None while it is missing.
 
         It waits through an outage, ends with `close`, and fails with a refusal such as `forbidden`.
         """
-        async for state in states(self._sender, "/v1/documents" + escape(path), values=values):
+        async for state in states(self._sender, "/v1/documents" + escape(path), values=self._mode(values)):
             yield state
 
     async def events(
@@ -323,14 +323,20 @@ class AsyncAviary:
         """
         return AsyncRegistration(self._sender, path, value, acl)._kept(session_timeout)
 
+    def _mode(self, stated: Values | None) -> Values:
+        return stated or self._connection.values or "text"
+
     def _follower(
         self,
         path: str,
         default: Any,
-        values: Values,
+        values: Values | None,
         decode: Callable[[Any], Any] | None,
         file: str | os.PathLike[str] | None,
+        fill: bool,
     ) -> Follower:
+        decode = Decoder(path, default, decode, fill, warns=not (values or self._connection.values))
+        values = self._mode(values)
         nodes = self._connection.nodes
         cache = Cache(Path(os.path.realpath(file)), nodes, path, values) if file else None
         return Follower(self._sender, path, values, default, decode, cache)

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import timedelta
-from typing import Any, TypedDict
+from typing import Any, Literal, TypedDict, cast, get_args
 from urllib.parse import quote
 
 import httpx
@@ -24,6 +24,10 @@ from ._values import AviaryError
 _KEY_LIFETIME = 450
 _HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip", "User-Agent": "aviary-client (Python)"}
 
+# With "json", numbers, booleans and arrays are not strings. With "exact" on the write and the read,
+# every value comes back with its type.
+Values = Literal["text", "json", "exact"]
+
 
 class Options(TypedDict, total=False):
     token: str | None
@@ -38,6 +42,8 @@ class Options(TypedDict, total=False):
     """For how long a request looks for a node; 10 s by default, and no limit if None."""
     keep_order: bool
     """Subscriptions and registrations begin at the first node too; by default AVIARY_KEEP_ORDER."""
+    values: Values | None
+    """The default of `values` for documents; by default AVIARY_VALUES, or else "text"."""
 
 
 @dataclass(frozen=True)
@@ -97,6 +103,10 @@ class Connection:
         listed = nodes.split(",") if isinstance(nodes, str) else nodes
         self.nodes = [_url(node, prefers_tls=bool(cacert) or "tls" in options) for node in listed]
         self.keeps_order = options.get("keep_order", os.environ.get("AVIARY_KEEP_ORDER") == "1")
+        values = options.get("values") or os.environ.get("AVIARY_VALUES", "").strip().lower()
+        if values and values not in get_args(Values):
+            raise ValueError(f"values and AVIARY_VALUES are text, json or exact, not {values!r}")
+        self.values = cast(Values | None, values or None)
         try:
             tls = options.get("tls") or ssl.create_default_context(cafile=cacert)
         except OSError as error:

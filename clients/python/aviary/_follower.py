@@ -1,7 +1,6 @@
 """Keeps the last good value of a document. See docs/reference/clients.md."""
 
 import asyncio
-import inspect
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
@@ -35,11 +34,9 @@ class Follower:
         path: str,
         values: str,
         default: Any,
-        decode: Callable[[Any], Any] | None,
+        decode: Callable[[Any], Any],
         cache: Cache | None,
     ) -> None:
-        if inspect.iscoroutinefunction(decode):
-            raise TypeError("a decoder cannot be async")
         self.path, self.value = path, default
         self.trouble = "No node has answered."
         """The last reason why the value was not current."""
@@ -170,7 +167,7 @@ class Follower:
         value, is_new = self.value, state.text != self._text
         if is_new:
             try:
-                value = self._decode(loads(state.text)) if self._decode else loads(state.text)
+                value = self._decode(loads(state.text))
             except (Exception, SystemExit) as error:
                 self.is_current = False
                 self._warn(f"The decoder refuses it: {error!r}")

@@ -1,8 +1,10 @@
 // What a subscriber asks for, and where. A script answers in place of the nodes.
 
 import { deepEqual, equal } from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { test } from 'node:test'
+import { Aviary } from '../../../../clients/javascript/client.js'
 import { patched } from '../../../../clients/javascript/client/patch.js'
 import { Reader } from '../../../../clients/javascript/client/reader.js'
 import { Sender } from '../../../../clients/javascript/client/sender.js'
@@ -66,4 +68,32 @@ test('waiting subscribers learn of an outage from the first ones', async () => {
   const onOutage = () => Promise.reject(new Error('enough'))
   await Promise.allSettled(Array.from({ length: 30 }, () => new Reader(sender, '/v1/documents/a', { onOutage }).read('')))
   equal(asked.length, 6 * nodes.length)
+})
+
+/** Loads a configuration from nodes that have this document. */
+async function load(text, options, values) {
+  const seen = { heard: [], warnings: [] }
+  globalThis.fetch = async url => answer('0000000100000001', url.includes('/documents') ? text : '{}')
+  const client = new Aviary({ nodes, values, onTrouble: error => seen.warnings.push(error.code) })
+  const config = client.config('/a', options)
+  config.onChange(value => seen.heard.push(value))
+  const value = await config.loaded(30_000)
+  await client.close()
+  return { value, ...seen }
+}
+
+test('a start with a cache loads and calls back', async () => {
+  const folder = mkdtempSync(tmpdir() + '/cache')
+  for (const port of ['80', '80', 'eighty']) {
+    const { value, heard } = await load(`{"port":"${port}"}`, { cache: folder + '/c', decode: document => BigInt(document.port) })
+    deepEqual([value, heard.pop()], [80n, 80n])
+  }
+  rmSync(folder, { recursive: true })
+})
+
+test('the default fills missing keys, and text in its place gives a warning', async () => {
+  const options = { default: { beta: false, db: { pool: 1 } }, fill: true }
+  const { value, warnings } = await load('{"beta":"false","db":{"host":"a"}}', options)
+  deepEqual([value, warnings], [{ beta: 'false', db: { host: 'a', pool: 1 } }, ['values']])
+  deepEqual((await load('{"beta":"false"}', options, 'text')).warnings, [])
 })

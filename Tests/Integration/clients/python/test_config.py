@@ -168,3 +168,22 @@ def test_a_start_with_a_cache_loads_and_calls_back(client, path, tmp_path, port)
     is_listening.set()
     assert (config.loaded(30), config.current) == (80, port == "80")
     eventually(lambda: heard == [80], "the callback has run")
+
+
+def test_the_default_mode_and_missing_keys(url, path, monkeypatch, caplog):
+    default = {"beta": False, "db": {"host": "a", "pool": 1}}
+    monkeypatch.setenv("AVIARY_VALUES", "exact")
+    with Aviary(url) as client:
+        client.put_document(path, {"beta": False, "db": {"host": "1"}})
+        client.update_document(path, lambda old: old)
+        value = client.config(path, default, fill=True).loaded()
+        assert value == {"beta": False, "db": {"host": "1", "pool": 1}}
+        assert client.config(path, default, values="text").loaded()["beta"] == "false"
+    assert "Text replaces" not in caplog.text
+    monkeypatch.delenv("AVIARY_VALUES")
+    with Aviary(url) as client:
+        config = client.config(path, default)
+        config.loaded()
+        client.set(f"{path}/beta", "true")
+        eventually(lambda: config.value["beta"] == "true", "it follows")
+    assert caplog.text.count(f"type at {path}/beta.") == 1
