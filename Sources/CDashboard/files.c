@@ -189,6 +189,12 @@ static const unsigned char client_token_js[] = {
 static const unsigned char client_defaults_js[] = {
 #embed "../../clients/javascript/client/defaults.js"
 };
+static const unsigned char keys_js[] = {
+#embed "files/keys.js"
+};
+static const unsigned char notes_js[] = {
+#embed "files/notes.js"
+};
 // From Debian's libjs-codemirror.
 static const unsigned char codemirror_js[] = {
 #embed "/usr/share/javascript/codemirror/lib/codemirror.js"
@@ -244,6 +250,8 @@ static const struct {
     {"versions.js", versions_js, sizeof versions_js},
     {"access.js", access_js, sizeof access_js},
     {"access-dialogs.js", access_dialogs_js, sizeof access_dialogs_js},
+    {"keys.js", keys_js, sizeof keys_js},
+    {"notes.js", notes_js, sizeof notes_js},
     {"recovery.md", recovery_md, sizeof recovery_md},
     {"members.md", members_md, sizeof members_md},
     {"disks.md", disks_md, sizeof disks_md},

@@ -9,6 +9,7 @@ import { difference, editList } from './diff.js'
 import { readDocument, writeDocument } from './documents.js'
 import { ask, button, h, render } from './dom.js'
 import { bytesOf, escapePath, hex, indentJSON, parseHex } from './format.js'
+import { planEdit } from './keys.js'
 
 /** @typedef {{ text?: string, base64?: string, tag: string }} Version */
 /**
@@ -35,11 +36,17 @@ export async function editValue(path) {
   const isHex = seen.base64 || ends.size > 1 || ends.has('\r')
   const valueOf = (/** @type {string} */ text) => isHex ? parseHex(text) : ends.has('\r\n') ? text.replace(/\n/g, '\r\n') : text
   const shown = (/** @type {Version} */ version) => isHex ? hex(bytesOf(version)) : version.text?.replace(/\r\n/g, '\n') ?? ''
+  const plan = async (/** @type {string} */ text, /** @type {any} */ present) =>
+    !isHex && present.stat ? planEdit(path, present, `${valueOf(text)}`) : null
   return edit(path, {
     seen, read, text: shown(seen),
     hint: isHex ? 'The bytes, as hex digits.' : ends.has('\r\n') ? 'The Windows line ends are kept.' : '',
-    review: async (text, present) => difference({ text: shown(present) }, { text: isHex ? hex(parseHex(text)) : text }),
-    save: (text, present) => request(target, { method: 'PUT', body: valueOf(text), headers: condition(present) }),
+    review: async (text, present) => {
+      const warning = (await plan(text, present))?.warning
+      const changes = difference({ text: shown(present) }, { text: isHex ? hex(parseHex(text)) : text })
+      return warning ? h('div', h('p.notice.warning', warning), changes) : changes
+    },
+    save: async (text, present) => (await plan(text, present))?.save() ?? request(target, { method: 'PUT', body: valueOf(text), headers: condition(present) }),
   })
 }
 

@@ -6,6 +6,7 @@ import { button, failure, h, render } from './dom.js'
 import { editValue } from './editor.js'
 import { escapePath } from './format.js'
 import { isPlainLine } from './invisible.js'
+import { planEdit } from './keys.js'
 
 const mostCharacters = 200
 
@@ -24,6 +25,7 @@ export async function inlineEditor(path, close) {
   const [changes, errors] = [h('div'), h('div')]
   const input = h('input', { value: text, 'aria-label': `Value of ${path}`, autocomplete: 'off', spellcheck: 'false', oninput: compare })
   let isSaving = false
+  let shownWarning = ''
 
   function compare() {
     render(changes, input.value !== present.text && difference(present, { text: input.value }))
@@ -31,8 +33,13 @@ export async function inlineEditor(path, close) {
 
   async function save() {
     if (input.value === present.text) return
+    const edit = await planEdit(path, present, input.value)
+    if (edit.warning && edit.warning !== shownWarning) {
+      shownWarning = edit.warning
+      throw new Error(`${edit.warning} Save again to do that.`)
+    }
     try {
-      await request(target, { method: 'PUT', body: input.value, headers: { 'If-Match': `"${present.stat.mzxid}"` } })
+      await edit.save()
     } catch (error) {
       if (/** @type {any} */ (error).status !== 412) throw error
       present = (await request(target)).json

@@ -6,6 +6,7 @@ import { difference, editList } from './diff.js'
 import { readDocument, writeDocument } from './documents.js'
 import { ask, field, h } from './dom.js'
 import { bytesOf, childPath, escapePath, nameOf, parentPath, size, treeLink } from './format.js'
+import { entryOperations } from './keys.js'
 
 /** No znode and no document can be larger. */
 const mostUploadBytes = 16 << 20
@@ -72,6 +73,7 @@ export const askToCopy = (from, action) => ask({
     const operations = lasting.map(line => ({
       op: 'create', path: at(to, line), ...valueOf(line), mode: line.mode, acl: line.acl, parents: line.path === '/', ttl: line.ttlMs && `${line.ttlMs}ms`,
     }))
+    operations.push(...await entryOperations(from, to, lines[0], action === 'Move'))
     // The transaction fails if a value has changed, or a child was added.
     for (const line of action === 'Move' ? lines.reverse() : []) {
       operations.push({ op: 'check', path: at(from, line), ...valueOf(line) }, { op: 'delete', path: at(from, line) })

@@ -1,0 +1,70 @@
+// Edits and moves single keys together with their types and names.
+
+import { may, readZnodes, request } from './api.js'
+import { writeDocument } from './documents.js'
+import { escapePath, nameOf, parentPath } from './format.js'
+import { noteIn, realName, textOf, typeOf } from './notes.js'
+
+/**
+ * A folder with its note, which is null if it has an ordinary value or is hidden.
+ * @param {string} path
+ */
+async function readFolder(path) {
+  const [znode] = await readZnodes([path], {}).catch(error => [401, 403].includes(error.status) ? [error] : Promise.reject(error))
+  return { path, znode, note: znode.stat || znode.code === 'no-node' ? noteIn(znode) : null }
+}
+
+/**
+ * Plans a new text for a key. A string stays a string if its folder can note that.
+ * @param {string} path
+ * @param {any} present The znode that the user has seen.
+ * @param {string} text
+ * @returns {Promise<{ warning: string, save: () => Promise<unknown> }>} `save` fails with 412 after another change.
+ */
+export async function planEdit(path, present, text) {
+  const target = 'znodes' + escapePath(path)
+  const headers = { 'If-Match': `"${present.stat.mzxid}"` }
+  const saveRaw = () => request(target, { method: 'PUT', body: text, headers })
+  if (present.stat.numChildren) {
+    return { warning: noteIn(present)?.size ? 'The keys of this folder lose their exact types and names.' : '', save: saveRaw }
+  }
+  const folder = await readFolder(parentPath(path))
+  const entry = folder.note?.get(nameOf(path))
+  const before = typeOf(present.text ?? '', entry)
+  const after = typeOf(text, entry)
+  if (before === after) return { warning: '', save: saveRaw }
+  if (before === 'string' && folder.note && may('write', folder.path)) {
+    const patch = JSON.stringify({ [realName(nameOf(path), entry)]: text })
+    const preview = await writeDocument('PATCH', folder.path, patch, { dryRun: true })
+      .catch(error => error.status < 500 ? null : Promise.reject(error))
+    const save = async () => {
+      // The plan's tag covers only the changes after the dry run.
+      await request(target, { headers, query: { consistency: 'linearizable' } })
+      return writeDocument('PATCH', folder.path, patch, { headers: { 'If-Match': preview.json.plan } })
+    }
+    if (preview) return { warning: '', save }
+  }
+  return { warning: `This changes the type from ${before} to ${after}.`, save: saveRaw }
+}
+
+/**
+ * The operations that give a copy of a key its entry. They follow the creation of the copy.
+ * @param {string} from
+ * @param {string} to
+ * @param {{ type?: string, key?: string }} top The first line of the key's export.
+ * @param {boolean} isMove
+ */
+export async function entryOperations(from, to, top, isMove) {
+  const source = await readFolder(parentPath(from))
+  const target = parentPath(to) === source.path ? source : await readFolder(parentPath(to))
+  const entry = { type: top.type === 'plain' ? undefined : top.type, isEscaped: top.key != null && nameOf(to).includes('%') }
+  if (!target.note && (entry.type || entry.isEscaped)) {
+    throw new Error(`The key would lose its type or name, because ${target.path} is hidden or has a value of its own.`)
+  }
+  if (isMove) source.note?.delete(nameOf(from))
+  target.note?.set(nameOf(to), entry)
+  return [...new Set([source, target])].flatMap(({ path, znode, note }) => {
+    const old = znode.text ?? ''
+    return note && textOf(note) !== old ? [{ op: 'set', path, text: textOf(note), version: znode.stat?.version ?? 0 }] : []
+  })
+}
