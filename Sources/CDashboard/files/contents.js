@@ -1,11 +1,12 @@
 // The contents of a folder: its document, or else its children.
 
 import { may, readZnodes, request } from './api.js'
-import { documentURL, membersOf, readTexts } from './documents.js'
+import { documentURL, membersOf, readDocument, readTexts } from './documents.js'
 import { button, h, pathLink, render } from './dom.js'
-import { childPath, count, escapePath, nameOf, plural, preview, size } from './format.js'
+import { childPath, count, escapePath, plural, preview, size } from './format.js'
 import { inlineEditor } from './inline-editor.js'
 import { revealLine } from './invisible.js'
+import { noteIn, realName, typeOf } from './notes.js'
 
 /** @typedef {import('./documents.js').Member} Member */
 /** @typedef {{ members: Member[], tag?: string, note?: string }} Contents Only a document has a tag. */
@@ -24,13 +25,14 @@ async function listChildren(path, reason, options) {
   /** @type {{ name: string, stat?: { dataLength: number, numChildren: number } }[]} */
   const children = json.children
   const small = children.filter(({ stat }) => stat && stat.dataLength <= mostChildBytes).map(({ name }) => childPath(path, name))
-  const znodes = new Map((await readZnodes(small, options)).map(znode => [znode.path, znode]))
+  const znodes = new Map((await readZnodes([path, ...small], options)).map(znode => [znode.path, znode]))
+  const entries = noteIn(znodes.get(path))
   const members = children.map(({ name, stat }) => {
-    const member = { path: childPath(path, name), level: 0, isFolder: Boolean(stat?.numChildren), value: null }
+    const member = { path: childPath(path, name), name: realName(name, entries?.get(name)), level: 0, isFolder: Boolean(stat?.numChildren), value: null }
     const znode = znodes.get(member.path)
     if (!stat || [401, 403].includes(znode?.status)) return { ...member, note: 'hidden' }
     if (stat.numChildren) return { ...member, note: plural(stat.numChildren, 'child', 'children') }
-    return znode?.stat ? { ...member, value: znode } : { ...member, note: size(stat.dataLength) }
+    return znode?.stat ? { ...member, value: znode, type: typeOf(znode.text ?? '', entries?.get(name)) } : { ...member, note: size(stat.dataLength) }
   })
   return { members, note: `${reason} These are its ${json.next ? `first ${count(members.length)} ` : ''}children.` }
 }
@@ -56,7 +58,9 @@ export function contentsView(path, signal) {
         .catch(error => [403, 413].includes(error.status) ? error : Promise.reject(error))
       if (answer.status === 304) return known
       if (answer.status === 403) return listing('An ACL hides a part of this folder.')
-      const members = answer.status === 200 && answer.text.length <= mostCharacters && membersOf(answer.json, path)
+      // The tag of a document with noted types ends with x.
+      const exact = answer.tag?.endsWith('x"') ? await readDocument(path, { signal, headers }) : null
+      const members = answer.status === 200 && answer.text.length <= mostCharacters && membersOf(answer.json, path, exact?.json)
       if (members && members.length <= mostMembers) return { members, tag: answer.tag, note: members.length ? '' : 'There are no znodes of clients here.' }
       isLarge = true
     }
@@ -103,14 +107,15 @@ export function contentsView(path, signal) {
 }
 
 /** @param {Member} member */
-const nameCell = ({ path, level, isFolder }) =>
-  h('div.key', h('span.indent', '  '.repeat(Math.min(level, 8))), pathLink(path, nameOf(path) + (isFolder ? '/' : '')))
+const nameCell = ({ path, name, level, isFolder }) =>
+  h('div.key', h('span.indent', '  '.repeat(Math.min(level, 8))), pathLink(path, name + (isFolder ? '/' : '')))
 
 /** @param {Member} member @param {() => Promise<void>} edit */
-function valueCell({ path, value, note }, edit) {
+function valueCell({ path, value, type, note }, edit) {
   if (!value) return h('i.leaf', note)
   const start = preview(value)
-  const text = h('span', start ? revealLine(start) : h('i', 'empty'), start.length < (value.text?.length ?? 0) && '…')
+  const isObvious = type === 'string' && typeOf(value.text ?? '') === 'string'
+  const text = h('span', isObvious || !type ? {} : { 'data-type': type }, start ? revealLine(start) : h('i', 'empty'), start.length < (value.text?.length ?? 0) && '…')
   if (!may('write', path) || isOfSystem(path)) return h('span.leaf', text)
   const cell = button(`Edit ${path}`, edit, { class: 'leaf', title: `Edit ${path}` })
   cell.replaceChildren(text)

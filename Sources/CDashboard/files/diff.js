@@ -4,6 +4,7 @@ import { valueOfLeaf } from './documents.js'
 import { empty, h } from './dom.js'
 import { bytesOf, hex, indentJSON, plural } from './format.js'
 import { revealLine } from './invisible.js'
+import { typeChange } from './notes.js'
 
 /** Above this number of pairs of lines, the changed part is shown as replaced as a whole. */
 const mostPairs = 4_000_000
@@ -62,13 +63,13 @@ export function protectionWarning(deletions) {
 export function editList({ results, kept = [] }) {
   if (!results.length) return empty('Nothing differs.')
   const valueOf = value => value ? valueOfLeaf(value) : null
+  const isOnlyNote = edit => edit.op === 'set' && edit.notes && !edit.old && !edit.new
   const tones = { create: 'created', set: 'changed', delete: 'deleted', acl: 'acl' }
   return h('div.edits',
     protectionWarning(results),
-    results.toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
-      h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', revealLine(edit.path))),
-      Boolean(edit.old || edit.new) && difference(valueOf(edit.old), valueOf(edit.new), 200),
-      edit.notes?.map(note => h('p.muted', revealLine(note.path), `: ${note.old || 'plain'} → ${note.new || 'plain'}`)),
+    results.filter(edit => results.length === 1 || !isOnlyNote(edit)).toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
+      h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', revealLine(edit.label ?? edit.path)), edit.types && h('span.tag.warning', typeChange(edit))),
+      Boolean(edit.old || edit.new) && edit.old !== edit.new && difference(valueOf(edit.old), valueOf(edit.new), 200),
     ]),
     results.length > mostShownEdits && h('p.muted', `and ${plural(results.length - mostShownEdits, 'other znode')}`),
     kept.length > 0 && h('p.muted', `${plural(kept.length, 'ephemeral')} will stay.`))

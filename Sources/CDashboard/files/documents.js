@@ -2,11 +2,14 @@
 
 import { request } from './api.js'
 import { childPath, escapePath } from './format.js'
+import { typeOf } from './notes.js'
 
 /** @typedef {{ text?: string, base64?: string }} Value */
 /**
  * @typedef {object} Member A znode in a folder.
  * @property {string} path
+ * @property {string} name The real one, also if the znode's name is escaped.
+ * @property {string} [type] That of a leaf in an exact read.
  * @property {number} level 0 for a child of the folder.
  * @property {boolean} isFolder
  * @property {Value | null} value
@@ -63,16 +66,23 @@ export const valueOfLeaf = leaf => typeof leaf === 'string' ? { text: leaf } : {
 /** @param {any} member */
 const isLeaf = member => typeof member === 'string' || '/base64' in member
 
+/** @param {any} leaf @param {unknown} exact */
+function typeOfLeaf(leaf, exact) {
+  if (typeof leaf !== 'string') return undefined
+  return typeOf(leaf, exact === undefined ? {} : { type: exact === null ? 'null' : typeof exact })
+}
+
 /**
  * All znodes below `folder`, each parent before its children.
  * @param {Record<string, any>} content
  * @param {string} folder
+ * @param {any} exact The same state with exact values, if it has noted types.
  * @returns {Member[]}
  */
-export function membersOf(content, folder, level = 0) {
+export function membersOf(content, folder, exact, level = 0) {
   return Object.keys(content).filter(name => name !== '.' || !isLeaf(content[name])).sort().flatMap(name => {
     const [path, member] = [childPath(folder, znodeName(name)), content[name]]
-    if (isLeaf(member)) return [{ path, level, isFolder: false, value: valueOfLeaf(member) }]
-    return [{ path, level, isFolder: true, value: '.' in member && isLeaf(member['.']) ? valueOfLeaf(member['.']) : null }, ...membersOf(member, path, level + 1)]
+    if (isLeaf(member)) return [{ path, name, level, type: typeOfLeaf(member, exact?.[name]), isFolder: false, value: valueOfLeaf(member) }]
+    return [{ path, name, level, isFolder: true, value: '.' in member && isLeaf(member['.']) ? valueOfLeaf(member['.']) : null }, ...membersOf(member, path, exact?.[name], level + 1)]
   })
 }

@@ -2,8 +2,9 @@
 
 import { request } from './api.js'
 import { childPath, escapePath, nameOf, parentPath, preview } from './format.js'
+import { noteIn, realName } from './notes.js'
 
-/** @typedef {{ children: number, bytes: number, mode: string, preview?: string }} Detail */
+/** @typedef {{ children: number, bytes: number, mode: string, preview?: string, note?: ReturnType<typeof noteIn> }} Detail */
 /** @typedef {{ paths: string[], cursor: string | null }} Folder The cursor is null after the last page. */
 
 /** The tree shows values up to this size. */
@@ -123,16 +124,19 @@ export class Folders {
   /** @param {string[]} paths The rows that can be seen. */
   async loadDetails(paths) {
     const { signal, details } = this
+    const noted = new Set(paths.filter(path => nameOf(path).includes('%') && !this.tops.includes(path)).map(parentPath))
+    paths = [...new Set([...paths, ...noted])]
     await Promise.all(paths.filter(path => !details.has(path)).map(async path => {
       const answer = await request('znodes' + escapePath(path), { method: 'HEAD', onlyReads: true, signal }).catch(ifRefused)
       const [children, bytes, mode] = ['Num-Children', 'Data-Length', 'Mode'].map(name => answer?.headers.get('Aviary-Stat-' + name))
       details.set(path, { children: Number(children ?? 0), bytes: Number(bytes ?? 0), mode: mode ?? 'persistent' })
     }))
-    const lacksPreview = (/** @type {Detail | undefined} */ detail) => detail?.bytes && detail.bytes <= previewBytes && detail.preview == null
-    const operations = paths.filter(path => lacksPreview(details.get(path))).map(path => ({ op: 'get', path }))
+    const lacksPreview = (/** @type {Detail | undefined} */ detail, /** @type {boolean} */ isNeeded) =>
+      detail?.bytes && (isNeeded || detail.bytes <= previewBytes) && detail.preview == null
+    const operations = paths.filter(path => lacksPreview(details.get(path), noted.has(path))).map(path => ({ op: 'get', path }))
     if (!operations.length) return
     const { json } = await request('reads', { method: 'POST', onlyReads: true, body: { operations }, signal })
-    for (const result of json.results) Object.assign(details.get(result.path) ?? {}, { preview: preview(result) })
+    for (const result of json.results) Object.assign(details.get(result.path) ?? {}, { preview: preview(result), note: noteIn(result) })
   }
 
   /**
@@ -142,6 +146,7 @@ export class Folders {
   label(path) {
     let level = 1
     for (let above = path; !this.tops.includes(above) && above !== '/'; above = parentPath(above)) level++
-    return { name: level === 1 ? path : nameOf(path), level }
+    const entry = this.details.get(parentPath(path))?.note?.get(nameOf(path))
+    return { name: level === 1 ? path : realName(nameOf(path), entry), level }
   }
 }

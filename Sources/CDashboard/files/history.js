@@ -4,6 +4,7 @@ import { hasRole, may, request } from './api.js'
 import { difference, editList, protectionWarning } from './diff.js'
 import { ask, button, empty, h, pathLink, render } from './dom.js'
 import { count, escapePath, parentPath, plural, time } from './format.js'
+import { noteIn, typeChange } from './notes.js'
 
 /** Of one transaction. */
 const mostShownChanges = 5
@@ -49,7 +50,7 @@ export function historyView(path, signal) {
           !isNewest && !deleted.has(path) && button('Back to this state', () => askToRollBack('Roll back', path, zxid, `its state after the change at ${time(moment)}`), { 'aria-label': `Back to this state, ${zxid}` }))),
       shown.map(change => {
         const event = events.find(each => each.zxid === zxid && each.path === change.path && each.type === change.type)
-        const [old, now] = [event?.previous, event].map(value => value?.text || value?.base64 ? value : null)
+        const [old, now] = [event?.previous, event].map(value => noteIn(value) ? null : value)
         const isTop = change.type === 'deleted' && !deleted.has(parentPath(change.path))
         return [
           h('div.change', h(`span.tag.${change.type}`, change.type), pathLink(change.path),
@@ -88,15 +89,15 @@ async function askToRestore(deletion) {
 async function rollbackEdits(plan, to) {
   const kinds = [['delete', 'delete', 'deleted'], ['change', 'change', 'changed'], ['create', 'create', 'created'], ['kept', 'cannot restore', 'warning']]
   const read = (path, at) => request('znodes' + escapePath(path), { query: { at }, patience: 60_000 })
-    .then(({ json }) => json.stat.dataLength ? json : null, error => error.code === 'no-node' ? null : Promise.reject(error))
+    .then(({ json }) => noteIn(json) ? null : json, error => error.code === 'no-node' ? null : Promise.reject(error))
   const values = async (kind, path) => {
     const [old, now] = [kind === 'create' ? null : await read(path), kind === 'delete' ? null : await read(path, to)]
     return (old || now) && difference(old, now, 200)
   }
   const edits = []
   for (const [kind, verb, tone] of kinds) {
-    for (const [n, { path }] of plan[kind].entries()) {
-      edits.push(h('div.change', h(`span.tag.${tone}`, verb), h('span.path', path)),
+    for (const [n, { path, label, types }] of plan[kind].filter(row => !row.onlyNote).entries()) {
+      edits.push(h('div.change', h(`span.tag.${tone}`, verb), h('span.path', label ?? path), types && h('span.tag.warning', typeChange({ types }))),
         kind !== 'kept' && n < mostShownValues && await values(kind, path).catch(error => h('p.muted', error.message)))
     }
   }

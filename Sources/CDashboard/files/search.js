@@ -2,7 +2,7 @@
 
 import { readZnodes, request, sleep, subtrees } from './api.js'
 import { empty, failure, h, pathLink, render, row, table } from './dom.js'
-import { childPath, count, escapePath, plural, size } from './format.js'
+import { childPath, count, escapePath, parentPath, plural, size } from './format.js'
 
 /** @typedef {{ matches: unknown[], note?: string }} Found */
 
@@ -38,13 +38,18 @@ export function searchBox(tree, pageSignal) {
  * Yields pages of the paths whose last name matches.
  * @param {string} name
  * @param {AbortSignal} signal
+ * @param {Map<string, string>} [labels] Gets the real names of escaped keys.
  * @returns {AsyncGenerator<string[]>}
  */
-async function * pathsNamed(name, signal) {
+async function * pathsNamed(name, signal, labels) {
   for (const top of subtrees()) {
     for (let cursor = ''; cursor != null;) {
       const answer = await request('search' + escapePath(top), { signal, query: { name, cursor } })
         .catch(error => error.code === 'no-node' ? null : Promise.reject(error))
+      for (const [n, key] of answer?.json.keys?.entries() ?? []) {
+        const path = answer.json.paths[n]
+        if (key != null) labels?.set(path, childPath(parentPath(path), JSON.stringify(key)))
+      }
       yield answer?.json.paths ?? []
       cursor = answer?.json.next
     }
@@ -84,12 +89,19 @@ async function searchPaths(text, signal) {
   }
   /** @type {string[]} */
   const paths = []
-  for await (const page of pathsNamed(patterns[patterns.length - 1], signal)) {
+  const labels = new Map()
+  for await (const page of pathsNamed(patterns[patterns.length - 1], signal, labels)) {
     if (paths.push(...page.filter(isMatch)) > mostMatches) break
+  }
+  // The slash may also be a part of a key's name.
+  if (patterns.length > 1 && paths.length <= mostMatches) {
+    for await (const page of pathsNamed(text, signal, labels)) {
+      if (paths.push(...page.filter(path => !paths.includes(path))) > mostMatches) break
+    }
   }
   // A deleted znode can be reached only by its path.
   if (/^(\/[^/*]+)+$/.test(text) && !paths.includes(text)) paths.push(text)
-  return { matches: paths.map(path => pathLink(path)) }
+  return { matches: paths.map(path => pathLink(path, labels.get(path))) }
 }
 
 /** @param {string} text @param {AbortSignal} signal @returns {Promise<Found>} */

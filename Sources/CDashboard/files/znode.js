@@ -8,6 +8,7 @@ import { ask, button, empty, facts, failure, field, h, render, row, table } from
 import { editDocument, editValue } from './editor.js'
 import { bytesOf, count, duration, escapePath, hexDump, indentJSON, parentPath, plural, size, time, treeLink } from './format.js'
 import { historyView } from './history.js'
+import { noteIn } from './notes.js'
 import { quotaReader, quotaView } from './quota.js'
 import { sizesView } from './search.js'
 import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.js'
@@ -89,7 +90,7 @@ export function znodePanel(path, signal) {
   }
 
   function valueView(value) {
-    if (value.stat.numChildren && !value.stat.dataLength) return [h('div.pager'), statFacts(value.stat)]
+    if (value.stat.numChildren && noteIn(value)) return [h('div.pager'), statFacts(value.stat)]
     const indented = value.text && indentJSON(value.text)
     const formats = [!value.base64 && 'Text', indented && 'JSON', 'Hex'].filter(Boolean)
     const chosen = formats.includes(format) ? format : indented ? 'JSON' : formats[0]
