@@ -1,0 +1,136 @@
+"""`exec --rolling`, and wrappers inside each other."""
+
+import json
+import re
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import httpx
+import pytest
+from harness.aviary import ROOT
+from harness.ports import free_port
+from harness.waiting import eventually
+
+from .conftest import settings_in
+
+PROGRAM = 'echo $N >>starts; test $N = crash && exit 3; echo $N >state; exec sleep 600'
+CHECK = ["--check-command", "grep -q good state && tail -1 starts | grep -q good", "--check-interval", "200ms"]
+SERVER = """
+import http.server, os
+version = str(int(os.environ["VERSION"])).encode()
+class Page(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.wfile.write(b"HTTP/1.0 200 OK\\r\\nContent-Length: 1\\r\\n\\r\\n" + version)
+http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Page).serve_forever()
+"""
+
+
+def cached(cli):
+    return cli.text("c") and json.loads(cli.text("c"))["document"]["n"]
+
+
+@pytest.mark.parametrize("wrong", ["crash", "sick"])
+def test_a_wrong_value_leads_back_also_at_a_start(cli, top, wrong):
+    def wait_for(starts):
+        eventually(lambda: cli.text("starts").split() == starts.split(), starts)
+
+    options = ["--rolling", f"{top}-lock", "--cache", "c", *CHECK, "--check-deadline", "5s"]
+    command = ["aviary", "exec", top, *options, "--", "sh", "-c", PROGRAM]
+    cli.run("set", f"{top}/n", "good")
+    first = cli.start(*command)
+    eventually(lambda: cached(cli) == "good", "it has worked")
+    cli.run("set", f"{top}/n", wrong)
+    wait_for(f"good {wrong} good")
+    assert "last good values" in first.output()
+    first.terminate()
+    cli.start(*command)
+    wait_for(f"good {wrong} good {wrong} good")
+    cli.run("set", f"{top}/n", "good2")
+    eventually(lambda: cached(cli) == "good2", "the next change has worked")
+
+
+def test_a_failure_does_not_spoil_the_cache(cli, top):
+    command = ["exec", top, "--cache", "c", "--", "sh", "-c", PROGRAM]
+    cli.run("set", f"{top}/n", "good")
+    running = cli.start("aviary", *command)
+    eventually(lambda: cli.text("state"), "it runs")
+    cli.run("set", f"{top}/n", "crash")
+    assert running.wait(30) == 3
+    cli.run(*command, status=3)
+    assert cached(cli) == "good"
+
+
+def test_a_start_needs_the_right_to_lock(cli, top):
+    cli.run("set", f"{top}/n", "good")
+    cli.run("exec", top, "--rolling", "/foreign", "--", "true", status=77)
+    cli.run("lock", f"{top}-l", "--", "aviary", "exec", top, "--rolling", f"{top}-l", "--", "true")
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_nested_wrappers_signal_once_after_the_unlisting(cli, top, order):
+    cli.run("set", f"{top}/n", "1")
+    outer, inner = [["aviary", "exec", top, "--"], ["aviary", "register", f"{top}-s", "--"]][::order]
+    script = f"""
+import signal, subprocess
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+print("up", flush=True)
+signal.sigwait([signal.SIGTERM])
+status = subprocess.run(["aviary", "get", "{top}-s"]).returncode
+print("found", status, signal.sigtimedwait([signal.SIGTERM], 1))
+"""
+    running = cli.start(*outer, *inner, sys.executable, "-c", script)
+    eventually(lambda: "up" in running.output(), "it runs")
+    running.terminate()
+    assert "found 66 None" in running.output()
+
+
+def block(guide, language, containing):
+    blocks = re.findall(f"(?s)```{language}\n(.*?)```", (ROOT / "docs/guides" / guide).read_text())
+    return next(each for each in blocks if containing in each)
+
+
+@pytest.mark.long
+def test_five_instances_answer_every_request(make_ensemble, shell, tmp_path):
+    ensemble = make_ensemble(settings=settings_in(tmp_path))
+    cli = shell.use(ensemble, "root")
+    front, *ports = (free_port() for _ in range(6))
+    (tmp_path / "server").write_text(f"#!{sys.executable}{SERVER}")
+    (tmp_path / "server").chmod(0o755)
+    template = block("discovery.md", "nginx", "upstream").replace("8080", str(front))
+    (tmp_path / "nginx.mustache").write_text(template)
+    cli.run("set", "/app/version", "1")
+    line = "exec " + block("programs.md", "sh", "aviary register")
+    instances = [cli.start("sh", "-c", line, PORT=str(port), NAME=str(port)) for port in ports]
+    cli.start("sh", "-c", "exec " + block("discovery.md", "sh", "aviary render"))
+    eventually(lambda: all(f":{port}" in cli.text("nginx.conf") for port in ports), "all are listed", 60)
+    cli.start("nginx", "-p", ".", "-c", "nginx.conf", "-g", "daemon off;")
+    eventually(lambda: cli.text("nginx.pid"), "nginx runs")
+    answers = []
+    is_over = threading.Event()
+
+    def load():
+        with httpx.Client(trust_env=False, timeout=30, headers={"Connection": "close"}) as http:
+            while not is_over.wait(0.01):
+                answers.append(http.get(f"http://127.0.0.1:{front}/").raise_for_status().text)
+
+    def wait_until_all(say, times):
+        eventually(lambda: all(each.output().count(say) == times for each in instances), say, 120)
+
+    with ThreadPoolExecutor(1) as pool:
+        loading = pool.submit(load)
+        try:
+            cli.run("set", "/app/version", "2")
+            wait_until_all("listing", 2)
+            wrong = json.loads(cli.run("set", "/app/version", "8o", "--json").stdout)
+            wait_until_all("last good values", 1)
+            cli.run("undo", wrong["zxid"], "-y")
+            cli.run("set", "/app/version", "3")
+            eventually(lambda: "3" in answers or loading.done(), "the rollout has begun", 60)
+            ensemble.leader().kill()
+            wait_until_all("listing", 4)
+        finally:
+            is_over.set()
+        loading.result()
+    print(len(answers), "answers")
+    assert {"2", "3"} <= set(answers) and all(each.alive for each in instances)

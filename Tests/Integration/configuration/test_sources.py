@@ -1,0 +1,67 @@
+"""Several sources, the default mode, and what `apply` and `render` say before harm is done."""
+
+import json
+
+import pytest
+
+
+def save(cli, **files):
+    names = [name.replace("_", ".") for name in files]
+    for name, text in zip(names, files.values(), strict=True):
+        (cli.folder / name).write_bytes(text.encode("latin-1"))
+    return names
+
+
+def test_sources_merge_in_one_exact_transaction(cli, top):
+    cli.variables["AVIARY_VALUES"] = "exact"
+    names = save(
+        cli,
+        base_yaml="db: {host: localhost, pool: 1}\ntls: {cert: c}\nhosts: [a, b]\nproxy:\n",
+        prod_json='{"db": {"host": "db1"}, "tls": false, "hosts": ["c"]}',
+        last_env="DB_POOL=20\nPIN=12\nPROXY=\n",
+    )
+    assert cli.run("apply", top, *names, "-y").stderr == ""
+    cli.run("diff", top, *names)
+    wanted = {"db": {"host": "db1", "pool": 20}, "tls": False, "hosts": ["c"], "PIN": "12"}
+    assert json.loads(cli.run("get", top, "-r").stdout) == wanted | {"proxy": None}
+    assert cli.run("get", f"{top}/PIN").stdout == "12\n"
+    assert len(cli.run("history", f"{top}/db/host").stdout.splitlines()) == 2
+
+
+def test_a_context_has_a_mode(cli, top):
+    cli.run("set", f"{top}/on", "false")
+    assert "--values exact" in cli.run("get", top, "-r").stderr
+    cli.variables["XDG_CONFIG_HOME"] = str(cli.folder)
+    cli.run("context", "save", "c", "-e", cli.variables["AVIARY_ENDPOINTS"], "--values", "exact")
+    ended = cli.run("get", top, "-r", "--json", "--context", "c")
+    assert (ended.stdout, ended.stderr) == ('{"on":false}\n', "")
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "warning"),
+    [
+        ("a_json", '{"debug": false}', "type: debug."),
+        ("a_json", '{"proxy": null, "tls": "off"}', "content of proxy, tls stays"),
+        ("a_yaml", "r:\n  /admin/**: a\n  /**: b\n", "changes /admin/**, /**"),
+        ("a_yaml", "codes:\n  404: gone\n", "changes 404"),
+        ("a_env", "http_proxy=x\n", "exec --keep-case"),
+        ("a_properties", "a=1\n#---\nb=2\n", "line 2: Spring"),
+        ("a_properties", "a=\xd6\xd0\n", "ISO 8859-1"),
+    ],
+)
+def test_a_warning(cli, top, name, text, warning):
+    cli.run("apply", top, *save(cli, old_yaml="proxy: old\ntls: {cert: c}\n"), "-y")
+    assert warning in cli.run("diff", top, *save(cli, **{name: text}), status=1).stderr
+
+
+def test_a_long_list_shows_its_changed_line(cli, top):
+    text = json.dumps({"rules": [{"alert": f"a{n}", "for": f"{n}h"} for n in range(9)]})
+    cli.run("apply", top, *save(cli, a_json=text), "-y")
+    lines = cli.run("diff", top, *save(cli, a_json=text.replace("5h", "2h")), status=1).stdout
+    assert [line.split()[::2] for line in lines.splitlines()[1:]] == [["-", "5h"], ["+", "2h"]]
+
+
+@pytest.mark.parametrize("tag", ["db", "db.key", "uppercased(db.key)"])
+def test_strict_rendering_refuses_damaged_text(cli, http, top, tag):
+    http.put(f"/v1/znodes{top}/db/key?parents", b"\xff").expect(201)
+    cli.run("render", top, *save(cli, t="{{" + tag + "}}"), "-", "--once", "--strict", status=66)
