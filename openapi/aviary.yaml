@@ -1246,7 +1246,7 @@ paths:
       summary: Revert one transaction by another one; for owners.
       description: |
         Later transactions stay. Deleted znodes return with their values, modes and ACLs. The answer
-        is 409 `cannot-undo` if one of the znodes has changed since, if a created one has new
+        is 409 `cannot-undo` if a znode differs from what the transaction left, if a created one has new
         children, if a deleted one has lost its parent, and for ephemerals, sessions, members and
         quotas. It is also 409 for a write that has changed nothing. If the undo is too large, or a
         deleted folder had an ephemeral, the problem names the rollback that works, in `rollbackPath`
@@ -4008,6 +4008,14 @@ components:
         acl:
           description: If missing, an existing znode keeps its ACL, and a new znode is open to all.
           allOf: [{$ref: '#/components/schemas/ACL'}]
+        type:
+          description: >-
+            Only in the first line, for a single key whose text does not tell its exact type. With
+            `plain`, the text decides. If missing, an import keeps the type that is noted.
+          enum: [string, 'null', object, plain]
+        key:
+          description: Only in the first line, the real name of an escaped key.
+          type: string
         znodes:
           description: |
             The number of lines; only in the first line. An import refuses a body with fewer or more

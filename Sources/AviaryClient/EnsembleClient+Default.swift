@@ -20,15 +20,19 @@ extension EnsembleClient {
         nodes: [String]? = nil, token: String? = nil, tokenFile: String? = nil,
         cacert: String? = nil,
         certificate: String? = nil,
-        timeout: Duration = .seconds(10), keepsOrder: Bool? = nil, values: DocumentValue.Form? = nil,
+        timeout: Duration = .seconds(10), keepsOrder: Bool? = nil,
+        values: DocumentValue.Form? = nil,
         onTrouble: (@Sendable (String) -> Void)? = nil
     ) throws(AviaryError) {
         let environment = ProcessInfo.processInfo.environment.filter { !$0.value.isEmpty }
         let cacert = cacert ?? environment["AVIARY_CACERT"]
         let list = nodes?.joined(separator: ",") ?? environment["AVIARY_ENDPOINTS"] ?? "127.0.0.1"
-        let exported = environment["AVIARY_VALUES"]?.lowercased().trimmingCharacters(in: .whitespacesAndNewlines)
+        let exported = environment["AVIARY_VALUES"]?.lowercased().trimmingCharacters(
+            in: .whitespacesAndNewlines)
         let form = values ?? exported.flatMap(DocumentValue.Form.init)
-        if form == nil, exported != nil { throw AviaryError(.usage, "AVIARY_VALUES must be text, json or exact") }
+        if form == nil, exported != nil {
+            throw AviaryError(.usage, "AVIARY_VALUES must be text, json or exact")
+        }
         try self.init(
             Endpoint.list(list, prefersTLS: cacert != nil || certificate != nil),
             token: tokenFile.map { "@" + $0 } ?? token ?? environment["AVIARY_TOKEN"],

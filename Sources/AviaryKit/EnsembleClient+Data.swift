@@ -172,7 +172,8 @@ extension EnsembleClient {
     ) async throws(AviaryError) -> ZnodeWrite {
         try await write(
             Request(
-                .PUT, "documents", at: path, ["acl": acl?.parameter(), "values": (values ?? defaultForm)?.rawValue]
+                .PUT, "documents", at: path,
+                ["acl": acl?.parameter(), "values": (values ?? defaultForm)?.rawValue]
             ).with(body: spellings.json(of: value, at: path)),
             ifMatch, fence)
     }

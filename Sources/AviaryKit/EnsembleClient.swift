@@ -42,7 +42,8 @@ public final class EnsembleClient: Sendable {
     /// - Throws: `usage` if the token file cannot be read.
     public convenience init(
         _ endpoints: [AviaryEndpoint], token: String?, transport: any AviaryTransport,
-        timeout: Duration = .seconds(10), keepsOrder: Bool = false, values: DocumentValue.Form? = nil,
+        timeout: Duration = .seconds(10), keepsOrder: Bool = false,
+        values: DocumentValue.Form? = nil,
         onTrouble: @escaping @Sendable (String) -> Void
     ) throws(AviaryError) {
         let token = withoutBlanks(token ?? "")
@@ -50,14 +51,16 @@ public final class EnsembleClient: Sendable {
         self.init(
             endpoints,
             credentials: token.isEmpty || file != nil ? [:] : ["Authorization": "Bearer " + token],
-            tokenFile: file, transport: transport, timeout: timeout, keepsOrder: keepsOrder, values: values,
+            tokenFile: file, transport: transport, timeout: timeout, keepsOrder: keepsOrder,
+            values: values,
             wording: nil, report: onTrouble)
     }
 
     package init(
         _ endpoints: [Endpoint], credentials: [String: String], tokenFile: TokenFile? = nil,
         transport: any AviaryTransport,
-        timeout: Duration?, keepsOrder: Bool = false, values: DocumentValue.Form? = nil, route: Route? = nil,
+        timeout: Duration?, keepsOrder: Bool = false, values: DocumentValue.Form? = nil,
+        route: Route? = nil,
         writes: WriteCount = WriteCount(),
         wording: (any Wording)?, report: @escaping @Sendable (String) -> Void,
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
@@ -84,7 +87,9 @@ public final class EnsembleClient: Sendable {
     /// The nodes in a random order, unless the client keeps the given one.
     var spreadEndpoints: [Endpoint] { keepsOrder ? endpoints : endpoints.shuffled() }
 
-    func form(_ stated: DocumentValue.Form?) -> DocumentValue.Form { stated ?? defaultForm ?? .text }
+    func form(_ stated: DocumentValue.Form?) -> DocumentValue.Form {
+        stated ?? defaultForm ?? .text
+    }
 
     var hasTokenFile: Bool { tokenFile?.canChange == true }
 

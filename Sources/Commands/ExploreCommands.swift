@@ -30,13 +30,14 @@ struct FindCommand: ClientCommand {
             for (place, found) in page[all: "paths"].compactMap(\.string).enumerated() {
                 let key = page[all: "keys"].dropFirst(place).first?.string
                 if format.json {
-                    output(JSONWriter.line { json in
- json.member("path", found)
- json.member("key", ifPresent: key)
- })
+                    output(
+                        JSONWriter.line { json in
+                            json.member("path", found)
+                            json.member("key", ifPresent: key)
+                        })
                 } else if let key, isatty(STDOUT_FILENO) == 1 {
- output(line: "\(found)  (\(oneLine(Array(key.utf8))))")
- } else {
+                    output(line: "\(found)  (\(oneLine(Array(key.utf8))))")
+                } else {
                     output(line: found)
                 }
             }

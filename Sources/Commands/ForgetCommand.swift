@@ -33,8 +33,11 @@ struct ForgetCommand: ClientCommand {
         let hasPast = try await Self.hasPast(path.path, client)
         let warning = hasPast ? nil : try await warningOfUnknownPath(client)
         func withWarning(_ answer: JSONValue) -> JSONValue {
-            guard let warning, answer["exists"] != .bool(true), case .object(let object) = answer else { return answer }
-            return .object(JSONObject(object.members + [.init(key: Array("warning".utf8), value: .text(warning))]))
+            guard let warning, answer["exists"] != .bool(true), case .object(let object) = answer
+            else { return answer }
+            return .object(
+                JSONObject(
+                    object.members + [.init(key: Array("warning".utf8), value: .text(warning))]))
         }
         let change = ConfirmedChange(
             name: "it", question: "Forget them?", approval: .tag, request: request
@@ -55,8 +58,8 @@ struct ForgetCommand: ClientCommand {
             )
             return true
         } printed: {
- withWarning($0)
- }
+            withWarning($0)
+        }
         let manner = ConfirmedChange.Manner(isDryRun: dryRun, isAgreed: yes, asJSON: format.json)
         guard let done = try await change.carryOut(manner, client)?.json() else { return }
         if format.json {
@@ -73,16 +76,21 @@ struct ForgetCommand: ClientCommand {
         }
     }
 
-    private static func hasPast(_ path: ZnodePath, _ client: EnsembleClient) async throws(AviaryError) -> Bool {
+    private static func hasPast(_ path: ZnodePath, _ client: EnsembleClient)
+        async throws(AviaryError) -> Bool
+    {
         let text = String(decoding: path.bytes, as: UTF8.self)
-        let history = Request(.GET, "/v1/history", nil, ["path": text, "scope": "subtree", "limit": "1"])
+        let history = Request(
+            .GET, "/v1/history", nil, ["path": text, "scope": "subtree", "limit": "1"])
         return try await !client.send(history).json()[all: "transactions"].isEmpty
     }
 
     /// Looks for the znode of a key that has the last slashes of the path in its name.
-    private func warningOfUnknownPath(_ client: EnsembleClient) async throws(AviaryError) -> String {
+    private func warningOfUnknownPath(_ client: EnsembleClient) async throws(AviaryError) -> String
+    {
         let start = "this node has never seen \(path.path), so your secret may still be readable."
-        let guesses = sequence(first: path.path, next: \.parent).dropFirst(2).prefix(8).map { folder in
+        let guesses = sequence(first: path.path, next: \.parent).dropFirst(2).prefix(8).map {
+            folder in
             let key = path.path.bytes.dropFirst(folder.isRoot ? 1 : folder.bytes.count + 1)
             return folder.appending(EscapedName.name(of: Array(key)))
         }

@@ -60,7 +60,10 @@ struct ListCommand: ClientCommand {
         // Scripts get the znodes as they are stored.
         var view: FolderView?
         if !format.json, long || isatty(STDOUT_FILENO) == 1 {
-            do { view = FolderView(try await client.send(freshness.read("/v1/znodes", path.path)).json()) } catch where error.kind != .unavailable {
+            do {
+                view = FolderView(
+                    try await client.send(freshness.read("/v1/znodes", path.path)).json())
+            } catch  where error.kind != .unavailable {
                 // The names can be listed even if the folder's value is private or forgotten.
                 view = FolderView(nil)
             }
@@ -75,7 +78,8 @@ struct ListCommand: ClientCommand {
                 return output(line: values ? Self.line(withValueOf: child) : child[cell: "name"])
             }
             guard long, let stat = child["stat"] else {
-                return output(line: view.name(of: child) + (values ? "\t" + view.value(of: child) : ""))
+                return output(
+                    line: view.name(of: child) + (values ? "\t" + view.value(of: child) : ""))
             }
             rows.append([
                 view.name(of: child), sizeText(stat["dataLength"]?.integer ?? 0),
@@ -108,7 +112,12 @@ struct TreeCommand: ClientCommand {
         let top = try await client.send(freshness.read("/v1/znodes", path.path)).json()
         show(top, at: path.path, label: "\(path.path)", in: FolderView(nil))
         // For each open level: the children that are still to be shown, the next one last.
-        var levels = [(path: path.path, view: FolderView(top), rest: try await children(top, path.path, level: 0, client))]
+        var levels = [
+            (
+                path: path.path, view: FolderView(top),
+                rest: try await children(top, path.path, level: 0, client)
+            )
+        ]
         while let parent = levels.last?.path {
             guard let child = levels[levels.count - 1].rest.popLast() else {
                 levels.removeLast()
@@ -119,7 +128,11 @@ struct TreeCommand: ClientCommand {
             let path = parent.appending(Array(child[cell: "name"].utf8))
             let view = levels[levels.count - 1].view
             show(child, at: path, label: lines + branch + view.name(of: child), in: view)
-            levels.append((path, FolderView(child), try await children(child, path, level: levels.count, client)))
+            levels.append(
+                (
+                    path, FolderView(child),
+                    try await children(child, path, level: levels.count, client)
+                ))
         }
     }
 

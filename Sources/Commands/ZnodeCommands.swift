@@ -34,7 +34,8 @@ struct GetCommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         if document.isWanted {
             let document = try document.withDefault(of: connection)
-            let answer = try await client.send(freshness.read("/v1/documents", path.path, values: document.values))
+            let answer = try await client.send(
+                freshness.read("/v1/documents", path.path, values: document.values))
             let whole = try Document(answer)
             document.warnOfTypes(in: whole, tag: answer.tag)
             return output(
@@ -119,14 +120,19 @@ struct SetCommand: ClientCommand {
             request.with(value: bytes, acl: acl.entries).fenced().once())
         let receipt = try answer.receipt(path.path)
         if format.json { output(json: receipt) }
-        if receipt["stat"]?["numChildren"]?.integer ?? 0 > 0, let zxid = answer.zxid.flatMap({ Zxid(parsing: $0) }),
+        if receipt["stat"]?["numChildren"]?.integer ?? 0 > 0,
+            let zxid = answer.zxid.flatMap({ Zxid(parsing: $0) }),
             await hasReplacedNote(with: bytes, at: zxid, client)
         {
-            note("warning: this has replaced the note of \(path.path), so its keys have lost their exact types and names; `aviary undo \(zxid)` brings them back")
+            note(
+                "warning: this has replaced the note of \(path.path), so its keys have lost their exact types and names; `aviary undo \(zxid)` brings them back"
+            )
         }
     }
 
-    private func hasReplacedNote(with new: [UInt8], at zxid: Zxid, _ client: EnsembleClient) async -> Bool {
+    private func hasReplacedNote(with new: [UInt8], at zxid: Zxid, _ client: EnsembleClient) async
+        -> Bool
+    {
         do {
             let read = Request(.GET, "/v1/znodes", path.path, ["at": "\(zxid.previous)"])
             let old = try await client.send(read, within: .zero).json().znodeValue ?? []

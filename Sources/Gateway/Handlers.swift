@@ -51,7 +51,9 @@ struct Handlers: Sendable {
         // Each download keeps a copy of the tree, or an open file, for as long as its client likes.
         let downloads = Slots(32, else: "Too many exports and snapshots are being sent.")
         let watch = ClusterWatch(site, members, keeper.gate, counts)
-        let runner = ChangeRunner(node: node, lanes: responder.lanes, metrics: counts, mostTreeBytes: ProcessMemory(on: disk).plan.treeBytes)
+        let runner = ChangeRunner(
+            node: node, lanes: responder.lanes, metrics: counts,
+            mostTreeBytes: ProcessMemory(on: disk).plan.treeBytes)
         znodeReads = ZnodeReads(node: node, freshness: freshness, past: past)
         znodeWrites = ZnodeWrites(node: node, runner: runner)
         children = Children(node: node, freshness: freshness, past: past)

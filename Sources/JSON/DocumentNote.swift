@@ -39,7 +39,8 @@ package struct DocumentNote: Equatable, Sendable {
         package func typeName(of text: [UInt8]) -> String {
             if let type, type.fits(text) { return type.rawValue }
             guard JSONParser.isLiteral(text) else { return "string" }
-            return text[0] == UInt8(ascii: "[") ? "list" : text[0] > UInt8(ascii: "9") ? "boolean" : "number"
+            return text[0] == UInt8(ascii: "[")
+                ? "list" : text[0] > UInt8(ascii: "9") ? "boolean" : "number"
         }
     }
 
@@ -59,7 +60,8 @@ package struct DocumentNote: Equatable, Sendable {
 
     private static let mark: [UInt8] = Array(#"{"/note":{"#.utf8)
     /// What can follow a name.
-    private static let endings: [(bytes: [UInt8], entry: Entry)] = [false, true].flatMap { isEscaped in
+    private static let endings: [(bytes: [UInt8], entry: Entry)] = [false, true].flatMap {
+        isEscaped in
         [LeafType.string, nil, .null, .object].map { Entry(type: $0, isEscaped: isEscaped) }
     }.filter { $0 != Entry() }.map { (Array("\":\"\($0.text)\"".utf8), $0) }
 
@@ -69,12 +71,16 @@ package struct DocumentNote: Equatable, Sendable {
     @export(interface)
     package init?(_ value: [UInt8]) {
         if value.isEmpty { return }
-        guard value.starts(with: Self.mark), value.suffix(2).elementsEqual("}}".utf8) else { return nil }
+        guard value.starts(with: Self.mark), value.suffix(2).elementsEqual("}}".utf8) else {
+            return nil
+        }
         nameBytes = value
         stored = value
         var place = Self.mark.count
         while true {
-            guard let end = value.withUnsafeBufferPointer({ readItem(at: place, in: $0) }) else { return nil }
+            guard let end = value.withUnsafeBufferPointer({ readItem(at: place, in: $0) }) else {
+                return nil
+            }
             if end == value.count - 2 { return }
             guard value[end] == UInt8(ascii: ",") else { return nil }
             place = end + 1
@@ -92,18 +98,21 @@ package struct DocumentNote: Equatable, Sendable {
             if isBackslash || byte < 0x20 || byte > 0x7E { isPlain = false }
             end += isBackslash ? 2 : 1
         }
-        guard end < value.count, let ending = Self.endings.first(where: { value[end...].starts(with: $0.bytes) })
+        guard end < value.count,
+            let ending = Self.endings.first(where: { value[end...].starts(with: $0.bytes) })
         else { return nil }
         var name = start + 1..<end
         if !isPlain {
             let text = Array(value[start...end])
             // A value that is no JSON is an ordinary one.
-            guard case .string(let decoded)? = try? JSONParser.parse(text), JSONValue.string(decoded).encoded == text
+            guard case .string(let decoded)? = try? JSONParser.parse(text),
+                JSONValue.string(decoded).encoded == text
             else { return nil }
             name = keep(decoded)
         }
         if let last = items.last,
-            !nameBytes.withUnsafeBufferPointer({ $0[last.name].lexicographicallyPrecedes($0[name]) })
+            !nameBytes.withUnsafeBufferPointer({ $0[last.name].lexicographicallyPrecedes($0[name]) }
+            )
         {
             return nil
         }
@@ -189,14 +198,16 @@ package struct DocumentNote: Equatable, Sendable {
     package func escapedNames(of keys: [[UInt8]]?) -> [[UInt8]] {
         nameBytes.withUnsafeBufferPointer { bytes in
             items.filter { item in
-                item.entry.isEscaped && keys?.contains { EscapedName.stands(bytes[item.name], for: $0) } != false
+                item.entry.isEscaped
+                    && keys?.contains { EscapedName.stands(bytes[item.name], for: $0) } != false
             }.map { Array(bytes[$0.name]) }
         }
     }
 
     /// The real name of a child; nil if that is the znode's name.
     package func key(of name: [UInt8]) -> String? {
-        self[name].isEscaped ? EscapedName.key(of: name).map { String(decoding: $0, as: UTF8.self) } : nil
+        self[name].isEscaped
+            ? EscapedName.key(of: name).map { String(decoding: $0, as: UTF8.self) } : nil
     }
 }
 

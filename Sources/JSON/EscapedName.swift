@@ -7,9 +7,12 @@ package enum EscapedName {
     package static func name(of key: [UInt8]) -> [UInt8] {
         let isDots = key.allSatisfy { $0 == UInt8(ascii: ".") }
         return String(decoding: key, as: UTF8.self).unicodeScalars.flatMap { scalar -> [UInt8] in
-            let isPlain = scalar == "." ? !isDots : scalar != "%" && ZnodePath.isValidName(scalar.utf8)
+            let isPlain =
+                scalar == "." ? !isDots : scalar != "%" && ZnodePath.isValidName(scalar.utf8)
             if isPlain { return Array(scalar.utf8) }
-            return scalar.utf8.flatMap { Array("%\(hexadecimal(UInt64($0), digits: 2).uppercased())".utf8) }
+            return scalar.utf8.flatMap {
+                Array("%\(hexadecimal(UInt64($0), digits: 2).uppercased())".utf8)
+            }
         }
     }
 
@@ -20,7 +23,8 @@ package enum EscapedName {
             var key: [UInt8] = []
             key.reserveCapacity(name.count)
             while let byte = takeByte(&rest) { key.append(byte) }
-            return rest.allSatisfy { $0 == percent } && key.withUnsafeBufferPointer(isValidUTF8) ? key : nil
+            return rest.allSatisfy { $0 == percent } && key.withUnsafeBufferPointer(isValidUTF8)
+                ? key : nil
         }
     }
 
@@ -31,7 +35,8 @@ package enum EscapedName {
 
     private static func takeByte(_ rest: inout Slice<UnsafeBufferPointer<UInt8>>) -> UInt8? {
         guard rest.first == percent else { return rest.popFirst() }
-        guard rest.count >= 3, let high = hexValue(rest[rest.startIndex + 1]), let low = hexValue(rest[rest.startIndex + 2])
+        guard rest.count >= 3, let high = hexValue(rest[rest.startIndex + 1]),
+            let low = hexValue(rest[rest.startIndex + 2])
         else { return nil }
         rest.removeFirst(3)
         return high << 4 | low

@@ -95,7 +95,9 @@ enum Program {
             if status.isSuccess || message.isEmpty { Aviary.exit(withError: error) }
             writeLine(message, to: STDERR_FILENO)
             if message.contains(/Unknown option '-[0-9.]/) {
-                writeLine("Put -- before a value that begins with a dash: aviary set /app/limit -- -1", to: STDERR_FILENO)
+                writeLine(
+                    "Put -- before a value that begins with a dash: aviary set /app/limit -- -1",
+                    to: STDERR_FILENO)
             }
             exit(status.rawValue)
         }

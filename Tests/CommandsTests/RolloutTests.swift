@@ -11,9 +11,13 @@ import Testing
         ("+b>!+ab", "a", true, "a"), ("+b>c!", "a", true, "a"), ("+ba", "a", false, "a"),
         ("+bc>", "c", false, "a"), ("b>", "b", false, ""),
     ])
-    func `only values that have worked stay`(events: String, running: String, restarts: Bool, cached: String) {
+    func `only values that have worked stay`(
+        events: String, running: String, restarts: Bool, cached: String
+    ) {
         func values(_ name: Character) -> Rollout.Values {
-            .init(state: DocumentState(document: Document(children: []), zxid: "\(name)"), variables: ["V": "\(name)"])
+            .init(
+                state: DocumentState(document: Document(children: []), zxid: "\(name)"),
+                variables: ["V": "\(name)"])
         }
         var rollout = Rollout(first: values("a"), cached: nil)
         var cache = ""
@@ -25,6 +29,8 @@ import Testing
             default: cache = rollout.changed(to: values(event))?.zxid ?? cache
             }
         }
-        #expect((rollout.running.state.zxid, rollout.needsRestart, cache) == (running, restarts, cached))
+        #expect(
+            (rollout.running.state.zxid, rollout.needsRestart, cache) == (running, restarts, cached)
+        )
     }
 }

@@ -15,7 +15,8 @@ extension EnsembleClient {
         _ path: String, default fallback: Value, values: DocumentValue.Form? = nil,
         cache: String? = nil, fill: Bool = false
     ) throws(AviaryError) -> AviaryConfig<Value> {
-        try config(path, default: fallback, values: values, cache: cache, fill: fill) { (value: Value) in value
+        try config(path, default: fallback, values: values, cache: cache, fill: fill) {
+            (value: Value) in value
         }
     }
 
@@ -42,10 +43,14 @@ extension EnsembleClient {
         return AviaryConfig(
             try ConfigFollower(spreading(), path, fallback, form, cache: cache) { [report] tree in
                 let value = try decode(tree.filled(from: filling).decoded(as: Document.self, form))
-                let paths = expected.withLock { $0?.turnedToText(in: value as? DocumentValue, at: path) } ?? []
+                let paths =
+                    expected.withLock { $0?.turnedToText(in: value as? DocumentValue, at: path) }
+                    ?? []
                 if !paths.isEmpty {
                     expected.withLock { $0 = nil }
-                    report("text replaces the default's type at \(paths.prefix(8).joined(separator: ", ")); use values: .exact or AVIARY_VALUES=exact")
+                    report(
+                        "text replaces the default's type at \(paths.prefix(8).joined(separator: ", ")); use values: .exact or AVIARY_VALUES=exact"
+                    )
                 }
                 return value
             })

@@ -83,8 +83,12 @@ package struct ConnectionOptions: ParsableArguments {
         let saved = try chosen().values
         let exported = environment("AVIARY_VALUES")
         guard let text = context == nil ? exported ?? saved : saved ?? exported else { return nil }
-        guard let values = Document.Values(rawValue: text.lowercased().trimmingCharacters(in: .whitespacesAndNewlines)) else {
-            throw AviaryError(.usage, "AVIARY_VALUES, or `values` in the context, must be text, json or exact")
+        guard
+            let values = Document.Values(
+                rawValue: text.lowercased().trimmingCharacters(in: .whitespacesAndNewlines))
+        else {
+            throw AviaryError(
+                .usage, "AVIARY_VALUES, or `values` in the context, must be text, json or exact")
         }
         return values
     }

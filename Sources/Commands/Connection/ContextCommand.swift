@@ -65,7 +65,8 @@ struct ContextCommand: AsyncParsableCommand {
             abstract: "Choose the context of commands that name no nodes.")
         @Argument(help: "The name of the context.") var name: String?
         @Flag(help: "Have no default context.") var none: Bool = false
-        @Option(help: "Also save this default of --values in the context.") var values: Document.Values?
+        @Option(help: "Also save this default of --values in the context.") var values:
+            Document.Values?
 
         func validate() throws {
             if none == (name != nil) { throw ValidationError("Give a name or --none.") }

@@ -8,7 +8,8 @@ import Jute
 struct SourceOptions: ParsableArguments {
     @Argument(help: "The top of the subtree.") var path: PathArgument
     @Argument(
-        help: "A JSON, YAML, .env or .properties file, a folder, or - for standard input. Several ones are merged in order.",
+        help:
+            "A JSON, YAML, .env or .properties file, a folder, or - for standard input. Several ones are merged in order.",
         completion: .file())
     var source: [String]
     @Flag(help: "Also delete the znodes that the source does not have.") var prune: Bool = false
@@ -16,7 +17,10 @@ struct SourceOptions: ParsableArguments {
         help:
             "The format, if the name of the file does not tell it. consul and etcd are their dumps."
     ) var format: SourceFormat?
-    @Option(help: "With exact, every value keeps its type: also null, {} and a number in quotes (AVIARY_VALUES).")
+    @Option(
+        help:
+            "With exact, every value keeps its type: also null, {} and a number in quotes (AVIARY_VALUES)."
+    )
     var values: Document.Values?
     @Option(help: .init("Which document of a YAML file to read, from 1.", valueName: "n"))
     var document: Int?
@@ -26,10 +30,15 @@ struct SourceOptions: ParsableArguments {
     @OptionGroup var preview: PreviewOptions
 
     func validate() throws {
-        if source.count(where: { $0 == "-" }) > 1 { throw ValidationError("Only one source can be standard input.") }
+        if source.count(where: { $0 == "-" }) > 1 {
+            throw ValidationError("Only one source can be standard input.")
+        }
     }
 
-    func change(_ client: EnsembleClient, _ connection: ConnectionOptions, approval: ConfirmedChange.Approval)
+    func change(
+        _ client: EnsembleClient, _ connection: ConnectionOptions,
+        approval: ConfirmedChange.Approval
+    )
         async throws(AviaryError) -> ConfirmedChange
     {
         let values = try connection.values(stated: values)
@@ -50,10 +59,14 @@ struct SourceOptions: ParsableArguments {
         }
     }
 
-    private func read(_ client: EnsembleClient, _ values: Document.Values?) async throws(AviaryError) -> Document {
+    private func read(_ client: EnsembleClient, _ values: Document.Values?)
+        async throws(AviaryError) -> Document
+    {
         var merged = Document(children: [])
         for name in source {
-            let file = Source(source: name, format: format, document: document, values: values, keepCase: keepCase)
+            let file = Source(
+                source: name, format: format, document: document, values: values, keepCase: keepCase
+            )
             let reading = try await file.read { () throws(AviaryError) in
                 try await present(client, isExact: values == .exact).merging(merged)
             }
@@ -65,7 +78,8 @@ struct SourceOptions: ParsableArguments {
 
     private func warnOfLeftovers(_ wanted: Document, _ client: EnsembleClient) async {
         do {
-            let keys = wanted.leftovers(in: try await present(client, isExact: false, within: .zero))
+            let keys = wanted.leftovers(
+                in: try await present(client, isExact: false, within: .zero))
             if keys.isEmpty { return }
             note("warning: the old content of \(shortList(keys)) stays. Removing it needs --prune")
         } catch {
@@ -73,11 +87,16 @@ struct SourceOptions: ParsableArguments {
         }
     }
 
-    private func present(_ client: EnsembleClient, isExact: Bool, within limit: Duration? = nil) async throws(AviaryError) -> Document {
+    private func present(_ client: EnsembleClient, isExact: Bool, within limit: Duration? = nil)
+        async throws(AviaryError) -> Document
+    {
         do {
             return try Document(
                 await client.send(
-                    Request(.GET, "/v1/documents", path.path, ["consistency": "linearizable", "values": isExact ? "exact" : nil]), within: limit))
+                    Request(
+                        .GET, "/v1/documents", path.path,
+                        ["consistency": "linearizable", "values": isExact ? "exact" : nil]),
+                    within: limit))
         } catch  where error.code == "no-node" {
             return Document(children: [])
         }
@@ -100,7 +119,8 @@ struct DiffCommand: ClientCommand {
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let preview = Preview(
-            answer: try await source.change(client, connection, approval: .none).preview(client).json(),
+            answer: try await source.change(client, connection, approval: .none).preview(client)
+                .json(),
             options: source.preview)
         if format.json { output(json: preview.json) } else { preview.show() }
         if !preview.isEmpty { Foundation.exit(1) }

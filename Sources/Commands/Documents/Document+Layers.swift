@@ -26,7 +26,8 @@ extension Document {
     /// Variables have no types. So each keeps the type of its key in `known`, if its text allows that.
     func typed(like known: Document) -> Document {
         let plain = DocumentNote.Entry()
-        let isLiteral = known.kind == .literal && value.map(plain.typeName) == known.value.map(plain.typeName)
+        let isLiteral =
+            known.kind == .literal && value.map(plain.typeName) == known.value.map(plain.typeName)
         guard isObject else {
             if value == known.value ?? [], known.children.isEmpty { return known }
             return Document(value ?? [], kind: isLiteral ? .literal : .string)
@@ -35,7 +36,9 @@ extension Document {
             value: value, kind: isLiteral ? .literal : .string,
             children: children.map { child in
                 guard known.has(child.name) else { return child }
-                return Child(child.name, child.content?.typed(like: known[child.name] ?? Document([], kind: .null)))
+                return Child(
+                    child.name,
+                    child.content?.typed(like: known[child.name] ?? Document([], kind: .null)))
             })
     }
 
@@ -45,7 +48,8 @@ extension Document {
             guard let old = present[child.name] else { return [] }
             let place = path + oneLine(child.name)
             guard let new = child.content else { return old.value == [] ? [] : [place] }
-            return new.isObject ? new.leftovers(in: old, at: place + "/") : old.isObject ? [place] : []
+            return new.isObject
+                ? new.leftovers(in: old, at: place + "/") : old.isObject ? [place] : []
         }
     }
 }

@@ -49,7 +49,9 @@ struct DocumentFeed: Sendable {
                 let limit = options.once && !acceptsStale ? nil : Self.patience
                 let document = try await follower.current(within: limit)
                 let state = await state(of: document)
-                if let ours = cached?.ensemble, let theirs = state.ensemble, ours != theirs { cached = nil }
+                if let ours = cached?.ensemble, let theirs = state.ensemble, ours != theirs {
+                    cached = nil
+                }
                 return state
             } catch  where error.code == "no-node" {
                 isKnownMissing = true

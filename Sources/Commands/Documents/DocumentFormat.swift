@@ -50,12 +50,16 @@ struct DocumentOptions: ParsableArguments {
     /// Says so if nobody has chosen a mode, and the text will have other types than an exact read.
     func warnOfTypes(in document: Document, tag: String?) {
         func hasLiteral(_ part: Document) -> Bool {
-            JSONParser.isLiteral(part.value ?? []) || part.entries.contains { hasLiteral($0.content) }
+            JSONParser.isLiteral(part.value ?? [])
+                || part.entries.contains { hasLiteral($0.content) }
         }
         // The tag of a document with noted types ends with x.
-        guard values == nil, format != .env, tag?.hasSuffix("x\"") == true || format != .yaml && hasLiteral(document)
+        guard values == nil, format != .env,
+            tag?.hasSuffix("x\"") == true || format != .yaml && hasLiteral(document)
         else { return }
-        note("warning: this output does not keep all types; --values exact or AVIARY_VALUES=exact keeps them")
+        note(
+            "warning: this output does not keep all types; --values exact or AVIARY_VALUES=exact keeps them"
+        )
     }
 
     /// The text, without a newline at its end.

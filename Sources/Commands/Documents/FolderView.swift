@@ -14,9 +14,13 @@ struct FolderView {
     }
 
     func value(of child: JSONValue) -> String {
-        guard let text = child.znodeValue, text.isEmpty || DocumentNote(text) == nil else { return "" }
+        guard let text = child.znodeValue, text.isEmpty || DocumentNote(text) == nil else {
+            return ""
+        }
         let isLeaf = child["stat"]?["numChildren"] == .integer(0)
-        return switch note[Array(child[cell: "name"].utf8)].counting(for: isLeaf ? text : nil).type {
+        return
+            switch note[Array(child[cell: "name"].utf8)].counting(for: isLeaf ? text : nil).type
+        {
         case nil: oneLine(text)
         case .string: "\"\(oneLine(text))\""
         case .null: "null"

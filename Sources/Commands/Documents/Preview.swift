@@ -75,7 +75,9 @@ struct Preview {
     }
 
     private static func show(_ path: String, from old: [UInt8], to new: [UInt8], mark: String) {
-        if max(old.count, new.count) > 80, let before = lines(ofList: old), let after = lines(ofList: new), before != after {
+        if max(old.count, new.count) > 80, let before = lines(ofList: old),
+            let after = lines(ofList: new), before != after
+        {
             return showLines(path, from: before, to: after, mark: mark)
         }
         showLines(path, from: old, to: new, mark: mark)
@@ -88,7 +90,8 @@ struct Preview {
     }
 
     /// Of a value with several lines, only those between the first and the last difference.
-    private static func showLines(_ path: String, from old: [UInt8], to new: [UInt8], mark: String) {
+    private static func showLines(_ path: String, from old: [UInt8], to new: [UInt8], mark: String)
+    {
         var (before, after) = (
             old.split(separator: 0x0A, omittingEmptySubsequences: false)[...],
             new.split(separator: 0x0A, omittingEmptySubsequences: false)[...]
@@ -131,11 +134,14 @@ struct Preview {
 
 extension JSONValue {
     /// The path of a row of a dry run, with real names.
-    var previewLabel: String { self["label"]?.string.map { oneLine(Array($0.utf8), keeping: "\\") } ?? self[cell: "path"] }
+    var previewLabel: String {
+        self["label"]?.string.map { oneLine(Array($0.utf8), keeping: "\\") } ?? self[cell: "path"]
+    }
 
     /// Empty unless a row of a dry run changes the type of a key.
     var typeChange: String {
-        self["types"] == nil ? "" : " (\(self[all: "types"].compactMap(\.string).joined(separator: " -> ")))"
+        self["types"] == nil
+            ? "" : " (\(self[all: "types"].compactMap(\.string).joined(separator: " -> ")))"
     }
 }
 

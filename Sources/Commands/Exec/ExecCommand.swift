@@ -49,9 +49,14 @@ struct ExecCommand: ClientCommand {
     var signal: Signal?
     @Option(help: .init("In a restart, send SIGKILL after this time.", valueName: "duration"))
     var grace: DurationArgument = DurationArgument(.seconds(10))
-    @Option(help: .init("Restart one instance at a time, under this lock. If COMMAND fails with new values, it gets its last good ones.", valueName: "lock"))
+    @Option(
+        help: .init(
+            "Restart one instance at a time, under this lock. If COMMAND fails with new values, it gets its last good ones.",
+            valueName: "lock"))
     var rolling: PathArgument?
-    @Option(help: .init("With --rolling: COMMAND must be healthy after this time.", valueName: "duration"))
+    @Option(
+        help: .init(
+            "With --rolling: COMMAND must be healthy after this time.", valueName: "duration"))
     var checkDeadline: DurationArgument = DurationArgument(.seconds(60))
     @OptionGroup(title: "Health") var health: HealthCheck
     @OptionGroup var follow: FollowOptions
@@ -68,10 +73,13 @@ struct ExecCommand: ClientCommand {
             throw ValidationError("--rolling orders restarts, and --once and --signal make none.")
         }
         if rolling.path.isAtOrBelow(path.path) {
-            throw ValidationError("The lock must be outside \(path.path), because taking it would be a change.")
+            throw ValidationError(
+                "The lock must be outside \(path.path), because taking it would be a change.")
         }
         if checkDeadline.value <= provingTime {
-            throw ValidationError("--check-deadline must be longer than --check-interval, or than 5s without a check.")
+            throw ValidationError(
+                "--check-deadline must be longer than --check-interval, or than 5s without a check."
+            )
         }
     }
 
@@ -83,7 +91,9 @@ struct ExecCommand: ClientCommand {
         await supervisor.run {
             var feed = DocumentFeed(client, path, follow)
             let first = try await feed.first()
-            if !follow.once, signal == nil { return try await restarter(first, feed, client, supervisor).run() }
+            if !follow.once, signal == nil {
+                return try await restarter(first, feed, client, supervisor).run()
+            }
             let initial = try variables(of: first.document)
             feed.remember(first)
             let child = try start(initial, supervisor)
@@ -94,22 +104,30 @@ struct ExecCommand: ClientCommand {
         }
     }
 
-    func start(_ variables: [String: String], _ supervisor: Supervisor) throws(AviaryError) -> Child {
+    func start(_ variables: [String: String], _ supervisor: Supervisor) throws(AviaryError) -> Child
+    {
         try supervisor.start(command, connection.childVariables.merging(variables) { $1 })
     }
 
-    private func restarter(_ state: DocumentState, _ feed: DocumentFeed, _ client: EnsembleClient, _ supervisor: Supervisor)
+    private func restarter(
+        _ state: DocumentState, _ feed: DocumentFeed, _ client: EnsembleClient,
+        _ supervisor: Supervisor
+    )
         async throws(AviaryError) -> Restarter
     {
         if let rolling {
-            do { try await client.checkRight(toWrite: rolling.path, within: .seconds(1)) } catch where error.kind == .unavailable {
+            do { try await client.checkRight(toWrite: rolling.path, within: .seconds(1)) } catch
+                where error.kind == .unavailable
+            {
                 // A start needs neither the lock nor a quorum.
             }
         }
         let cached = rolling == nil ? nil : feed.cached.flatMap(usable)
         let first: Rollout.Values
         if let cached {
-            first = state.document == cached.state.document ? .init(state: state, variables: cached.variables) : usable(state) ?? cached
+            first =
+                state.document == cached.state.document
+                ? .init(state: state, variables: cached.variables) : usable(state) ?? cached
         } else {
             first = .init(state: state, variables: try variables(of: state.document))
         }
@@ -127,7 +145,9 @@ struct ExecCommand: ClientCommand {
         return restarter
     }
 
-    private func notify(_ child: Child, with signal: Signal, _ feed: DocumentFeed, after initial: [String: String]) async {
+    private func notify(
+        _ child: Child, with signal: Signal, _ feed: DocumentFeed, after initial: [String: String]
+    ) async {
         var feed = feed
         var last = initial
         while let next = await feed.next() {

@@ -55,8 +55,12 @@ actor Restarter {
                 continue
             }
             guard ending != .byItself, rollout.canFallBack else { return status }
-            let failure = ending == .unhealthy ? "was not healthy in time" : "has ended with the status \(status)"
-            note("warning: \(options.command[0]) \(failure), so the values at \(rollout.running.state.zxid) are not used. It starts with its last good values, until the next change")
+            let failure =
+                ending == .unhealthy
+                ? "was not healthy in time" : "has ended with the status \(status)"
+            note(
+                "warning: \(options.command[0]) \(failure), so the values at \(rollout.running.state.zxid) are not used. It starts with its last good values, until the next change"
+            )
             rollout.fallBack()
         }
     }
@@ -73,7 +77,8 @@ actor Restarter {
                     proof.cancel()
                     return await stop(child, .unhealthy)
                 }
-                note("warning: \(options.command[0]) is not healthy, and has no other values to try")
+                note(
+                    "warning: \(options.command[0]) is not healthy, and has no other values to try")
             }
             await lock.release()
         }

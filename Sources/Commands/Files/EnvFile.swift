@@ -35,7 +35,11 @@ struct EnvFile {
 
     var remarksOnCase: [String] {
         let names = values.keys.filter { $0 != $0.uppercased() }.sorted()
-        return names.isEmpty ? [] : ["a program gets \(shortList(names)) in upper case, unless you use `exec --keep-case`"]
+        return names.isEmpty
+            ? []
+            : [
+                "a program gets \(shortList(names)) in upper case, unless you use `exec --keep-case`"
+            ]
     }
 
     private mutating func next() throws(AviaryError) -> (String, [UInt8])? {

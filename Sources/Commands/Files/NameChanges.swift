@@ -9,8 +9,12 @@ struct NameChanges {
     mutating func check(_ names: [[UInt8]], numbers: Set<[UInt8]> = []) {
         let sorted = names.sorted { $0.precede($1) }
         for (name, successor) in zip(names, sorted) {
-            let isRule = name.contains(UInt8(ascii: "*")) || !name.isEmpty && name.allSatisfy { 0x30...0x39 ~= $0 }
-            if isRule && name != successor || numbers.contains(name) { changed.append(oneLine(name)) }
+            let isRule =
+                name.contains(UInt8(ascii: "*"))
+                || !name.isEmpty && name.allSatisfy { 0x30...0x39 ~= $0 }
+            if isRule && name != successor || numbers.contains(name) {
+                changed.append(oneLine(name))
+            }
         }
     }
 
@@ -21,6 +25,10 @@ struct NameChanges {
     }
 
     var remarks: [String] {
-        changed.isEmpty ? [] : ["names come back as strings, sorted by their bytes, which changes \(shortList(changed)); a list keeps its order"]
+        changed.isEmpty
+            ? []
+            : [
+                "names come back as strings, sorted by their bytes, which changes \(shortList(changed)); a list keeps its order"
+            ]
     }
 }

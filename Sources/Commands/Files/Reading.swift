@@ -55,11 +55,18 @@ struct Reading {
                 : [
                     "line \(shortList(repeated)): a key is repeated; the last value counts, as in Java"
                 ])
-        if let place = lines.firstIndex(where: { $0.elementsEqual("#---".utf8) || $0.elementsEqual("!---".utf8) }) {
-            remarks.append("line \(place + 1): Spring begins another profile here, but all keys become one document")
+        if let place = lines.firstIndex(where: {
+            $0.elementsEqual("#---".utf8) || $0.elementsEqual("!---".utf8)
+        }) {
+            remarks.append(
+                "line \(place + 1): Spring begins another profile here, but all keys become one document"
+            )
         }
-        if case let numbers = file.lines.filter(\.isLatin1).map({ "\($0.number)" }), !numbers.isEmpty {
-            remarks.append("line \(shortList(numbers)): this is not UTF-8, so it is read as ISO 8859-1")
+        if case let numbers = file.lines.filter(\.isLatin1).map({ "\($0.number)" }),
+            !numbers.isEmpty
+        {
+            remarks.append(
+                "line \(shortList(numbers)): this is not UTF-8, so it is read as ISO 8859-1")
         }
     }
 
@@ -69,7 +76,8 @@ struct Reading {
         func lost(in document: Document, at path: String) -> [String] {
             document.members.flatMap { child -> [String] in
                 let place = path + oneLine(child.name)
-                guard let content = child.content, content.notedType == nil, values == .json || content.kind != .literal,
+                guard let content = child.content, content.notedType == nil,
+                    values == .json || content.kind != .literal,
                     !content.isObject || !content.children.isEmpty
                 else { return [place] }
                 return lost(in: content, at: place + "/")

@@ -15,7 +15,9 @@ struct Source {
     private var isExact: Bool { values == .exact }
 
     /// `base` gives the document whose keys the names of a `.env` file refer to.
-    func read(over base: () async throws(AviaryError) -> Document) async throws(AviaryError) -> Reading {
+    func read(over base: () async throws(AviaryError) -> Document) async throws(AviaryError)
+        -> Reading
+    {
         // An empty source usually comes from a step that has failed, and --prune would delete everything.
         let empty = AviaryError(.usage, "\(source) is empty; an empty document is a file with {}")
         let stated = format ?? SourceFormat(ofFile: source)
@@ -49,7 +51,9 @@ struct Source {
                 ? ["Java's escapes and comments need --format properties"] : []
             let known = try await base()
             let texts = try Variables.document(of: file, like: known.asTexts, keepsCase: keepCase)
-            return Reading(isExact ? texts.typed(like: known) : texts, remarks: file.remarks + slip + (keepCase ? [] : file.remarksOnCase))
+            return Reading(
+                isExact ? texts.typed(like: known) : texts,
+                remarks: file.remarks + slip + (keepCase ? [] : file.remarksOnCase))
         }
         reading.warnOfTypes(in: values)
         return reading

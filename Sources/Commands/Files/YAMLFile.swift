@@ -36,7 +36,9 @@ struct YAMLFile {
         for line in text.utf8.split(separator: 0x0A) {
             let start = line.drop { $0 == 0x20 }
             let digits = start.prefix { 0x30...0x39 ~= $0 }
-            if !digits.isEmpty, start[digits.endIndex...].first == UInt8(ascii: ":") { file.numbers.insert(Array(digits)) }
+            if !digits.isEmpty, start[digits.endIndex...].first == UInt8(ascii: ":") {
+                file.numbers.insert(Array(digits))
+            }
         }
         var reading = Reading(try file.document(top, level: 0))
         if !file.doubtful.isEmpty {

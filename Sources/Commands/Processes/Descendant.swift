@@ -16,7 +16,9 @@ struct Descendant {
         var found = children[getpid()] ?? []
         var visited = 0
         while visited < found.count, found.count <= members.count {
-            if !leavesKept || !found[visited].isKeeper { found += children[found[visited].pid] ?? [] }
+            if !leavesKept || !found[visited].isKeeper {
+                found += children[found[visited].pid] ?? []
+            }
             visited += 1
         }
         return found

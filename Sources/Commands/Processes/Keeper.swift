@@ -95,7 +95,9 @@ final class Keeper: Sendable {
         isInterrupted.store(true, ordering: .relaxed)
         if signal == Self.noSignal { return }
         // An inner `aviary` passes the signal on by itself, when it has removed its registration.
-        let others = Descendant.all(leavesKept: signal != SIGKILL).filter { (hasGroup ? $0.group : $0.pid) != command }
+        let others = Descendant.all(leavesKept: signal != SIGKILL).filter {
+            (hasGroup ? $0.group : $0.pid) != command
+        }
         var targets = others.map(\.pid)
         if hasGroup {
             targets.append(-command)

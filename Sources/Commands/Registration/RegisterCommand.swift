@@ -20,7 +20,8 @@ struct RegisterCommand: ClientCommand {
     @Argument(help: valueHelp) var value: String?
     @OptionGroup var acl: ACLOptions
     @OptionGroup(title: "Health") var health: HealthCheck
-    @Option(help: .init("How many checks in a row must fail.", valueName: "n")) var checkFailures: Int = 2
+    @Option(help: .init("How many checks in a row must fail.", valueName: "n")) var checkFailures:
+        Int = 2
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
@@ -82,8 +83,13 @@ struct RegisterCommand: ClientCommand {
 extension EnsembleClient {
     /// Wrong credentials must end a command at its start, and not only at its first write.
     /// No znode has the tag in this write, so it changes nothing.
-    func checkRight(toWrite path: ZnodePath, within limit: Duration? = nil) async throws(AviaryError) {
-        let request = Request(.PUT, "/v1/znodes", path).with(header: "If-Match", #""0""#).repeatable()
-        do { _ = try await send(request, within: limit) } catch where [.conflict, .notFound].contains(error.kind) || error.code == "no-space" {}
+    func checkRight(toWrite path: ZnodePath, within limit: Duration? = nil)
+        async throws(AviaryError)
+    {
+        let request = Request(.PUT, "/v1/znodes", path).with(header: "If-Match", #""0""#)
+            .repeatable()
+        do { _ = try await send(request, within: limit) } catch
+            where [.conflict, .notFound].contains(error.kind) || error.code == "no-space"
+        {}
     }
 }

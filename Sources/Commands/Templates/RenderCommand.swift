@@ -27,9 +27,13 @@ struct RenderCommand: ClientCommand {
             "A shell command that must accept the new file, $AVIARY_FILE, before it replaces OUTPUT.",
             valueName: "line"))
     var check: String?
-    @Option(help: "With json or exact, values have types, and a section loops over a list (AVIARY_VALUES; default: text).")
+    @Option(
+        help:
+            "With json or exact, values have types, and a section loops over a list (AVIARY_VALUES; default: text)."
+    )
     var values: Document.Values?
-    @Flag(help: "If a value is missing or is not text, keep OUTPUT as it is.") var strict: Bool = false
+    @Flag(help: "If a value is missing or is not text, keep OUTPUT as it is.") var strict: Bool =
+        false
     @Option(
         help: .init(
             "Stop COMMAND after this time (default: 60s, and no limit with --once).",
@@ -59,8 +63,8 @@ struct RenderCommand: ClientCommand {
     }
 
     private var mode: Document.Values {
- get throws(AviaryError) { try connection.values(stated: values) ?? .text }
- }
+        get throws(AviaryError) { try connection.values(stated: values) ?? .text }
+    }
 
     /// Collects what arrives while a file is being checked or reloaded.
     private final class Inbox: Sendable {
@@ -144,7 +148,8 @@ struct RenderCommand: ClientCommand {
         _ template: Template, _ state: DocumentState, _ warned: inout Set<Template.Warning>
     ) throws(AviaryError) -> [UInt8] {
         let (text, warnings) = template.render(
-            state.document, named: String(decoding: path.path.name, as: UTF8.self), values: try mode)
+            state.document, named: String(decoding: path.path.name, as: UTF8.self), values: try mode
+        )
         for warning in warnings where !warned.contains(warning) { note("warning: \(warning.text)") }
         warned = Set(warnings)
         if strict, warnings.contains(where: \.isMissing) {

@@ -35,10 +35,14 @@ struct TemplateScope: MustacheParent {
             if !isQuestion { report(number, .missing) }
             return tag.isSection ? false : ""
         }
-        if let found = argument as? TemplateValue, found.isBinary, tag.functions.first != "json", !tag.isSection || !tag.functions.isEmpty {
+        if let found = argument as? TemplateValue, found.isBinary, tag.functions.first != "json",
+            !tag.isSection || !tag.functions.isEmpty
+        {
             report(number, .notText)
         }
-        if let found = result as? TemplateValue ?? argument as? TemplateValue, found.isBareFolder, !tag.isSection, tag.functions.first != "json" {
+        if let found = result as? TemplateValue ?? argument as? TemplateValue, found.isBareFolder,
+            !tag.isSection, tag.functions.first != "json"
+        {
             report(number, .missing)
         }
         if tag.isSection { return section(result, number) }

@@ -66,7 +66,9 @@ struct ChangeRunner: Sendable {
                     try patience.require(after: progress.collisions, isLate: .now > deadline)
                     return try self.plan(call, caller, progress, planner)
                 }
-                if turn == nil, let folder = plan.contendedFolder(hasCollided: progress.collisions > 0) {
+                if turn == nil,
+                    let folder = plan.contendedFolder(hasCollided: progress.collisions > 0)
+                {
                     turn = (folder, await turns.enter(folder, until: deadline))
                     if node.servedZxid != plannedAt || .now >= deadline { continue }
                 }
@@ -94,8 +96,12 @@ struct ChangeRunner: Sendable {
         var rehearsal = Rehearsal(on: basis.tree, for: caller, extraBytes: basis.extraBytes)
         for (index, planned) in plan.writes.enumerated() {
             if index > 0, caller.hasLeft() { throw Problem(.abandoned) }
-            if index > 0, planned.needsRoom(for: caller), rehearsal.finish().liveBytes > mostTreeBytes {
-                throw Problem(.noSpace, "The result would not fit into this node's memory. Nothing was changed.")
+            if index > 0, planned.needsRoom(for: caller),
+                rehearsal.finish().liveBytes > mostTreeBytes
+            {
+                throw Problem(
+                    .noSpace,
+                    "The result would not fit into this node's memory. Nothing was changed.")
             }
             do {
                 try rehearsal.run(planned.write)

@@ -42,7 +42,9 @@ struct Edit: PlannedChange {
         var result = resultingNotes
         let written = Set(operations.compactMap(\.path))
         for key in result.affectedKeys() where !written.contains(key) {
-            guard basis.credentials.mayRead(tree.acl(of: key) ?? []) else { throw OwnerAccess.hidden }
+            guard basis.credentials.mayRead(tree.acl(of: key) ?? []) else {
+                throw OwnerAccess.hidden
+            }
             require(.mzxid([tree.stat(of: key)?.mzxid ?? .zero]), of: key)
             try add(.setData(path: key, data: tree.data(of: key) ?? nil, version: -1))
         }
@@ -51,7 +53,9 @@ struct Edit: PlannedChange {
     private var resultingNotes: KeyNotes {
         var notes = KeyNotes(tree)
         for operation in operations {
-            if let path = operation.path, let value = operation.newValue { notes.expect(value, at: path) }
+            if let path = operation.path, let value = operation.newValue {
+                notes.expect(value, at: path)
+            }
         }
         return notes
     }
@@ -69,7 +73,8 @@ struct Edit: PlannedChange {
 
     private var tooLarge: Problem {
         var problem = basis.tooLarge(size)
-        problem.detail += " Write it in parts, such as one for each prefix. Only /v1/tree and /v1/rollbacks can use several transactions."
+        problem.detail +=
+            " Write it in parts, such as one for each prefix. Only /v1/tree and /v1/rollbacks can use several transactions."
         return problem
     }
 
@@ -98,16 +103,23 @@ struct Edit: PlannedChange {
     /// Whether a note gets something new. An older member does not mind the removal of an entry.
     var addsToNote: Bool {
         operations.contains { operation in
-            guard let new = operation.newValue.flatMap(DocumentNote.init), !new.isEmpty else { return false }
+            guard let new = operation.newValue.flatMap(DocumentNote.init), !new.isEmpty else {
+                return false
+            }
             let old = DocumentNote(presentValue(operation.path)) ?? DocumentNote()
-            return new.differences(from: old).contains { new[$0].type != nil || new[$0].isEscaped && !old[$0].isEscaped }
+            return new.differences(from: old).contains {
+                new[$0].type != nil || new[$0].isEscaped && !old[$0].isEscaped
+            }
         }
     }
 
     func contendedFolder(hasCollided: Bool) -> ZnodePath? {
         let note = operations.first { $0.newValue?.withUnsafeBytes(DocumentNote.mayBe) == true }
-        let names = guards.last { $0.condition.pzxid != nil && tree.leafText(at: $0.operation.path ?? .root) == nil }
-        return note?.path ?? names?.operation.path ?? (hasCollided ? operations.last?.path?.parent : nil)
+        let names = guards.last {
+            $0.condition.pzxid != nil && tree.leafText(at: $0.operation.path ?? .root) == nil
+        }
+        return note?.path ?? names?.operation.path
+            ?? (hasCollided ? operations.last?.path?.parent : nil)
     }
 
     private func presentValue(_ path: ZnodePath?) -> [UInt8] {

@@ -15,7 +15,8 @@ struct Editor: Sendable {
                 return try await isDryRun ? preview(call, planner) : apply(call, planner)
             } catch var problem {
                 if problem.code == .noSpace || problem.code == .tooManyKeys {
-                    problem.detail += " Removing a key can need a write of its folder's note; `aviary rm` and DELETE /v1/znodes need none."
+                    problem.detail +=
+                        " Removing a key can need a write of its folder's note; `aviary rm` and DELETE /v1/znodes need none."
                 }
                 throw problem
             }

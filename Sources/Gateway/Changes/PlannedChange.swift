@@ -67,7 +67,8 @@ struct PlannedWrite: PlannedChange {
     }
 
     func needsRoom(for caller: Caller) -> Bool {
-        !changesNothing && write.grows(for: caller) && !caller.identities.contains(AccessZnode.keeper)
+        !changesNothing && write.grows(for: caller)
+            && !caller.identities.contains(AccessZnode.keeper)
     }
 
     /// The znode that a refusal is about.

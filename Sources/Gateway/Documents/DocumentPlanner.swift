@@ -30,7 +30,10 @@ struct DocumentPlanner {
         while let only = part.flatMap({ passage(through: $0) }) {
             (top, part) = (try path(of: only.name, in: top), only.content)
         }
-        let shape = if let znode = tree.find(top) { try bring(znode, at: top, to: part) } else { try createTop() }
+        let shape =
+            if let znode = tree.find(top) { try bring(znode, at: top, to: part) } else {
+                try createTop()
+            }
         let notes = noteOfTop(as: shape)
         try edit.add(notes)
     }
@@ -55,7 +58,8 @@ struct DocumentPlanner {
             try ZnodeBody.checkSize(path, data, acl, extra: edit.basis.options.extraBytes)
         } catch var problem {
             if data.withUnsafeBytes(DocumentNote.mayBe) {
-                problem.detail = "The note with the types and escaped names of this folder's keys is too large. Spread the keys over several folders."
+                problem.detail =
+                    "The note with the types and escaped names of this folder's keys is too large. Spread the keys over several folders."
             }
             throw problem
         }

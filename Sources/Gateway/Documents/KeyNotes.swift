@@ -54,8 +54,12 @@ struct KeyNotes {
     }
 
     /// Plans the entry of a key that gets `text`, in a folder that the request does not name.
-    mutating func carry(_ wanted: Entry, to key: ZnodePath, text: [UInt8]?, for client: Credentials) throws(Problem) {
-        guard let folder = key.parent, entry(of: key).counting(for: text) != wanted.counting(for: text) else { return }
+    mutating func carry(_ wanted: Entry, to key: ZnodePath, text: [UInt8]?, for client: Credentials)
+        throws(Problem)
+    {
+        guard let folder = key.parent,
+            entry(of: key).counting(for: text) != wanted.counting(for: text)
+        else { return }
         if let refusal = refusal(toNoteIn: folder, for: client) { throw refusal }
         set(wanted, of: key)
     }
@@ -65,15 +69,21 @@ struct KeyNotes {
         guard client.role(at: folder) >= .write, client.mayRead(acl),
             client.role == .admin || AccessPolicy.allows(.write, to: client.identities, by: acl)
         else {
-            return Problem(.forbidden, "The type or name of the key is noted in this folder, which you may not write.", path: folder)
+            return Problem(
+                .forbidden,
+                "The type or name of the key is noted in this folder, which you may not write.",
+                path: folder)
         }
-        return DocumentNote(tree.value(at: folder)) == nil ? Problem(.hasOwnValue, path: folder) : nil
+        return DocumentNote(tree.value(at: folder)) == nil
+            ? Problem(.hasOwnValue, path: folder) : nil
     }
 
     /// The new values of the folders.
     var values: [(folder: ZnodePath, data: [UInt8])] {
-        planned.map { (folder: $0.key, data: $0.value.data) }.filter { $0.data != tree.value(at: $0.folder) }
-            .sorted { $0.folder < $1.folder }
+        planned.map { (folder: $0.key, data: $0.value.data) }.filter {
+            $0.data != tree.value(at: $0.folder)
+        }
+        .sorted { $0.folder < $1.folder }
     }
 
     /// The existing keys that the planned entries would change. Each of them must be written too.
@@ -84,7 +94,9 @@ struct KeyNotes {
             for name in new.differences(from: old) where ZnodePath.isValidName(name) {
                 let key = folder.appending(name)
                 let text = tree.leafText(at: key)
-                if tree.hasLasting(key), old[name].counting(for: text) != new[name].counting(for: text) {
+                if tree.hasLasting(key),
+                    old[name].counting(for: text) != new[name].counting(for: text)
+                {
                     found.append(key)
                 }
             }
@@ -97,20 +109,27 @@ struct KeyNotes {
     /// The real name of a znode; nil if it is not escaped.
     mutating func realName(of key: ZnodePath) -> String? {
         guard key.name.contains(EscapedName.percent), let folder = key.parent else { return nil }
-        return planned[folder]?.key(of: Array(key.name)) ?? storedNote(of: folder).key(of: Array(key.name))
+        return planned[folder]?.key(of: Array(key.name))
+            ?? storedNote(of: folder).key(of: Array(key.name))
     }
 
     /// Adds to the preview of a key its path with real names, and the change of its type by `text`.
     mutating func describe(_ key: ZnodePath, becoming text: [UInt8]?, to json: inout JSONWriter) {
-        let levels = key.bytes.contains(EscapedName.percent) ? sequence(first: key, next: \.parent).prefix(100).reversed() : []
+        let levels =
+            key.bytes.contains(EscapedName.percent)
+            ? sequence(first: key, next: \.parent).prefix(100).reversed() : []
         if levels.first == .root {
             let label = levels.dropFirst().flatMap { level -> [UInt8] in
-                [UInt8(ascii: "/")] + (realName(of: level).map { JSONValue.text($0).encoded } ?? Array(level.name))
+                [UInt8(ascii: "/")]
+                    + (realName(of: level).map { JSONValue.text($0).encoded } ?? Array(level.name))
             }
             if label != key.bytes { json.member("label", utf8: label) }
         }
         guard let text, let old = tree.leafText(at: key), let folder = key.parent else { return }
-        let types = [storedNote(of: folder)[Array(key.name)].typeName(of: old), entry(of: key).typeName(of: text)]
+        let types = [
+            storedNote(of: folder)[Array(key.name)].typeName(of: old),
+            entry(of: key).typeName(of: text),
+        ]
         if types[0] != types[1] { json.member("types", types) }
     }
 }
@@ -120,10 +139,14 @@ extension DataTree {
     func value(at path: ZnodePath) -> [UInt8] { (data(of: path) ?? nil) ?? [] }
 
     /// Nil for a folder, and for a missing znode.
-    func leafText(at path: ZnodePath) -> [UInt8]? { stat(of: path)?.numChildren == 0 ? value(at: path) : nil }
+    func leafText(at path: ZnodePath) -> [UInt8]? {
+        stat(of: path)?.numChildren == 0 ? value(at: path) : nil
+    }
 
     /// Whether a znode exists, and is no ephemeral.
     func hasLasting(_ path: ZnodePath) -> Bool { find(path).map { !isEphemeral($0) } ?? false }
 
-    func isEphemeral(_ znode: ZnodeID) -> Bool { if case .ephemeral = mode(of: znode) { true } else { false } }
+    func isEphemeral(_ znode: ZnodeID) -> Bool {
+        if case .ephemeral = mode(of: znode) { true } else { false }
+    }
 }

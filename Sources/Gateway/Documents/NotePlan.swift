@@ -35,7 +35,8 @@ struct NotePlan {
         (self.path, isExact, value) = (path, change.values == .exact, wanted.value)
         isTop = path == change.path
         guard wanted.isObject else { return }
-        var names = FolderNames(of: path, note, in: tree, wanted: wanted.children.map(\.name) + [Document.ownName])
+        var names = FolderNames(
+            of: path, note, in: tree, wanted: wanted.children.map(\.name) + [Document.ownName])
         let needsNote = wanted.children.contains {
             $0.content != nil && !ZnodePath.isValidName($0.name)
         }

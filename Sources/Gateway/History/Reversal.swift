@@ -98,7 +98,9 @@ struct Reversal: Sendable {
         do throws(Problem) {
             for change in changes.reversed() {
                 if checked.insert(change.path).inserted {
-                    if counts[change.path] == 1, try undoNote(change, touched, &restored) { continue }
+                    if counts[change.path] == 1, try undoNote(change, touched, &restored) {
+                        continue
+                    }
                     try requireUnchanged(after: change, &present, &edit)
                 }
                 try edit.add(opposite(of: change, in: basis.tree, touched))
@@ -117,7 +119,9 @@ struct Reversal: Sendable {
     /// Undoes the change of a note key by key, so that later changes of other keys stay.
     ///
     /// - Returns: False for any other change, and if one of its keys has changed again.
-    private func undoNote(_ change: Change, _ touched: Set<ZnodePath>, _ notes: inout KeyNotes) throws(Problem) -> Bool {
+    private func undoNote(_ change: Change, _ touched: Set<ZnodePath>, _ notes: inout KeyNotes)
+        throws(Problem) -> Bool
+    {
         guard change.kind == .dataChanged, let old = DocumentNote(change.replaced.data ?? []),
             let new = DocumentNote(change.data ?? []), old != new,
             notes.tree.stat(of: change.path)?.czxid == change.znode.stat.czxid,
@@ -148,17 +152,25 @@ struct Reversal: Sendable {
         for change in changes where change.kind == .dataChanged && before[change.path] != nil {
             before[change.path] = DocumentNote(change.replaced.data ?? [])
         }
-        for change in changes where [.dataChanged, .deleted].contains(change.kind) && written.contains(change.path) {
-            guard let folder = change.path.parent, !written.contains(folder), let note = before[folder] else { continue }
-            try notes.carry(note[Array(change.path.name)], to: change.path, text: change.replaced.data ?? [], for: credentials)
+        for change in changes
+        where [.dataChanged, .deleted].contains(change.kind) && written.contains(change.path) {
+            guard let folder = change.path.parent, !written.contains(folder),
+                let note = before[folder]
+            else { continue }
+            try notes.carry(
+                note[Array(change.path.name)], to: change.path, text: change.replaced.data ?? [],
+                for: credentials)
         }
     }
 
     /// Checks that a znode is as its last change in the transaction has left it: still, or again.
-    private func requireUnchanged(after change: Change, _ notes: inout KeyNotes, _ edit: inout Edit) throws(Problem) {
+    private func requireUnchanged(after change: Change, _ notes: inout KeyNotes, _ edit: inout Edit)
+        throws(Problem)
+    {
         let now = edit.tree.stat(of: change.path)
         let then = change.kind == .deleted ? nil : change.znode.stat
-        let isUntouched = (now?.czxid, now?.mzxid, now?.aversion) == (then?.czxid, then?.mzxid, then?.aversion)
+        let isUntouched =
+            (now?.czxid, now?.mzxid, now?.aversion) == (then?.czxid, then?.mzxid, then?.aversion)
         guard isUntouched || hasContent(of: change, &notes) else { throw changed(change.path) }
         if let now { edit.require(.mzxid([now.mzxid]), of: change.path) }
     }
@@ -171,15 +183,20 @@ struct Reversal: Sendable {
             tree.acl(of: znode) == change.znode.acl
         else { return false }
         // An earlier ACL could reveal a later value.
-        if change.kind == .aclChanged { return tree.stat(of: znode).mzxid == change.znode.stat.mzxid }
-        guard tree.value(at: change.path) == change.data ?? [], let folder = change.path.parent else { return false }
+        if change.kind == .aclChanged {
+            return tree.stat(of: znode).mzxid == change.znode.stat.mzxid
+        }
+        guard tree.value(at: change.path) == change.data ?? [], let folder = change.path.parent
+        else { return false }
         if let stat = tree.stat(of: folder), stat.mzxid <= zxid { return true }
-        return earlierNotes[folder]?[Array(change.path.name)].counting(for: tree.leafText(at: change.path))
+        return earlierNotes[folder]?[Array(change.path.name)].counting(
+            for: tree.leafText(at: change.path))
             == notes.countingEntry(of: change.path)
     }
 
     private func changed(_ path: ZnodePath) -> Problem {
-        namingRollback(Problem(.cannotUndo, "The znode has changed since then.", path: path), inSteps: false)
+        namingRollback(
+            Problem(.cannotUndo, "The znode has changed since then.", path: path), inSteps: false)
     }
 
     private func opposite(of change: Change, in tree: DataTree, _ touched: Set<ZnodePath>)
@@ -190,7 +207,8 @@ struct Reversal: Sendable {
         case .dataChanged: return .setData(path: path, data: change.replaced.data, version: -1)
         case .aclChanged:
             return .setACL(
-                path: path, acl: change.replaced.acl ?? [], version: tree.stat(of: path)?.aversion ?? 0)
+                path: path, acl: change.replaced.acl ?? [],
+                version: tree.stat(of: path)?.aversion ?? 0)
         case .created:
             var hasOthers = false
             if let znode = tree.find(path) {

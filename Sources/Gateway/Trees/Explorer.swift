@@ -40,7 +40,8 @@ struct Explorer: Sendable {
                 let name = tree.name(of: last)
                 work += 64 + name.count
                 if !pattern.matches(name) {
-                    guard name.contains(EscapedName.percent), EscapedName.key(of: name).map(pattern.matches) == true
+                    guard name.contains(EscapedName.percent),
+                        EscapedName.key(of: name).map(pattern.matches) == true
                     else { continue }
                     let path = tree.path(of: last)
                     work += path.bytes.count

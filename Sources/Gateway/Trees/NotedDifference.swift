@@ -18,19 +18,25 @@ struct NotedDifference: Sendable {
         try merger.mergeTop(for: basis.credentials)
         rewrites = merger.notes.values.map { ($0.folder, $0.data) }
         var target = change.target
-        let folders = Set(basis.tree.notedFolders(in: change.path) + target.notedFolders(in: change.path))
+        let folders = Set(
+            basis.tree.notedFolders(in: change.path) + target.notedFolders(in: change.path))
         for folder in folders.sorted() {
-            guard let merged = try merger.merge(folder), let znode = target.find(folder) else { continue }
+            guard let merged = try merger.merge(folder), let znode = target.find(folder) else {
+                continue
+            }
             let present = basis.tree.data(of: folder) ?? nil
             // Without the right to replace, another value in the target would be a conflict.
             let value = change.rules.replaces ? merged : present
             if merged != value ?? [] { rewrites.append((folder, merged)) }
             if value ?? [] != target.value(at: folder) {
-                target.place(folder, target.mode(of: znode), data: value, acl: target.acl(of: znode))
+                target.place(
+                    folder, target.mode(of: znode), data: value, acl: target.acl(of: znode))
             }
         }
         let znodes = TreeDifference(from: basis.tree, to: target, at: change.path, change.rules)
-        let written = Set((znodes.change + znodes.delete).map(\.current) + rewrites.map { basis.tree.find($0.path) })
+        let written = Set(
+            (znodes.change + znodes.delete).map(\.current)
+                + rewrites.map { basis.tree.find($0.path) })
         for key in merger.notes.affectedKeys() where !written.contains(basis.tree.find(key)) {
             rewrites.append((key, basis.tree.data(of: key) ?? nil))
         }
@@ -61,11 +67,14 @@ private struct NoteMerger {
         guard let folder = key.parent else { return }
         let wanted = change.top.replacing(notes.entry(of: key))
         switch fate(of: key) {
-        case .written: try notes.carry(wanted, to: key, text: change.target.leafText(at: key), for: client)
+        case .written:
+            try notes.carry(wanted, to: key, text: change.target.leafText(at: key), for: client)
         case .stays: checkConflict(of: key, with: wanted)
         case .absent:
             // An entry without a key means nothing, so it may stay.
-            if tree.find(key) != nil, notes.refusal(toNoteIn: folder, for: client) == nil { notes.set(.init(), of: key) }
+            if tree.find(key) != nil, notes.refusal(toNoteIn: folder, for: client) == nil {
+                notes.set(.init(), of: key)
+            }
         }
     }
 
@@ -73,7 +82,9 @@ private struct NoteMerger {
     mutating func merge(_ folder: ZnodePath) throws(Problem) -> [UInt8]? {
         let target = change.target
         guard target.hasLasting(folder) else { return nil }
-        guard tree.hasLasting(folder), tree.leafText(at: folder) == nil || target.leafText(at: folder) == nil else {
+        guard tree.hasLasting(folder),
+            tree.leafText(at: folder) == nil || target.leafText(at: folder) == nil
+        else {
             notes.expect(target.value(at: folder), at: folder)
             return nil
         }
@@ -88,7 +99,8 @@ private struct NoteMerger {
             switch fate(of: key) {
             case .written:
                 merged[name] = new[name]
-                needsNote = needsNote || new[name].counting(for: target.leafText(at: key)) != .init()
+                needsNote =
+                    needsNote || new[name].counting(for: target.leafText(at: key)) != .init()
             case .stays:
                 merged[name] = old[name]
                 needsNote = needsNote || notes.countingEntry(of: key) != .init()
@@ -97,7 +109,9 @@ private struct NoteMerger {
             }
         }
         // The import fails with this conflict.
-        if !change.rules.replaces, !change.skipsConflicts, ours == nil || theirs == nil { return nil }
+        if !change.rules.replaces, !change.skipsConflicts, ours == nil || theirs == nil {
+            return nil
+        }
         guard (change.rules.replaces ? theirs : ours) != nil else {
             if needsNote { throw Problem(.hasOwnValue, path: folder) }
             notes.expect([], at: folder)
@@ -124,7 +138,9 @@ private struct NoteMerger {
     private mutating func checkConflict(of key: ZnodePath, with wanted: KeyNotes.Entry) {
         guard change.target.hasLasting(key) else { return }
         let text = change.target.leafText(at: key) == nil ? nil : tree.leafText(at: key)
-        if notes.entry(of: key).counting(for: text) != wanted.counting(for: text) { conflicts.append(key) }
+        if notes.entry(of: key).counting(for: text) != wanted.counting(for: text) {
+            conflicts.append(key)
+        }
     }
 }
 
@@ -133,7 +149,9 @@ extension DataTree {
         guard let znode = find(top) else { return [] }
         var found: [ZnodePath] = []
         forEachFromLeaves(to: znode) { below in
-            if withData(of: below, { $0.map(DocumentNote.mayBe) ?? false }) { found.append(path(of: below)) }
+            if withData(of: below, { $0.map(DocumentNote.mayBe) ?? false }) {
+                found.append(path(of: below))
+            }
             return true
         }
         return found.filter { !SystemPath.isHidden($0, from: top) }

@@ -23,7 +23,9 @@ struct TopKey: Sendable {
         self.init(notes.entry(of: path))
     }
 
-    init(_ path: ZnodePath, at moment: PastReads.PastMoment, _ reader: HistoryReader) throws(HistoryGone) {
+    init(_ path: ZnodePath, at moment: PastReads.PastMoment, _ reader: HistoryReader)
+        throws(HistoryGone)
+    {
         if let folder = path.parent, let note = try reader.note(of: folder, at: moment) {
             self.init(note[Array(path.name)])
         } else {
@@ -38,18 +40,25 @@ struct TopKey: Sendable {
         guard !statesType || entry.type != nil || line["type"] == .text("plain") else {
             throw Problem(.badRequest, "type must be string, null, object or plain.")
         }
-        statesName = EscapedName.key(of: Array(path.name)).map { line["key"] == .string($0) } ?? false
+        statesName =
+            EscapedName.key(of: Array(path.name)).map { line["key"] == .string($0) } ?? false
         entry.isEscaped = statesName && path.name.contains(EscapedName.percent)
     }
 
     /// Adds to the first line of an export what its path and text cannot say.
     func write(_ path: ZnodePath, in tree: DataTree, to json: inout JSONWriter) {
-        if entry.isEscaped, let key = EscapedName.key(of: Array(path.name)) { json.member("key", utf8: key) }
-        guard statesType, let text = tree.leafText(at: path), text.isEmpty || JSONParser.isLiteral(text) else { return }
+        if entry.isEscaped, let key = EscapedName.key(of: Array(path.name)) {
+            json.member("key", utf8: key)
+        }
+        guard statesType, let text = tree.leafText(at: path),
+            text.isEmpty || JSONParser.isLiteral(text)
+        else { return }
         json.member("type", entry.counting(for: text).type?.rawValue ?? "plain")
     }
 
     func replacing(_ present: DocumentNote.Entry) -> DocumentNote.Entry {
-        .init(type: statesType ? entry.type : present.type, isEscaped: statesName ? entry.isEscaped : present.isEscaped)
+        .init(
+            type: statesType ? entry.type : present.type,
+            isEscaped: statesName ? entry.isEscaped : present.isEscaped)
     }
 }

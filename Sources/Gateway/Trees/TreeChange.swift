@@ -80,7 +80,9 @@ struct TreeChange: Sendable {
             }
         }
         let conflicts = plan.difference.kept.filter { $0.reason == .conflict }
-        if let first = conflicts.first.map(plan.difference.path) ?? plan.noted.conflicts.first, !skipsConflicts {
+        if let first = conflicts.first.map(plan.difference.path) ?? plan.noted.conflicts.first,
+            !skipsConflicts
+        {
             throw Problem(
                 .nodeExists, "The znode exists with another value, mode or ACL.",
                 path: first, members: ["conflicts": conflicts.count + plan.noted.conflicts.count])

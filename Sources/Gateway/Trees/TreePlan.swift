@@ -5,7 +5,9 @@ import ZnodeTree
 
 /// The writes that remove a difference between two trees.
 struct TreePlan: PlannedChange {
-    private typealias Step = (operation: Operation, effect: TreeDifference.Step.Effect, mzxid: Zxid?)
+    private typealias Step = (
+        operation: Operation, effect: TreeDifference.Step.Effect, mzxid: Zxid?
+    )
 
     let noted: NotedDifference
     var difference: TreeDifference { noted.znodes }
@@ -83,7 +85,10 @@ struct TreePlan: PlannedChange {
             return (step.operation, step.effect, step.mzxid)
         }
         let (path, data) = noted.rewrites[index]
-        return (.setData(path: path, data: data, version: -1), .changed, difference.currentTree.stat(of: path)?.mzxid)
+        return (
+            .setData(path: path, data: data, version: -1), .changed,
+            difference.currentTree.stat(of: path)?.mzxid
+        )
     }
 
     func write(at step: Int) -> PlannedWrite? {
@@ -121,10 +126,15 @@ struct TreePlan: PlannedChange {
         }
         let check = TransactionStep(.check(path: top, version: -1), condition)
         // The note of the top is outside the subtree, so it needs a guard of its own.
-        let outer = steps.prefix(1).filter { $0.operation.path == difference.path.parent }.compactMap { step in
-            step.mzxid.map { TransactionStep(.check(path: step.operation.path ?? .root, version: -1), .mzxid([$0])) }
-        }
-        return planned(steps, from: 0, as: [check] + outer + steps.map { TransactionStep($0.operation) })
+        let outer = steps.prefix(1).filter { $0.operation.path == difference.path.parent }
+            .compactMap { step in
+                step.mzxid.map {
+                    TransactionStep(
+                        .check(path: step.operation.path ?? .root, version: -1), .mzxid([$0]))
+                }
+            }
+        return planned(
+            steps, from: 0, as: [check] + outer + steps.map { TransactionStep($0.operation) })
     }
 
     /// The largest size of a batch. It is far below the limit of a transaction, so that a batch

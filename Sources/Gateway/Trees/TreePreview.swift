@@ -25,9 +25,12 @@ struct TreePreview {
     func write(to json: inout JSONWriter) {
         let lists = [
             list("create", difference.create),
-            list("change", difference.change, after: plan.noted.rewrites.map { Row(path: $0.path) }),
+            list(
+                "change", difference.change, after: plan.noted.rewrites.map { Row(path: $0.path) }),
             list("delete", difference.delete),
-            list("kept", difference.kept, after: plan.noted.conflicts.map { Row(path: $0, reason: .conflict) }),
+            list(
+                "kept", difference.kept,
+                after: plan.noted.conflicts.map { Row(path: $0, reason: .conflict) }),
             list("acl", difference.acl),
         ]
         json.member("to", ifPresent: moment)
@@ -44,13 +47,18 @@ struct TreePreview {
             let isChange = "\(list.name)" == "change"
             json.objects(list.name, list.rows) { json, row in
                 write(row, to: &json)
-                notes.describe(row.path, becoming: isChange ? difference.targetTree.leafText(at: row.path) : nil, to: &json)
+                notes.describe(
+                    row.path,
+                    becoming: isChange ? difference.targetTree.leafText(at: row.path) : nil,
+                    to: &json)
                 if isChange, changesOnlyNote(row) { json.member("onlyNote", true) }
             }
         }
     }
 
-    private func list(_ name: StaticString, _ entries: [TreeDifference.Entry], after first: [Row] = [])
+    private func list(
+        _ name: StaticString, _ entries: [TreeDifference.Entry], after first: [Row] = []
+    )
         -> (name: StaticString, count: Int, rows: [Row])
     {
         var rows = Array(first.prefix(limit))

@@ -40,11 +40,15 @@ struct Trees: Sendable {
         let depth = try call.query.integer("depth", in: 0...1_000_000).map { Int($0) } ?? .max
         if let point = try call.query.point("at") {
             return try past.readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
-                (try reader.tree(path, at: moment, mostBytes: call.pastBytes), try TopKey(path, at: moment, reader), moment)
+                (
+                    try reader.tree(path, at: moment, mostBytes: call.pastBytes),
+                    try TopKey(path, at: moment, reader), moment
+                )
             } answer: { tree, top, moment throws(Problem) in
                 try OwnerAccess.requireWhole(path, in: moment.present, call.credentials)
                 guard let tree else { throw OwnerAccess.tooLarge }
-                return .now(try self.export(tree, path, depth: depth, zxid: moment.zxid, call, key: top))
+                return .now(
+                    try self.export(tree, path, depth: depth, zxid: moment.zxid, call, key: top))
             }
         }
         return try freshness.whenFresh(call) { () throws(Problem) in
@@ -81,7 +85,9 @@ struct Trees: Sendable {
         var headers = call.responseHeaders(zxid: zxid)
         headers.add("Content-Type", "application/x-ndjson")
         let lines = Mutex(
-            TreeExport(tree: tree, path: path, top: key ?? TopKey(path, in: tree), depth: depth, only: only, pending: [(top, 0)]))
+            TreeExport(
+                tree: tree, path: path, top: key ?? TopKey(path, in: tree), depth: depth,
+                only: only, pending: [(top, 0)]))
         let stream = HTTPBodyStream()
         let slot =
             if let own = try slot(for: call) { own } else {
@@ -190,7 +196,10 @@ struct Trees: Sendable {
         try OwnerAccess.require(path, call.credentials)
         let slot = try slot(for: call)
         return past.lookBack(to: request.to, call) { reader, moment throws(HistoryGone) in
-            (try reader.tree(path, at: moment, mostBytes: call.pastBytes), try TopKey(path, at: moment, reader), moment)
+            (
+                try reader.tree(path, at: moment, mostBytes: call.pastBytes),
+                try TopKey(path, at: moment, reader), moment
+            )
         } answer: { tree, top, moment throws(Problem) in
             guard let tree else { throw OwnerAccess.tooLarge }
             try OwnerAccess.requireWhole(path, in: tree, call.credentials)

@@ -30,7 +30,9 @@ def roll_back(http, path, zxid):
     preview = http.request("POST", "/v1/rollbacks", json.dumps(body | {"dryRun": True}))
     if preview.status != 200:
         return preview
-    return http.request("POST", "/v1/rollbacks", json.dumps(body), {"If-Match": preview.headers["ETag"]})
+    return http.request(
+        "POST", "/v1/rollbacks", json.dumps(body), {"If-Match": preview.headers["ETag"]}
+    )
 
 
 def nested(leaves):
@@ -55,7 +57,9 @@ class Model:
         self.record(patch(http, top, nested(self.leaves)))
 
     def record(self, answer, undoes=True):
-        self.past.append((answer.expect(200, 204).headers["Aviary-Zxid"], dict(self.leaves), undoes))
+        self.past.append(
+            (answer.expect(200, 204).headers["Aviary-Zxid"], dict(self.leaves), undoes)
+        )
 
     def path(self, names):
         return "/".join([self.top, *(quote(name, safe="") for name in names)])
@@ -119,7 +123,9 @@ def test_every_kind_of_write_agrees_with_the_model(root, top, seed):
     chance = model.chance
     for number in range(300):
         key = (*chance.choice(FOLDERS), chance.choice(KEYS))
-        step = chance.choice([model.write] * 3 + [model.delete, model.roll_back, model.load, model.undo])
+        step = chance.choice(
+            [model.write] * 3 + [model.delete, model.roll_back, model.load, model.undo]
+        )
         step(key, chance.choice([key, key[:-1]]), chance.choice(range(len(model.past))[-15:]))
         assert read(root, top) == nested(model.leaves), (number, step.__name__, key)
 

@@ -14,8 +14,13 @@ from harness.waiting import eventually
 
 from .conftest import settings_in
 
-PROGRAM = 'echo $N >>starts; test $N = crash && exit 3; echo $N >state; exec sleep 600'
-CHECK = ["--check-command", "grep -q good state && tail -1 starts | grep -q good", "--check-interval", "200ms"]
+PROGRAM = "echo $N >>starts; test $N = crash && exit 3; echo $N >state; exec sleep 600"
+CHECK = [
+    "--check-command",
+    "grep -q good state && tail -1 starts | grep -q good",
+    "--check-interval",
+    "200ms",
+]
 SERVER = """
 import http.server, os
 version = str(int(os.environ["VERSION"])).encode()
@@ -70,7 +75,9 @@ def test_a_start_needs_the_right_to_lock(cli, top):
 @pytest.mark.parametrize("order", [1, -1])
 def test_nested_wrappers_signal_once_after_the_unlisting(cli, top, order):
     cli.run("set", f"{top}/n", "1")
-    outer, inner = [["aviary", "exec", top, "--"], ["aviary", "register", f"{top}-s", "--"]][::order]
+    outer, inner = [["aviary", "exec", top, "--"], ["aviary", "register", f"{top}-s", "--"]][
+        ::order
+    ]
     script = f"""
 import signal, subprocess
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
@@ -103,7 +110,9 @@ def test_five_instances_answer_every_request(make_ensemble, shell, tmp_path):
     line = "exec " + block("programs.md", "sh", "aviary register")
     instances = [cli.start("sh", "-c", line, PORT=str(port), NAME=str(port)) for port in ports]
     cli.start("sh", "-c", "exec " + block("discovery.md", "sh", "aviary render"))
-    eventually(lambda: all(f":{port}" in cli.text("nginx.conf") for port in ports), "all are listed", 60)
+    eventually(
+        lambda: all(f":{port}" in cli.text("nginx.conf") for port in ports), "all are listed", 60
+    )
     cli.start("nginx", "-p", ".", "-c", "nginx.conf", "-g", "daemon off;")
     eventually(lambda: cli.text("nginx.pid"), "nginx runs")
     answers = []

@@ -127,3 +127,32 @@ def test_services_come_and_go(node, top, enter):
     examine(page, "services")
     node.http.delete(f"/v1/sessions/{session['id']}", **headers).expect(204)
     expect(page.get_by_role("heading", level=2)).to_have_text(["mail"])
+
+
+def test_a_key_keeps_its_type_and_its_name(node, top, enter):
+    def edit(name, text):
+        page.get_by_title(f"Edit {top}/{name}").click()
+        page.get_by_label(f"Value of {top}/{name}").fill(text)
+        page.keyboard.press("Enter")
+
+    target = f"/v1/documents{top}?values=exact"
+    body = {"on": True, "zip": "01234", "pin": "1234", "a/b": "x"}
+    node.http.put(target, body, **BOB, **{"If-Match": "*"}).expect(200)
+    page = enter("tree" + top)
+    expect(page.locator(".key a")).to_have_text(["a/b", "on", "pin", "zip"])
+    edit("zip", "10115")
+    expect(page.locator("[data-type=string]")).to_have_text(["1234", "10115"])
+    edit("on", "False")
+    expect(page.get_by_role("alert")).to_contain_text("from boolean to string")
+    expect(page.locator("body")).not_to_contain_text("/note")
+    examine(page, "types")
+    page.keyboard.press("Escape")
+    page.locator(".key a", has_text="pin").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text(f"{top}/pin")
+    press(page, "Move")
+    page.get_by_label("New path").fill(f"{top}/code")
+    finish(page, "Move")
+    wanted = {"on": True, "zip": "10115", "code": "1234", "a/b": "x"}
+    assert node.http.get(target, **BOB).json == wanted
+    page.get_by_label("Search", exact=True).fill("a/b")
+    expect(page.locator(".matches")).to_contain_text(f'{top}/"a/b"')

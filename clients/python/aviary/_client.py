@@ -44,7 +44,6 @@ from ._values import (
 )
 
 
-
 class Writing(TypedDict, total=False):
     if_match: str
     """The tag that the znode or document must have, or `*`."""
@@ -170,19 +169,33 @@ class AsyncAviary:
         )
 
     async def put_document(
-        self, path: str, value: dict[str, Any], *, values: Values | None = None, **how: Unpack[Writing]
+        self,
+        path: str,
+        value: dict[str, Any],
+        *,
+        values: Values | None = None,
+        **how: Unpack[Writing],
     ) -> Written:
         """Replaces the subtree `path` with `value`. To delete znodes, it needs `if_match`.
 
         `values="exact"` stores the types too. The result and errors are those of `set`.
         """
-        return await self._write("PUT", "documents" + escape(path), value, how, values=self._mode(values))
+        return await self._write(
+            "PUT", "documents" + escape(path), value, how, values=self._mode(values)
+        )
 
     async def patch_document(
-        self, path: str, changes: dict[str, Any], *, values: Values | None = None, **how: Unpack[Writing]
+        self,
+        path: str,
+        changes: dict[str, Any],
+        *,
+        values: Values | None = None,
+        **how: Unpack[Writing],
     ) -> Written:
         """Like `put_document`, but merges `changes` into the subtree; None deletes."""
-        return await self._write("PATCH", "documents" + escape(path), changes, how, values=self._mode(values))
+        return await self._write(
+            "PATCH", "documents" + escape(path), changes, how, values=self._mode(values)
+        )
 
     async def update(
         self,
@@ -239,7 +252,9 @@ class AsyncAviary:
         the next start. With `fill`, missing keys come from `default`.
         Fails only with `bad-path` or `closed`.
         """
-        return AsyncConfig(self._follower(path, default, values, decode, cache, fill), self._loop, self)
+        return AsyncConfig(
+            self._follower(path, default, values, decode, cache, fill), self._loop, self
+        )
 
     async def live(
         self, path: str, *, values: Values | None = None
@@ -248,7 +263,9 @@ class AsyncAviary:
 
         It waits through an outage, ends with `close`, and fails with a refusal such as `forbidden`.
         """
-        async for state in states(self._sender, "/v1/documents" + escape(path), values=self._mode(values)):
+        async for state in states(
+            self._sender, "/v1/documents" + escape(path), values=self._mode(values)
+        ):
             yield state
 
     async def events(
