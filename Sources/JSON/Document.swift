@@ -134,6 +134,13 @@ package struct Document: Equatable, Sendable {
 }
 
 extension JSONWriter {
+    /// A text as a JSON string.
+    package static func quoted(_ text: [UInt8]) -> [UInt8] {
+        var json = JSONWriter(reserving: text.count + 2)
+        json.string(utf8: text)
+        return json.bytes
+    }
+
     /// Writes the value of a znode in a document.
     package mutating func documentValue(_ bytes: UnsafeBufferPointer<UInt8>) {
         if isValidUTF8(bytes) { return string(utf8: bytes) }

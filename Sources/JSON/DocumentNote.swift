@@ -106,7 +106,7 @@ package struct DocumentNote: Equatable, Sendable {
             let text = Array(value[start...end])
             // A value that is no JSON is an ordinary one.
             guard case .string(let decoded)? = try? JSONParser.parse(text),
-                JSONValue.string(decoded).encoded == text
+                JSONWriter.quoted(decoded) == text
             else { return nil }
             name = keep(decoded)
         }
