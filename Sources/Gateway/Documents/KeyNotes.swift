@@ -121,7 +121,8 @@ struct KeyNotes {
         if levels.first == .root {
             let label = levels.dropFirst().flatMap { level -> [UInt8] in
                 [UInt8(ascii: "/")]
-                    + (realName(of: level).map { JSONValue.text($0).encoded } ?? Array(level.name))
+                    + (realName(of: level).map { JSONWriter.quoted(Array($0.utf8)) }
+                        ?? Array(level.name))
             }
             if label != key.bytes { json.member("label", utf8: label) }
         }
