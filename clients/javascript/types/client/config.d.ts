@@ -9,7 +9,7 @@ export class Config<T> {
      * @param {string} path
      * @param {Options<T>} options
      */
-    constructor({ sender, bell }: import('./coordination.js').Client, documents: import('./json.js').Documents, path: string, { default: fallback, values, decode, cache, signal, ...others }: Options<T>);
+    constructor({ sender, bell }: import('./coordination.js').Client, documents: import('./json.js').Documents, path: string, { default: fallback, values, fill, decode, cache, signal, ...others }: Options<T>);
     /** The last good value. It stays the same object until the document changes. */
     value: T;
     /** Whether a quorum has confirmed the value within 30 s, and no outage was noticed since. */
@@ -26,6 +26,8 @@ export class Config<T> {
     private documents;
     /** @private */
     private source;
+    /** @private True until the first warning, if nobody has chosen a mode. */
+    private warnsOfText;
     /** @private The JSON behind `value`; empty for the default. */
     private shown;
     /** @private @type {'starting' | 'stale' | 'confirmed'} */
@@ -80,8 +82,12 @@ export class Config<T> {
     private adopt;
     /** @private @param {any} document @returns Whether the decoder accepts it. */
     private accept;
+    /** @private @param {any} document */
+    private decoded;
     /** @private @param {T} value @param {string} json */
     private show;
+    /** @private */
+    private announce;
     /** @private @param {AviaryError} error */
     private fail;
     /** @private @param {string} code @param {string} message */
@@ -93,5 +99,6 @@ export type Options<T> = {
     values?: "text" | "json" | "exact" | undefined;
     decode?: ((document: any) => T) | undefined;
     cache?: string | undefined;
+    fill?: boolean | undefined;
     signal?: AbortSignal | undefined;
 };

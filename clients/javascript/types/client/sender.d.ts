@@ -1,7 +1,7 @@
 /** Sends requests to whichever node can serve them. */
 export class Sender {
     /** @param {Options} options */
-    constructor({ endpoints, nodes, token, tokenFile, timeout, onTrouble, credentials, keepOrder, ...others }: Options);
+    constructor({ endpoints, nodes, token, tokenFile, timeout, onTrouble, credentials, keepOrder, values, ...others }: Options);
     nodes: string[];
     /** The node that is asked first. */
     node: string;
@@ -11,8 +11,11 @@ export class Sender {
     writes: number;
     /** @private Whether a node has accepted a token. A wrong first token must fail at once. */
     private hasTokenWorked;
+    /** @private @type {string | null | undefined} */
+    private reportedToken;
     tokenFile: string | undefined;
     token: string | null;
+    values: "text" | "json" | "exact" | undefined;
     timeout: number;
     credentials: RequestCredentials;
     onTrouble: (error: AviaryError) => void;
@@ -22,6 +25,8 @@ export class Sender {
     private slots;
     /** @private Subscriptions read at the same moment. Many handshakes at once would all time out. */
     private subscriptionSlots;
+    /** @private @type {Map<string, AviaryError>} Why a subscription's round has last failed at all nodes. */
+    private lastOutage;
     /** @private */
     private end;
     /** Is aborted by `close()`. */
@@ -55,6 +60,14 @@ export class Sender {
      * @param {Request} request
      */
     private rounds;
+    /**
+     * Runs a round in its turn. If another one has found an outage meanwhile, this one fails at once.
+     * @private
+     * @param {() => Promise<Answer | null>} round
+     * @param {AbortSignal} signal
+     * @param {Progress} progress
+     */
+    private amongSubscriptions;
     /**
      * After a 401, repeats a round if the token file has changed. `persist` waits a while for that.
      * @private
@@ -131,6 +144,10 @@ export type Options = {
      * Subscriptions and registrations begin at the first node too; by default AVIARY_KEEP_ORDER.
      */
     keepOrder?: boolean | undefined;
+    /**
+     * The default of `values` for documents; by default AVIARY_VALUES, or else `text`.
+     */
+    values?: "text" | "json" | "exact" | undefined;
     /**
      * `same-origin` lets a browser send its certificate.
      */
