@@ -86,6 +86,12 @@ struct ExecCommand: ClientCommand {
     /// For how long a program must live, or pass its check, to be healthy.
     var provingTime: Duration { health.isWanted ? health.checkInterval.value : .seconds(5) }
 
+    /// The program's name for messages, also inside another wrapper such as `aviary register`.
+    var programName: String {
+        let isWrapper = command[0].split(separator: "/").last == "aviary"
+        return (isWrapper ? command.drop { $0 != "--" }.dropFirst().first : nil) ?? command[0]
+    }
+
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let supervisor = Supervisor(.server)
         await supervisor.run {

@@ -7,6 +7,7 @@ import Foundation
 actor Restarter {
     /// Why the program has ended.
     private enum Ending { case byItself, duringTrial, unhealthy, forChange }
+    private enum Progress { case started, passedOnce, healthy }
 
     private let options: ExecCommand
     private let supervisor: Supervisor
@@ -14,6 +15,10 @@ actor Restarter {
     private let lock: RestartLock?
     private let remember: @Sendable (DocumentState) -> Void
     private var rollout: Rollout
+    private var progress: Progress = .started
+    /// Whether a restart has failed. The lock then stays here until the program is healthy, because
+    /// the other instances might not come back either.
+    private var holdsOthersBack: Bool = false
     /// Is cancelled by a change.
     private var sleep: Task<Bool, Never>?
 
@@ -37,6 +42,7 @@ actor Restarter {
     func run() async throws(AviaryError) -> Int32 {
         var isFirst = true
         while true {
+            progress = .started
             let child = try options.start(rollout.running.variables, supervisor)
             let attending = Task { await attend(child) }
             let status = await child.wait()
@@ -45,23 +51,28 @@ actor Restarter {
             let ending = await attending.value
             if supervisor.wasAskedToEnd { return status }
             // A short job has succeeded. But a server that ends after a restart has not.
-            if isFirst, status == 0, ending == .byItself || ending == .duringTrial {
+            let isJob = isFirst && status == 0 && !options.health.isWanted
+            if isJob, ending == .byItself || ending == .duringTrial {
                 remember(rollout.worked())
                 return status
             }
-            isFirst = false
+            defer { isFirst = false }
+            if ending == .byItself { return status }
+            let failure = ending == .unhealthy ? "was not healthy in time" : "has ended with the status \(status)"
             if ending == .forChange {
                 rollout.takeNewest()
-                continue
+            } else if rollout.canFallBack {
+                note(
+                    "warning: \(options.programName) \(failure), so the values at \(rollout.running.state.zxid) are not used. It starts with its last good values, until the next change"
+                )
+                rollout.fallBack()
+                holdsOthersBack = !isFirst
+            } else {
+                guard holdsOthersBack else { return status }
+                note("warning: \(options.programName) \(failure), also with its last good values. It starts again, and the other instances wait")
+                guard await pause(.seconds(2)), !supervisor.wasAskedToEnd else { return status }
+                rollout.takeNewest()
             }
-            guard ending != .byItself, rollout.canFallBack else { return status }
-            let failure =
-                ending == .unhealthy
-                ? "was not healthy in time" : "has ended with the status \(status)"
-            note(
-                "warning: \(options.command[0]) \(failure), so the values at \(rollout.running.state.zxid) are not used. It starts with its last good values, until the next change"
-            )
-            rollout.fallBack()
         }
     }
 
@@ -70,34 +81,45 @@ actor Restarter {
         let proof = Task { await prove() }
         defer { proof.cancel() }
         if let lock {
-            let isHealthy = await proof.value(within: options.checkDeadline.value)
+            let ending = await endOfTrial()
             if Task.isCancelled { return .duringTrial }
-            if isHealthy != true {
-                if rollout.canFallBack {
-                    proof.cancel()
-                    return await stop(child, .unhealthy)
-                }
-                note(
-                    "warning: \(options.command[0]) is not healthy, and has no other values to try")
+            if let ending {
+                proof.cancel()
+                return await stop(child, ending)
             }
             await lock.release()
         }
         guard await waitForTurn() else { return .byItself }
         proof.cancel()
-        note("\(options.path.path) has changed: restarting \(options.command[0])")
         return await stop(child, .forChange)
     }
 
-    /// Waits until the program is healthy, and then caches its values. False if it is cancelled first.
-    private func prove() async -> Bool {
-        let health = options.health
+    /// Returns why a new process must be stopped, or nil once the next instance may restart.
+    private func endOfTrial() async -> Ending? {
+        let deadline = ContinuousClock.now + options.checkDeadline.value
+        var hasWarned = false
+        while await pause(.milliseconds(100)), progress != .healthy {
+            if progress == .started || hasWarned, rollout.hasBetterValues { return .forChange }
+            if .now < deadline || hasWarned { continue }
+            if rollout.canFallBack { return .unhealthy }
+            note("warning: \(options.programName) is not healthy, and has no other values to try" + (holdsOthersBack ? ". The other instances wait" : ""))
+            guard holdsOthersBack else { break }
+            hasWarned = true
+        }
+        return nil
+    }
+
+    /// Waits until the program is healthy, and then caches its values.
+    private func prove() async {
+        guard await options.health.waitUntilHealthy(), !Task.isCancelled else { return }
+        progress = .passedOnce
         // The pause between two checks also lets `register` and balancers notice the program.
-        guard await health.waitUntilHealthy(),
-            await pause(options.provingTime),
-            await health.waitUntilHealthy(), !Task.isCancelled, !supervisor.wasAskedToEnd
-        else { return false }
+        guard await pause(options.provingTime), await options.health.waitUntilHealthy(),
+            !Task.isCancelled, !supervisor.wasAskedToEnd
+        else { return }
+        progress = .healthy
+        holdsOthersBack = false
         remember(rollout.worked())
-        return true
     }
 
     /// Waits for a change, and for the lock. False if the task is cancelled first.
@@ -119,6 +141,7 @@ actor Restarter {
     private func stop(_ child: Child, _ reason: Ending) async -> Ending {
         // The program has got its signal already.
         if supervisor.wasAskedToEnd { return .byItself }
+        if reason == .forChange { note("\(options.path.path) has changed: restarting \(options.programName)") }
         child.send(SIGTERM)
         if await pause(options.grace.value) { child.send(SIGKILL) }
         return reason

@@ -179,6 +179,7 @@ def test_programs_start_in_an_outage(shell, make_ensemble, tmp_path):
     assert "may be stale" in stale.output()
     eventually(lambda: "--stale" in patient.output(), "the option is named")
 
+    eventually(lambda: '"new"' in cli.text("behind"), "the values have worked")
     ensemble[1].kill()
     start("alone", "--cache", "behind")
     cli.start("aviary", "register", "/server", "x", "--", "sh", "-c", IDLE)

@@ -55,6 +55,30 @@ def test_a_wrong_value_leads_back_also_at_a_start(cli, top, wrong):
     eventually(lambda: cached(cli) == "good2", "the next change has worked")
 
 
+def test_an_instance_that_cannot_return_keeps_the_lock(cli, top):
+    options = ["--rolling", f"{top}-lock", "--cache", "c", *CHECK]
+    program = f": >state; test -e down && exit 4; {PROGRAM}"
+    cli.run("set", f"{top}/n", "good")
+    running = cli.start("aviary", "exec", top, *options, "--", "sh", "-c", program)
+    eventually(lambda: cached(cli) == "good", "it has worked")
+    (cli.folder / "down").touch()
+    cli.run("set", f"{top}/n", "good2")
+    eventually(lambda: "the other instances wait" in running.output(), "both values have failed")
+    assert cli.run("ls", f"{top}-lock").stdout
+    (cli.folder / "down").unlink()
+    cli.run("lock", f"{top}-lock", "--", "grep", "-qx", "good", "state")
+
+
+def test_an_undo_does_not_wait_for_the_deadline(cli, top):
+    options = ["--rolling", f"{top}-lock", "--cache", "c", *CHECK, "--check-deadline", "10m"]
+    cli.run("set", f"{top}/n", "good")
+    cli.start("aviary", "exec", top, *options, "--", "sh", "-c", PROGRAM)
+    eventually(lambda: cached(cli) == "good", "it has worked")
+    for value in ["sick\n", "good\n"]:
+        cli.run("set", f"{top}/n", value.strip())
+        eventually(lambda value=value: cli.text("state") == value, value)
+
+
 def test_a_failure_does_not_spoil_the_cache(cli, top):
     command = ["exec", top, "--cache", "c", "--", "sh", "-c", PROGRAM]
     cli.run("set", f"{top}/n", "good")
