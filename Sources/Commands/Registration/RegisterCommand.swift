@@ -60,7 +60,7 @@ struct RegisterCommand: ClientCommand {
     {
         do {
             guard health.isWanted else { return registrar.keep(try await registrar.register()) }
-            try await client.checkRight(toWrite: path.path)
+            try await client.checkRight(toWrite: path.path, within: .seconds(2))
         } catch  where error.kind == .unavailable {
             note("no node is available; \(path.path) will be listed later")
         }
