@@ -59,7 +59,7 @@ struct FileTests {
     @Test func `values that change their type are named`() throws {
         var reading = try YAMLFile.read(
             "x: 1\n---\na: {pin: '1', port: 1}\nb: ~\nc: no\nd: True", number: 2)
-        reading.warnOfTypes()
+        reading.warnOfTypes(in: .json)
         #expect(
             reading.remarks[0].hasPrefix("line 5, 6:")
                 && reading.remarks[1].contains(": a/pin, b. --values exact"))

@@ -62,18 +62,22 @@ struct SourceOptions: ParsableArguments {
     private func read(_ client: EnsembleClient, _ values: Document.Values?)
         async throws(AviaryError) -> Document
     {
-        var merged = Document(children: [])
-        for name in source {
-            let file = Source(
-                source: name, format: format, document: document, values: values, keepCase: keepCase
-            )
-            let reading = try await file.read { () throws(AviaryError) in
-                try await present(client, isExact: values == .exact).merging(merged)
-            }
-            for remark in reading.remarks { note("warning: \(name): \(remark)") }
-            merged = merged.merging(reading.document)
+        let empty = Document(children: [])
+        let files = source.map {
+            Source(source: $0, format: format, document: document, values: values, keepCase: keepCase)
         }
-        return merged
+        var layers = files.map { _ in empty }
+        // A name such as DB_POOL can also mean a key of a later source.
+        for needsBase in [false, true] {
+            for (index, file) in files.enumerated() where file.needsBase == needsBase {
+                let reading = try await file.read { () throws(AviaryError) in
+                    layers.reduce(try await present(client, isExact: values == .exact)) { $0.merging($1) }
+                }
+                for remark in reading.remarks { note("warning: \(file.source): \(remark)") }
+                layers[index] = reading.document
+            }
+        }
+        return layers.reduce(empty) { $0.merging($1) }
     }
 
     private func warnOfLeftovers(_ wanted: Document, _ client: EnsembleClient) async {

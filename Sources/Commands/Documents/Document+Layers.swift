@@ -42,6 +42,18 @@ extension Document {
             })
     }
 
+    /// The strings that replace another type, or that are new and spell "false".
+    func doubtfulStrings(beside known: Document?, at path: String = "") -> [String] {
+        children.flatMap { child -> [String] in
+            guard let new = child.content else { return [] }
+            let place = path + oneLine(child.name)
+            let old = known?[child.name]
+            if new.isObject { return new.doubtfulStrings(beside: old, at: place + "/") }
+            let isDoubtful = old.map { $0.kind == .literal } ?? (oneLine(new.value ?? []).lowercased() == "false")
+            return new.kind == .string && isDoubtful ? [place] : []
+        }
+    }
+
     /// The keys that this document turns off, but whose content `additive` would leave in place.
     func leftovers(in present: Document, at path: String = "") -> [String] {
         children.flatMap { child -> [String] in

@@ -31,6 +31,18 @@ struct Reading {
         (self.document, self.remarks) = (document, remarks)
     }
 
+    /// Gives texts the types of their keys in `known`.
+    func typed(like known: Document) -> Reading {
+        var typed = Reading(document.typed(like: known), remarks: remarks)
+        let keys = typed.document.doubtfulStrings(beside: known)
+        if !keys.isEmpty {
+            typed.remarks.append(
+                "these values become strings, and the string \"false\" counts as true: \(shortList(keys)). A key keeps the type that it has in YAML or JSON, if its text is valid for that type"
+            )
+        }
+        return typed
+    }
+
     /// Java's properties. A key is one name, with its dots.
     init(properties content: [UInt8]) throws(AviaryError) {
         var (values, repeated, budget): ([[UInt8]: Document], [String], DocumentBudget) = (

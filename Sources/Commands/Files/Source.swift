@@ -14,6 +14,9 @@ struct Source {
 
     private var isExact: Bool { values == .exact }
 
+    /// Whether the source has only texts, and takes its keys' names or types from other documents.
+    var needsBase: Bool { [.env, .properties].contains(format ?? SourceFormat(ofFile: source)) }
+
     /// `base` gives the document whose keys the names of a `.env` file refer to.
     func read(over base: () async throws(AviaryError) -> Document) async throws(AviaryError)
         -> Reading
@@ -31,7 +34,8 @@ struct Source {
         }
         if stated == .properties {
             let content = try readInput(source == "-" ? source : "@" + source)
-            return try naming { try Reading(properties: content) }
+            let texts = try naming { try Reading(properties: content) }
+            return isExact ? texts.typed(like: try await base()) : texts
         }
         let text = try readText(source)
         if text.trimmed.isEmpty { throw empty }
@@ -51,9 +55,8 @@ struct Source {
                 ? ["Java's escapes and comments need --format properties"] : []
             let known = try await base()
             let texts = try Variables.document(of: file, like: known.asTexts, keepsCase: keepCase)
-            return Reading(
-                isExact ? texts.typed(like: known) : texts,
-                remarks: file.remarks + slip + (keepCase ? [] : file.remarksOnCase))
+            reading = Reading(texts, remarks: file.remarks + slip + (keepCase ? [] : file.remarksOnCase))
+            return isExact ? reading.typed(like: known) : reading
         }
         reading.warnOfTypes(in: values)
         return reading

@@ -29,7 +29,7 @@ struct YAMLFile {
         guard let top = all.dropFirst((number ?? 1) - 1).first, case .mapping = top.content else {
             throw AviaryError(
                 .usage,
-                "it must have lines such as `name: value`; `aviary set PATH @FILE` stores any file in one znode"
+                "it must have lines such as `name: value`, or {} for no keys; `aviary set PATH @FILE` stores any file in one znode"
             )
         }
         var file = YAMLFile(isExact: isExact)

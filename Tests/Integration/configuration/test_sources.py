@@ -54,11 +54,18 @@ def test_a_warning(cli, top, name, text, warning):
     assert warning in cli.run("diff", top, *save(cli, **{name: text}), status=1).stderr
 
 
+def test_sources_of_texts_take_names_and_types_from_all_others(cli, top):
+    cli.variables["AVIARY_VALUES"] = "exact"
+    names = save(cli, a_env="DB_POOL=2", b_yaml="db: {pool: 1}\na: true\nb: true", c_properties="a=false\nb=False")
+    assert "counts as true: b." in cli.run("apply", top, *names, "-y").stderr
+    assert json.loads(cli.run("get", top, "-r").stdout) == {"db": {"pool": 1}, "a": False, "b": "False"}
+
+
 def test_a_long_list_shows_its_changed_line(cli, top):
     text = json.dumps({"rules": [{"alert": f"a{n}", "for": f"{n}h"} for n in range(9)]})
     cli.run("apply", top, *save(cli, a_json=text), "-y")
     lines = cli.run("diff", top, *save(cli, a_json=text.replace("5h", "2h")), status=1).stdout
-    assert [line.split()[::2] for line in lines.splitlines()[1:]] == [["-", "5h"], ["+", "2h"]]
+    assert [line.split()[::2] for line in lines.splitlines()[1:]] == [["-", '"5h"'], ["+", '"2h"']]
 
 
 @pytest.mark.parametrize("tag", ["db", "db.key", "uppercased(db.key)"])
