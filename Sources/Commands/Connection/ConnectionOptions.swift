@@ -41,7 +41,7 @@ package struct ConnectionOptions: ParsableArguments {
 
     @Option(
         help: .init(
-            "A connection that `aviary context` has saved. It ignores the variables.",
+            "A connection that `aviary context` has saved. It ignores the connection's variables.",
             valueName: "name"))
     var context: String?
 

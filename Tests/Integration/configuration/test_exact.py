@@ -87,7 +87,7 @@ def test_apply_and_get(cli, http, top):
     (cli.folder / "a.yaml").write_text(text)
     assert "limits, pin, pw. --values exact" in cli.run("apply", top, "a.yaml", "-y").stderr
     assert (
-        f"~ {top}/pw: becomes null"
+        f'~ {top}/pw: "" -> null (string -> null)'
         in cli.run("apply", top, "a.yaml", "-y", "--values", "exact").stdout
     )
     printed = cli.run("get", top, "--format", "yaml", "--values", "exact").stdout

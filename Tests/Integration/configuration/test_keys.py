@@ -160,7 +160,8 @@ def test_writers_of_noted_keys_take_turns(ensemble, http, top):
         for name, value in [("k{}", "1.10"), ("10.0.{}.0/24", "v"), ("k{}", None)]:
             before = zxid()
             bodies = [{name.format(n): value} for n in range(200)]
-            assert {each.status for each in pool.map(patch, clients, [top] * 200, bodies)} == {200}
+            answers = pool.map(patch, clients, [top] * 200, bodies)
+            assert [each.json["detail"] for each in answers if each.status != 200] == []
             print(count := zxid() - before - 1, "transactions")
             assert count <= 400
 

@@ -32,7 +32,7 @@ def test_values_are_live_and_edited_in_place(node, top, enter):
     expect(page.locator(".key a")).to_have_text([ODD, "db/", "host", "pool"])
     expect(page.locator("button.leaf")).to_have_text(['{"limit":5}', MARKUP, "20"])
     expect(page.locator("pre.value")).to_have_count(0)
-    press(page, "20")
+    press(page, "20 number")
     field = page.get_by_label(f"Value of {top}/db/pool")
     field.fill("30")
     patch(node, top, {ODD: None, "a": "one\r\ntwo", "db": {".": "own", "pool": "25"}})
@@ -135,7 +135,7 @@ def test_a_key_keeps_its_type_and_its_name(node, top, enter):
         page.get_by_label(f"Value of {top}/{name}").fill(text)
         page.keyboard.press("Enter")
 
-    target = f"/v1/documents{top}?values=exact"
+    target = f"/v1/documents{quote(top)}?values=exact"
     body = {"on": True, "zip": "01234", "pin": "1234", "a/b": "x"}
     node.http.put(target, body, **BOB, **{"If-Match": "*"}).expect(200)
     page = enter("tree" + top)
