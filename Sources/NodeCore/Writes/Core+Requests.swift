@@ -38,7 +38,7 @@ extension Core {
             return complete(refusal)
         }
         var caller = caller
-        let complete = writeQueue.tracking(write, &caller, complete)
+        let complete = writeQueue.tracking(write, &caller, now: now, complete)
         replica.submit(
             write, caller, cameAfter: cameAfter, deadline: deadline, now: now, complete: complete)
     }

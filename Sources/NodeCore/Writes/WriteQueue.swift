@@ -9,7 +9,8 @@ import Zab
 /// - Too much of the history is not on the disk yet. Then writes wait, for a limited time.
 /// - The large writes in progress have too much data together. Then further large writes wait.
 ///   Without this limit, a slow network could not transfer the data in time: all writes would
-///   exceed their deadlines, and members would close their connections.
+///   exceed their deadlines, and members would close their connections. While large writes are
+///   slow, the limit is much lower, because renewals of sessions queue behind them.
 ///
 /// Used only on the replica's thread.
 final class WriteQueue {
@@ -30,11 +31,14 @@ final class WriteQueue {
 
     /// The limit for data in progress, for all voters together.
     private static let mostBytes = 8 << 20
+    private static let mostBytesWhileSlow: Int = 1 << 20
 
     init(_ history: any HistoryLane) { self.history = history }
 
     private var hasRoom: Bool {
-        underWay.count.load(ordering: .relaxed) < WriteQueue.mostBytes / max(1, voters)
+        let isSlow = underWay.isSlow.load(ordering: .relaxed)
+        let most = isSlow ? WriteQueue.mostBytesWhileSlow : WriteQueue.mostBytes
+        return underWay.count.load(ordering: .relaxed) < most / max(1, voters)
     }
 
     var isEmpty: Bool { small.isEmpty && large.isEmpty }
@@ -75,6 +79,7 @@ final class WriteQueue {
     /// Submits writes that need not wait any longer. Small and large writes have separate queues.
     /// Each queue keeps the order in which its writes arrived.
     func release(now: Milliseconds) {
+        underWay.now.store(now, ordering: .relaxed)
         while let first = small.first {
             let mayEnter = allows(0, hasWaited: first.latest <= now)
             guard mayEnter || now >= first.end else { break }
@@ -98,22 +103,24 @@ final class WriteQueue {
     /// - Parameters:
     ///   - write: The write.
     ///   - caller: The client. The method replaces its `learnsLate`.
+    ///   - now: The time.
     ///   - complete: Gets the outcome.
     /// - Returns: The completion to use for the write.
     func tracking(
-        _ write: Write, _ caller: inout Caller, _ complete: @escaping WriteCompletion
+        _ write: Write, _ caller: inout Caller, now: Milliseconds,
+        _ complete: @escaping WriteCompletion
     ) -> WriteCompletion {
         let bytes = write.dataBytes
         guard bytes >= WriteAdmission.largeWrite else { return complete }
         underWay.count.add(bytes, ordering: .relaxed)
         caller.learnsLate = { [underWay, learnsLate = caller.learnsLate] outcome in
-            underWay.count.subtract(bytes, ordering: .relaxed)
+            underWay.finish(bytes, begunAt: now)
             learnsLate?(outcome)
         }
         return { [underWay] outcome in
             // `learnsLate` subtracts the bytes later, when the write is no longer in progress.
             if case .unknown = outcome { return complete(outcome) }
-            underWay.count.subtract(bytes, ordering: .relaxed)
+            underWay.finish(bytes, begunAt: now)
             complete(outcome)
         }
     }
@@ -121,4 +128,13 @@ final class WriteQueue {
 
 private final class BytesUnderWay: Sendable {
     let count = Atomic(0)
+    /// The clock, which advances only while writes wait.
+    let now: Atomic<Milliseconds> = Atomic(0)
+    /// Whether the last large write took long while others waited.
+    let isSlow: Atomic<Bool> = Atomic(false)
+
+    func finish(_ bytes: Int, begunAt start: Milliseconds) {
+        count.subtract(bytes, ordering: .relaxed)
+        isSlow.store(now.load(ordering: .relaxed) > start + 250, ordering: .relaxed)
+    }
 }

@@ -54,11 +54,9 @@ def test_handshakes_on_zookeepers_port_cause_no_election(make_ensemble, authorit
     ensemble = tls.secure(make_ensemble(start=False), authority, authority)
     ports = {member.id: free_port() for member in ensemble}
     for member in ensemble:
-        member.settings |= {
-            "secureClientPort": ports[member.id],
-            "ssl.keyStore.location": member.settings["ssl.quorum.keyStore.location"],
-            "ssl.clientAuth": "none",
-        }
+        stores = tls.store_settings(authority, f"node{member.id}")
+        member.configure({key.replace(".quorum", ""): value for key, value in stores.items()})
+        member.configure({"secureClientPort": ports[member.id], "ssl.clientAuth": "none"})
     leader = ensemble.start().wait_ready().leader()
     before = leader.http.put(znode("/mark")).json["zxid"]
     for each in greet(ports[leader.id], 1000):
