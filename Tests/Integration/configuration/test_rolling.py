@@ -74,6 +74,7 @@ def test_an_undo_does_not_wait_for_the_deadline(cli, top):
     cli.run("set", f"{top}/n", "good")
     cli.start("aviary", "exec", top, *options, "--", "sh", "-c", PROGRAM)
     eventually(lambda: cached(cli) == "good", "it has worked")
+    (cli.folder / "state").unlink()
     for value in ["sick\n", "good\n"]:
         cli.run("set", f"{top}/n", value.strip())
         eventually(lambda value=value: cli.text("state") == value, value)
