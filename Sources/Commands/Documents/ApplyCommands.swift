@@ -64,14 +64,17 @@ struct SourceOptions: ParsableArguments {
     {
         let empty = Document(children: [])
         let files = source.map {
-            Source(source: $0, format: format, document: document, values: values, keepCase: keepCase)
+            Source(
+                source: $0, format: format, document: document, values: values, keepCase: keepCase)
         }
         var layers = files.map { _ in empty }
         // A name such as DB_POOL can also mean a key of a later source.
         for needsBase in [false, true] {
             for (index, file) in files.enumerated() where file.needsBase == needsBase {
                 let reading = try await file.read { () throws(AviaryError) in
-                    layers.reduce(try await present(client, isExact: values == .exact)) { $0.merging($1) }
+                    layers.reduce(try await present(client, isExact: values == .exact)) {
+                        $0.merging($1)
+                    }
                 }
                 for remark in reading.remarks { note("warning: \(file.source): \(remark)") }
                 layers[index] = reading.document

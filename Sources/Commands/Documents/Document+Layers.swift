@@ -49,7 +49,9 @@ extension Document {
             let place = path + oneLine(child.name)
             let old = known?[child.name]
             if new.isObject { return new.doubtfulStrings(beside: old, at: place + "/") }
-            let isDoubtful = old.map { $0.kind == .literal } ?? (oneLine(new.value ?? []).lowercased() == "false")
+            let isDoubtful =
+                old.map { $0.kind == .literal }
+                ?? (oneLine(new.value ?? []).lowercased() == "false")
             return new.kind == .string && isDoubtful ? [place] : []
         }
     }

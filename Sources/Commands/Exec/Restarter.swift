@@ -58,7 +58,9 @@ actor Restarter {
             }
             defer { isFirst = false }
             if ending == .byItself { return status }
-            let failure = ending == .unhealthy ? "was not healthy in time" : "has ended with the status \(status)"
+            let failure =
+                ending == .unhealthy
+                ? "was not healthy in time" : "has ended with the status \(status)"
             if ending == .forChange {
                 rollout.takeNewest()
             } else if rollout.canFallBack {
@@ -69,7 +71,9 @@ actor Restarter {
                 holdsOthersBack = !isFirst
             } else {
                 guard holdsOthersBack else { return status }
-                note("warning: \(options.programName) \(failure), also with its last good values. It starts again, and the other instances wait")
+                note(
+                    "warning: \(options.programName) \(failure), also with its last good values. It starts again, and the other instances wait"
+                )
                 guard await pause(.seconds(2)), !supervisor.wasAskedToEnd else { return status }
                 rollout.takeNewest()
             }
@@ -102,7 +106,9 @@ actor Restarter {
             if progress == .started || hasWarned, rollout.hasBetterValues { return .forChange }
             if .now < deadline || hasWarned { continue }
             if rollout.canFallBack { return .unhealthy }
-            note("warning: \(options.programName) is not healthy, and has no other values to try" + (holdsOthersBack ? ". The other instances wait" : ""))
+            note(
+                "warning: \(options.programName) is not healthy, and has no other values to try"
+                    + (holdsOthersBack ? ". The other instances wait" : ""))
             guard holdsOthersBack else { break }
             hasWarned = true
         }
@@ -141,7 +147,9 @@ actor Restarter {
     private func stop(_ child: Child, _ reason: Ending) async -> Ending {
         // The program has got its signal already.
         if supervisor.wasAskedToEnd { return .byItself }
-        if reason == .forChange { note("\(options.path.path) has changed: restarting \(options.programName)") }
+        if reason == .forChange {
+            note("\(options.path.path) has changed: restarting \(options.programName)")
+        }
         child.send(SIGTERM)
         if await pause(options.grace.value) { child.send(SIGKILL) }
         return reason

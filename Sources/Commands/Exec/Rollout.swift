@@ -23,7 +23,9 @@ struct Rollout {
     var canFallBack: Bool { good.map { $0.variables != running.variables } ?? false }
 
     /// Whether a program that is not healthy should get the newest values before its deadline.
-    var hasBetterValues: Bool { needsRestart && (newest.variables == good?.variables || !canFallBack) }
+    var hasBetterValues: Bool {
+        needsRestart && (newest.variables == good?.variables || !canFallBack)
+    }
 
     /// Returns the state for the cache, if its variables are known to work.
     mutating func changed(to values: Values) -> DocumentState? {

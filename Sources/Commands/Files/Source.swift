@@ -55,7 +55,8 @@ struct Source {
                 ? ["Java's escapes and comments need --format properties"] : []
             let known = try await base()
             let texts = try Variables.document(of: file, like: known.asTexts, keepsCase: keepCase)
-            reading = Reading(texts, remarks: file.remarks + slip + (keepCase ? [] : file.remarksOnCase))
+            reading = Reading(
+                texts, remarks: file.remarks + slip + (keepCase ? [] : file.remarksOnCase))
             return isExact ? reading.typed(like: known) : reading
         }
         reading.warnOfTypes(in: values)

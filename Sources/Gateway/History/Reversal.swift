@@ -164,18 +164,25 @@ struct Reversal: Sendable {
     }
 
     /// Checks that a znode is as its last change in the transaction has left it: still, or again.
-    private func requireUnchanged(after change: Change, _ forgotten: ForgottenValues, _ notes: inout KeyNotes, _ edit: inout Edit)
+    private func requireUnchanged(
+        after change: Change, _ forgotten: ForgottenValues, _ notes: inout KeyNotes,
+        _ edit: inout Edit
+    )
         throws(Problem)
     {
         let now = edit.tree.stat(of: change.path)
         let then = change.kind == .deleted ? nil : change.znode.stat
         let isUntouched =
             (now?.czxid, now?.mzxid, now?.aversion) == (then?.czxid, then?.mzxid, then?.aversion)
-        guard isUntouched || hasContent(of: change, forgotten, &notes) else { throw changed(change.path) }
+        guard isUntouched || hasContent(of: change, forgotten, &notes) else {
+            throw changed(change.path)
+        }
         if let now { edit.require(.mzxid([now.mzxid]), of: change.path) }
     }
 
-    private func hasContent(of change: Change, _ forgotten: ForgottenValues, _ notes: inout KeyNotes) -> Bool {
+    private func hasContent(
+        of change: Change, _ forgotten: ForgottenValues, _ notes: inout KeyNotes
+    ) -> Bool {
         let tree = notes.tree
         // After a `forget`, the comparison could confirm a guess of the forgotten value.
         guard change.kind != .deleted, !forgotten.covers(change.path, at: zxid),
