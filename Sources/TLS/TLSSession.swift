@@ -5,6 +5,8 @@ internal import Glibc
 package struct TLSProfile: Sendable {
     package var context: TLSContext
     package var check: PeerCheck
+    /// What a server uses instead for clients that ask for one of these names (SNI), in lower case.
+    package var byName: [String: TLSProfile] = [:]
 
     package init(_ context: TLSContext, _ check: PeerCheck) {
         self.context = context
@@ -38,6 +40,7 @@ package final class TLSSession {
     package private(set) var hasShakenHands = false
     private var check: PeerCheck
     private let members: TLSProfile?
+    private let byName: [String: TLSProfile]
     /// GnuTLS keeps pointers to these, so they must exist as long as the session.
     private var credentials: [Credentials]
     private let rules: PeerRules?
@@ -60,6 +63,7 @@ package final class TLSSession {
     package init?(_ session: OpaquePointer, _ profile: TLSProfile, members: TLSProfile? = nil) {
         self.session = session
         self.members = members
+        byName = profile.byName
         (check, rules) = (profile.check, profile.context.rules)
         credentials = [profile.context.credentials]
         guard credentials[0].apply(to: session) else { return nil }
@@ -71,7 +75,7 @@ package final class TLSSession {
             guard isIncoming != 0 else { return 0 }
             return TLSSession.of(session)?.willParse(kind, Int(message?.pointee.size ?? 0)) ?? -1
         }
-        guard members != nil else { return }
+        guard members != nil || !byName.isEmpty else { return }
         gnutls_handshake_set_post_client_hello_function(session) {
             TLSSession.of($0)?.helloReceived() ?? -1
         }
@@ -152,16 +156,18 @@ package final class TLSSession {
     }
 
     private func helloReceived() -> Int32 {
-        var name = [UInt8](repeating: 0, count: 64)
+        var name = [UInt8](repeating: 0, count: 256)
         var (size, kind) = (name.count, UInt32(0))
-        guard !isOfMember, let members,
-            gnutls_server_name_get(session, &name, &size, &kind, 0) == 0,
-            name.prefix(size).elementsEqual(TLSSession.memberName.utf8)
+        // A second hello of the client cannot choose again.
+        guard credentials.count == 1, gnutls_server_name_get(session, &name, &size, &kind, 0) == 0
         else { return 0 }
-        isOfMember = true
-        check = members.check
+        let wanted = String(decoding: name.prefix(size), as: UTF8.self)
+        let asksAsMember = wanted == TLSSession.memberName
+        guard let profile = asksAsMember ? members : byName[wanted.lowercased()] else { return 0 }
+        isOfMember = asksAsMember
+        check = profile.check
         gnutls_certificate_server_set_request(session, check.request)
-        let own = members.context.credentials
+        let own = profile.context.credentials
         credentials.append(own)
         return own.replaceKeys(of: session) ? 0 : GNUTLS_E_MEMORY_ERROR
     }

@@ -27,6 +27,7 @@ final class Security: Sendable {
     /// The content of `http.tokens` at the start.
     let principals: Principals
     private let tokensFile: String?
+    private let web: WebCertificate
     /// The host of this member's server line.
     private let ownHost: String?
     /// A reload holds this lock, so that a slow one cannot undo a later one.
@@ -42,6 +43,7 @@ final class Security: Sendable {
         members = try Security.memberTLS(configuration, managed?.peers)
         clients = try Security.clientTLS(configuration.clients, managed?.peers)
         tokensFile = http.tokensFile
+        web = http.web
         var tokens = TokensFile()
         principals = tokens.read(try tokensFile.map(Security.content) ?? []) ?? Principals()
         lastTokens = Mutex(tokens)
@@ -58,7 +60,11 @@ final class Security: Sendable {
     private func publish(_ tokens: TokensFile) {
         var setUp = MemberSetUp()
         setUp.tokensDigest = tokens.digest
-        setUp.certificateEnd = expiries.map { 1_000 * Int64($0.time) }.min()
+        // A public CA's certificate lasts only weeks, so its end is news only if its renewal has failed.
+        let soon = Int(Node.wallClock / 1_000) + 7 * 86_400
+        setUp.certificateEnd = expiries.filter { $0.use != "web" || $0.time < soon }.map {
+            1_000 * Int64($0.time)
+        }.min()
         setUp.authorityEnd = managed?.authorityEnd.map { 1_000 * Int64($0) }
         if let fault = tokens.fault { setUp.faults.insert(fault) }
         if contexts.contains(where: \.context.hasUnusedChange) {
@@ -109,7 +115,10 @@ final class Security: Sendable {
             certificate: KeyFile(certificate, password: password),
             key: http.key.map { KeyFile($0, password: password) },
             authorities: http.clientAuthorities.map { KeyFile($0) })
-        return TLSProfile(try TLSContext(settings, rules: rules), http.clientCheck)
+        var profile = TLSProfile(try TLSContext(settings, rules: rules), http.clientCheck)
+        let web = try http.web.profile(beside: http)
+        for host in http.web.hosts { profile.byName[host] = web }
+        return profile
     }
 
     private static func memberTLS(_ configuration: Configuration, _ rules: PeerRules? = nil) throws
@@ -155,10 +164,15 @@ final class Security: Sendable {
         String(decoding: SavedText.lines(of: content).first ?? [], as: UTF8.self)
     }
 
+    private var webContext: TLSContext? { https?.byName.first?.value.context }
+
     private var contexts: [(use: String, context: TLSContext)] {
         // The quorum comes first, because the other ports follow its objections.
-        [("quorum", members?.context), ("http", https?.context), ("client", clients?.context)]
-            .compactMap { use, context in context.map { (use, $0) } }
+        [
+            ("quorum", members?.context), ("http", https?.context), ("client", clients?.context),
+            ("web", webContext),
+        ]
+        .compactMap { use, context in context.map { (use, $0) } }
     }
 
     /// When each certificate of this node expires, in seconds since 1970.
@@ -203,6 +217,7 @@ final class Security: Sendable {
         }
         let now = Int(Node.wallClock / 1_000)
         if next.expiry <= now, present.expiry > now { return "\(next.subject) has expired" }
+        if old === webContext { return web.objection(to: next) }
         guard old === members?.context else {
             return next == members?.context.refusedCertificate
                 ? "\(next.subject) does not fit this member" : nil

@@ -43,7 +43,7 @@ struct LoginCommand: AsyncParsableCommand {
                 "Logged in as \(me[cell: "name"]). The context '\(name)' has the nodes \(code.nodes)."
         )
         if let file = new.cacert {
-            output(line: "For curl and browsers, the CA certificate is in \(file).")
+            output(line: "For curl, the CA certificate is in \(file).")
         }
         isDefault
             ? ConnectionOptions.warnOfWinningVariables()

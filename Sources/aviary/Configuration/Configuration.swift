@@ -131,6 +131,7 @@ extension Configuration {
         var password: String?
         var passwordPath: String?
         var clientAuthorities: String?
+        var web: WebCertificate = WebCertificate()
         /// Nil for the default.
         var clientAuth: ClientAuth?
         /// Whether other machines are allowed to connect without TLS (`http.insecure`).

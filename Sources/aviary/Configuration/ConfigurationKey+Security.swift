@@ -43,6 +43,15 @@ extension ConfigurationKey {
             \.http.clientAuth, default: "want with http.tls.clientCA, otherwise none",
             "whether clients must have a certificate: none, want or need"),
         .init(
+            "http.web.hosts", .hosts, \.http.web.hosts, default: "",
+            "names for which this node shows http.web.certificate"),
+        .init(
+            "http.web.certificate", .path, \.http.web.certificate,
+            "PEM file with a certificate that browsers trust, and its chain"),
+        .init(
+            "http.web.key", .path, \.http.web.key, default: "the file of http.web.certificate",
+            "PEM file with the key of that certificate"),
+        .init(
             "http.insecure", .flag, \.http.isInsecure, default: "false",
             "allow other machines to connect without TLS"),
     ]

@@ -40,6 +40,8 @@ extension Draft {
                 error(
                     name,
                     "remove this setting: with cluster.managed, the node keeps its members and certificates itself"
+                        + (name.hasPrefix("http.tls.")
+                            ? ". For browsers, use http.web.certificate" : "")
                 ))
         }
         let files = MemberFiles(in: configuration.dataDirectory)

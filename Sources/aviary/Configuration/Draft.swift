@@ -43,6 +43,7 @@ extension Draft {
         applyDeprecated()
         finishClientPort()
         checkSecurity()
+        check { draft throws(ConfigurationError) in try draft.checkWebCertificate() }
         check { draft throws(ConfigurationError) in try draft.checkOwnPorts() }
     }
 

@@ -183,6 +183,7 @@ extension GatewayOptions {
         budget.bytes = MemoryPlan.http(of: http.memoryBytes).requests
         unreadEventBytes = MemoryPlan.http(of: http.memoryBytes).events
         renderingBytes = MemoryPlan.http(of: http.memoryBytes).renderings
+        hosts += http.web.hosts
         // With `http.hosts`, a proxy probably forwards the requests of other machines.
         let isPrivate = http.address.isLoopback && http.tokensFile == nil && hosts.isEmpty
         access.anonymous = http.anonymous ?? (isPrivate ? .write : Role.none)
