@@ -101,6 +101,12 @@ package final class Gateway: HTTPHandler {
         return authenticator.replace(principals)
     }
 
+    /// Applies the settings that can change while the node runs.
+    package func reload(_ options: GatewayOptions) {
+        keeper.gate.replace(origins: options.origins)
+        keeper.rateLimit.set(perSecond: options.access.requestsPerSecond)
+    }
+
     // MARK: HTTPHandler
 
     package func bodyPolicy(for head: HTTPRequestHead) -> BodyPolicy {

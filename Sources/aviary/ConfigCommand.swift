@@ -78,7 +78,7 @@ struct ConfigCommand: ParsableCommand {
                 overrides a variable, and both override the file. [Values and files](values.md) has the \
                 forms of durations and sizes, and the format of the file.
 
-                SIGHUP applies new values of the keys that begin with `log.`. All other keys need a \
+                SIGHUP applies new values of `http.cors.origins`, `http.rate.max` and the keys that begin with `log.`. All other keys need a \
                 restart.
                 """)
             for (title, rows) in Configuration.reference {

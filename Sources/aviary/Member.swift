@@ -154,9 +154,11 @@ struct Member {
         }
     }
 
-    func apply(_ output: Configuration.Output) {
-        OutputLogHandler.configure(output)
-        gateway.requestLog.setSlow(output.slowRequest)
+    /// Applies the settings that SIGHUP can change.
+    func apply(_ configuration: Configuration) {
+        OutputLogHandler.configure(configuration.output)
+        gateway.requestLog.setSlow(configuration.output.slowRequest)
+        gateway.reload(configuration.gateway)
     }
 
     /// Answers all waiting requests, then closes the server and the node.

@@ -2,6 +2,7 @@ import ArgumentParser
 import CProcess
 import Commands
 import Foundation
+import Gateway
 import Logging
 import Node
 
@@ -100,7 +101,7 @@ struct Serve: AsyncParsableCommand {
                 while order == .reload {
                     logger.info("SIGHUP: reading the configuration, certificates and tokens again")
                     reread(&configuration, file: file, settings: settings, logger: logger)
-                    member.apply(configuration.output)
+                    member.apply(configuration)
                     member.reload()
                     order = await orders.next()
                 }
@@ -142,8 +143,11 @@ struct Serve: AsyncParsableCommand {
                 file: file, environment: ProcessInfo.processInfo.environment, arguments: settings
             ).configuration
             configuration.output = new.output
+            configuration.gateway.origins = new.gateway.origins
+            configuration.gateway.access.requestsPerSecond = new.gateway.access.requestsPerSecond
             let changed = Set(new.texts.keys).union(configuration.texts.keys).filter {
-                !$0.hasPrefix("log.") && new.texts[$0] != configuration.texts[$0]
+                !$0.hasPrefix("log.") && !["http.cors.origins", "http.rate.max"].contains($0)
+                    && new.texts[$0] != configuration.texts[$0]
             }
             if changed.isEmpty { return }
             logger.warning(

@@ -68,16 +68,24 @@ extension Credentials {
 
 /// Limits the number of requests of each client (`http.rate.max`).
 final class RateLimit: Sendable {
-    private let clients: Mutex<RecentClients<Allowance>>
+    /// Nil if there is no limit.
+    private let clients: Mutex<RecentClients<Allowance>?> = Mutex(nil)
+    private let isOn: Atomic<Bool> = Atomic(false)
 
-    init(perSecond: Int) {
-        clients = Mutex(RecentClients(Allowance(perSecond: perSecond, burst: perSecond)))
+    init(perSecond: Int?) { set(perSecond: perSecond) }
+
+    func set(perSecond: Int?) {
+        let fresh = perSecond.map { RecentClients(Allowance(perSecond: $0, burst: $0)) }
+        clients.withLock { $0 = fresh }
+        isOn.store(fresh != nil, ordering: .relaxed)
     }
 
     /// Counts a request.
     func admit(_ head: HTTPRequestHead, _ credentials: Credentials) throws(Problem) {
+        guard isOn.load(ordering: .relaxed) else { return }
         let client = credentials.client(of: head)
-        guard clients.withLock({ $0.update(client) { $0.take(at: head.receivedAt) } }) else {
+        guard clients.withLock({ $0?.update(client) { $0.take(at: head.receivedAt) } ?? true })
+        else {
             throw Problem(.throttled, "You have sent too many requests in the last second.")
         }
     }

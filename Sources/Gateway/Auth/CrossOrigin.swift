@@ -1,12 +1,13 @@
 import HTTPServer
 import Jute
+import Synchronization
 
 extension OriginCheck {
     /// Adds the header fields (CORS) that let web pages of members and of the configured origins
     /// read an answer.
     func allow(_ request: HTTPHeaders, to response: inout HTTPResponse) {
         let origin = request["Origin"]
-        guard origin != nil || !origins.isEmpty else { return }
+        guard origin != nil || hasOrigins.load(ordering: .relaxed) else { return }
         response.headers.add("Vary", "Origin")
         guard let origin, let text = String(ascii: origin), admits(origin: text.lowercased())
         else { return }

@@ -13,7 +13,9 @@ package final class OriginCheck: Sendable {
     /// `*.` stands for all names with one more label, as in certificates.
     private let hosts: Set<String>
     /// `http.cors.origins`.
-    let origins: [String]
+    private let origins: Mutex<[String]> = Mutex([])
+    /// Spares each answer the lock of `origins`.
+    let hasOrigins: Atomic<Bool> = Atomic(false)
     /// A node without TLS also accepts `https` in its own origin, because a proxy may have TLS.
     private let hasTLS: Bool
     /// The last known URL of each member. The URL of a member that has failed stays, because the
@@ -25,13 +27,19 @@ package final class OriginCheck: Sendable {
     private let memberHosts = Mutex<[String]>([])
     private let notes = Atomic(0)
 
-    /// Changes after the members may have changed.
+    /// Changes after the members or the origins may have changed.
     var version: Int { notes.load(ordering: .acquiring) }
 
     package init(hosts: [String] = [], origins: [String] = [], hasTLS: Bool = false) {
         self.hasTLS = hasTLS
         self.hosts = Set(hosts.map { $0.lowercased() })
-        self.origins = origins.map { $0.lowercased() }
+        replace(origins: origins)
+    }
+
+    func replace(origins new: [String]) {
+        origins.withLock { $0 = new.map { $0.lowercased() } }
+        hasOrigins.store(!new.isEmpty, ordering: .relaxed)
+        notes.add(1, ordering: .releasing)
     }
 
     func note(members: [ClusterMember]) {
@@ -62,7 +70,7 @@ package final class OriginCheck: Sendable {
     /// Whether web pages of this origin may use this server. A member at `127.0.0.1` also counts as
     /// `localhost`.
     func admits(origin: String) -> Bool {
-        origins.contains(origin)
+        origins.withLock { $0.contains(origin) }
             || members.contains {
                 $0 == origin || $0.replacing("//127.0.0.1:", with: "//localhost:") == origin
             }

@@ -11,8 +11,7 @@ final class Gatekeeper: Sendable {
     let authenticator: Authenticator
     private let nonces = NonceLog()
     let budget: RequestBudget
-    /// Nil if there is no limit.
-    private let rateLimit: RateLimit?
+    let rateLimit: RateLimit
 
     init(_ site: Site) {
         let options = site.options
@@ -20,7 +19,7 @@ final class Gatekeeper: Sendable {
         budget = RequestBudget(options.budget)
         gate = OriginCheck(hosts: options.hosts, origins: options.origins, hasTLS: options.hasTLS)
         authenticator = site.authenticator
-        rateLimit = options.access.requestsPerSecond.map(RateLimit.init)
+        rateLimit = RateLimit(perSecond: options.access.requestsPerSecond)
     }
 
     /// Like `admit`, and counts a refused request for `http.rate.max`. With `countsIfAdmitted`,
@@ -32,12 +31,12 @@ final class Gatekeeper: Sendable {
         do {
             match = try admit(head, &credentials)
         } catch {
-            try rateLimit?.admit(head, credentials)
+            try rateLimit.admit(head, credentials)
             throw error
         }
         let isExempt =
             match.traits.contains(.essential) && head.byteCount <= RequestBudget.smallBytes
-        if countsIfAdmitted, !isExempt { try rateLimit?.admit(head, credentials) }
+        if countsIfAdmitted, !isExempt { try rateLimit.admit(head, credentials) }
         return match
     }
 
