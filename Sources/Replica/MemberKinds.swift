@@ -110,6 +110,12 @@ extension DataTree {
         guard let record = stat(of: SystemPath.member(id)) else { return false }
         return stat(of: SystemPath.node(id))?.czxid ?? .zero <= record.mzxid
     }
+
+    /// Like `hasRecord`, for version 0.5 or later.
+    package func hasExtendedRecord(ofMember id: PeerID) -> Bool {
+        let record = (data(of: SystemPath.member(id)) ?? nil) ?? []
+        return hasRecord(ofMember: id) && record.contains(Array(Replica.extendedMark.utf8))
+    }
 }
 
 extension Replica {

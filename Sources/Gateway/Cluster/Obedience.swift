@@ -8,13 +8,16 @@ import ZnodeTree
 
 extension DataTree {
     /// Refuses a change that one of these members would not understand.
-    func requireUpgraded(_ members: [PeerID]) throws(Problem) {
-        let old = Set(members.filter { !hasRecord(ofMember: $0) })
+    func requireUpgraded(_ members: [PeerID], extended: Bool = false) throws(Problem) {
+        let old = Set(
+            members.filter {
+                extended ? !hasExtendedRecord(ofMember: $0) : !hasRecord(ofMember: $0)
+            })
         guard old.isEmpty else {
             throw Problem(
                 .needsUpgrade,
                 """
-                These members are not known to run Aviary 0.4 or later, and would not obey: \
+                These members are not known to run Aviary \(extended ? "0.5" : "0.4") or later, and would not obey: \
                 \(old.listed). Upgrade, start or remove them first.
                 """)
         }

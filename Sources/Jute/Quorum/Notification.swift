@@ -36,6 +36,8 @@ package struct Notification: Equatable, Sendable {
     package var clusterName: [UInt8]?
     /// Whether the sender obeys the ensemble's access list, as Aviary does since version 0.4.
     package var obeysAccessList: Bool = false
+    /// Whether it also knows what version 0.5 has added to the list.
+    package var obeysExtendedList: Bool = false
     /// Asks the receiver whether its log is empty, or answers this question; nil from ZooKeeper
     /// servers.
     package var emptiness: Emptiness?
@@ -116,6 +118,7 @@ package struct Notification: Equatable, Sendable {
     private static let proposedMark = Array("aviary 5".utf8)
     static let clusterMark = Array("aviary 6".utf8)
     static let accessMark = Array("aviary 7".utf8)
+    static let extendedAccessMark: [UInt8] = Array("aviary 8".utf8)
 
     /// Reads one message without its length prefix.
     ///
@@ -175,6 +178,7 @@ package struct Notification: Equatable, Sendable {
             clusterName = try reader.readBuffer()
         }
         obeysAccessList = reader.skip(prefix: Notification.accessMark)
+        obeysExtendedList = obeysAccessList && reader.skip(prefix: Notification.extendedAccessMark)
     }
 
     /// The message without its length prefix, in the form of version 2, followed by Aviary's
@@ -220,6 +224,7 @@ package struct Notification: Equatable, Sendable {
             writer.write(buffer: clusterName)
         }
         if obeysAccessList { writer.write(raw: Notification.accessMark) }
+        if obeysExtendedList { writer.write(raw: Notification.extendedAccessMark) }
         return writer.bytes
     }
 }

@@ -14,6 +14,7 @@ package struct LearnerInfo: Equatable, Sendable {
     package var clusterName: [UInt8]?
     /// See `Notification.obeysAccessList`.
     package var obeysAccessList: Bool = false
+    package var obeysExtendedList: Bool = false
 
     /// ZooKeeper has used this version since 3.4.
     package static let currentProtocolVersion: Int32 = 0x10000
@@ -46,6 +47,7 @@ package struct LearnerInfo: Equatable, Sendable {
         }
         if reader.skip(prefix: Notification.clusterMark) { clusterName = try reader.readBuffer() }
         obeysAccessList = reader.skip(prefix: Notification.accessMark)
+        obeysExtendedList = obeysAccessList && reader.skip(prefix: Notification.extendedAccessMark)
     }
 
     package var data: [UInt8] {
@@ -67,6 +69,7 @@ package struct LearnerInfo: Equatable, Sendable {
             writer.write(buffer: clusterName)
         }
         if obeysAccessList { writer.write(raw: Notification.accessMark) }
+        if obeysExtendedList { writer.write(raw: Notification.extendedAccessMark) }
         return writer.bytes
     }
 }

@@ -74,6 +74,7 @@ extension Core {
         case _ where !participation.isActive: break
         case .notify(var notification, let peer):
             notification.obeysAccessList = true
+            notification.obeysExtendedList = true
             links.notify(notification, to: peer)
         case .connect(let leader):
             statusWriter.heardLeader(at: nil)

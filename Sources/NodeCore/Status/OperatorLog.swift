@@ -17,10 +17,13 @@ struct OperatorLog {
         (self.logger, self.initializePath) = (logger, initializePath)
     }
 
-    mutating func reportOlderMember(_ server: PeerID, now: Milliseconds) {
+    mutating func reportOlderMember(_ server: PeerID, lacksOnlyExtension: Bool, now: Milliseconds) {
         guard olderMembers.isDue(after: 60_000, now: now) else { return }
+        let need =
+            lacksOnlyExtension
+            ? "a public subtree needs Aviary 0.5" : "replicated access needs Aviary 0.4"
         logger.error(
-            "server \(server) is refused: replicated access needs Aviary 0.4 or later on every member"
+            "server \(server) is refused: \(need) or later on every member"
         )
     }
 

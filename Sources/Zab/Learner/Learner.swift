@@ -143,6 +143,7 @@ struct Learner: Sendable {
         info.ensemble = state.committedName ?? state.namesInVotes[leader]
         info.clusterName = state.clusterName
         info.obeysAccessList = true
+        info.obeysExtendedList = true
         state.perform(
             .sendToLeader(
                 QuorumPacket(

@@ -13,4 +13,10 @@ package enum AccessZnode {
 extension DataTree {
     /// Whether access is replicated.
     package var hasAccessList: Bool { acl(of: SystemPath.access) == AccessZnode.acl }
+
+    /// Whether the list has entries that version 0.4 does not know. Its first member says so.
+    package var hasExtendedAccessList: Bool {
+        guard hasAccessList, let znode = find(SystemPath.access) else { return false }
+        return withData(of: znode) { $0?.starts(with: #"{"extended":true"#.utf8) == true }
+    }
 }

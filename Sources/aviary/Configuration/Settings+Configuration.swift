@@ -66,7 +66,7 @@ extension NodeSettings {
         announcement = Array(
             """
             {"http":"\(configuration.http.address)",\(secure)"version":"\(Aviary.version)",\
-            \(Replica.largeRecordsMark)}
+            \(Replica.largeRecordsMark),\(Replica.extendedMark)}
             """.utf8)
         waitLimit = configuration.http.waitLimit
         waitsPerAddress = configuration.http.waitLimitPerAddress
