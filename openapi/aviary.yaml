@@ -1903,6 +1903,10 @@ paths:
                 required: [replicated, entries]
                 properties:
                   replicated: {type: boolean, description: Whether the ensemble keeps the tokens.}
+                  public:
+                    description: The subtrees that anybody may read.
+                    type: array
+                    items: {$ref: '#/components/schemas/Path'}
                   entries:
                     description: One for each token or certificate. During an overlap, a name has several.
                     type: array
@@ -2034,6 +2038,62 @@ paths:
         '409': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/public/{path}:
+    parameters:
+      - $ref: '#/components/parameters/path'
+      - $ref: '#/components/parameters/requestID'
+    put:
+      tags: [access]
+      operationId: publishSubtree
+      summary: Let anybody read a subtree; for administrators.
+      description: |
+        Clients without a role, and pages of any origin, can then read and follow its present values.
+        Needs replicated access, and Aviary 0.5 on all members. The subtree need not exist.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: The subtrees that are public now.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PublicSubtrees'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+    delete:
+      tags: [access]
+      operationId: withdrawSubtree
+      summary: End the public access at and below a path; for administrators.
+      description: |
+        Strangers' waits and streams end. The answer is 404 `no-name` if nothing was public there.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: The subtrees that are public now.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PublicSubtrees'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -4314,6 +4374,17 @@ components:
           properties:
             end: {enum: [caught-up, wait, expired, stopping, busy, revoked]}
             next: {$ref: '#/components/schemas/Cursor'}
+    PublicSubtrees:
+      type: object
+      required: [public, unconfirmed]
+      properties:
+        public:
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
+        unconfirmed:
+          description: The members that have not confirmed the change within three seconds.
+          type: array
+          items: {type: integer}
     Watcher:
       type: object
       required: [kind, paths, scope, since, address, session]

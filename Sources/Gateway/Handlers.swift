@@ -27,6 +27,7 @@ struct Handlers: Sendable {
     let cluster: Cluster
     let memberChanges: MemberChanges
     let access: ClientAccess
+    let publishing: Publishing
     let invitations: Invitations
     let memberDuties: MemberDuties?
     let health: Health
@@ -91,6 +92,7 @@ struct Handlers: Sendable {
         let accessEditor = AccessEditor(runner: runner)
         access = ClientAccess(
             site: site, members: members, editor: accessEditor, auditor: responder.auditor)
+        publishing = Publishing(members: members, editor: accessEditor)
         invitations = Invitations(
             site: site, members: members, editor: accessEditor, auditor: responder.auditor)
         memberDuties = options.management.map { MemberDuties(site, members, $0, logger: logger) }

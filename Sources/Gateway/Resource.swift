@@ -155,6 +155,8 @@ extension Resource {
         static let document = Traits(rawValue: 1 << 17)
         /// Has no data, and pages of every origin may read it.
         static let anyOrigin = Traits(rawValue: 1 << 18)
+        /// Needs no role in a public subtree; see `Strangers`.
+        static let publishable: Traits = Traits(rawValue: 1 << 19)
     }
 }
 

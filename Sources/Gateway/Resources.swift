@@ -14,7 +14,8 @@ extension Resource {
             "/v1/znodes/{path}", metric: "znodes",
             .get(
                 { $0.znodeReads.readZnode },
-                ["raw", "encoding", "consistency", "maxStale", "wait", "until", "at"], .waits
+                ["raw", "encoding", "consistency", "maxStale", "wait", "until", "at"],
+                [.waits, .publishable]
             ),
             .put(
                 { $0.znodeWrites.putZnode }, ["parents", "mode", "ttl", "version", "raw"], .fenced),
@@ -27,12 +28,12 @@ extension Resource {
             .get(
                 { $0.children.readChildren },
                 ["limit", "cursor", "prefix", "include", "consistency", "maxStale", "wait", "at"],
-                .waits)),
+                [.waits, .publishable])),
         Resource(
             "/v1/documents/{path}", metric: "documents",
             .get(
                 { $0.documentReads.readDocument },
-                ["values", "consistency", "maxStale", "wait", "at"], .waits),
+                ["values", "consistency", "maxStale", "wait", "at"], [.waits, .publishable]),
             .put(
                 { $0.documentWrites.writeDocument }, ["dryRun", "values", "acl"],
                 [.json, .fenced, .planned, .document]),
@@ -96,7 +97,7 @@ extension Resource {
             .get(
                 { $0.events.readEvents },
                 ["path", "scope", "types", "since", "limit", "include", "credentials", "wait"],
-                [.waits, .severalPaths, .unconditional])),
+                [.waits, .severalPaths, .unconditional, .publishable])),
         Resource(
             "/v1/history", metric: "history",
             .get(
@@ -171,6 +172,10 @@ extension Resource {
         Resource(
             "/v1/access/{name}", parameter: .text, metric: "access-name",
             .delete({ $0.access.revoke }, [], [.administrative, .unconditional])),
+        Resource(
+            "/v1/public/{path}", metric: "public",
+            .put({ $0.publishing.change }, [], [.administrative, .unconditional]),
+            .delete({ $0.publishing.change }, [], [.administrative, .unconditional])),
         Resource(
             "/v1/watchers", metric: "watchers",
             .get({ $0.events.readWatchers }, [], [.administrative, .unconditional])),

@@ -12,6 +12,7 @@ package struct AccessList: Equatable, Sendable {
     package var members = MemberRoll()
     /// What a new or restored member writes into its configuration.
     package var settings: [String: String] = [:]
+    package var publicSubtrees: PublicSubtrees = PublicSubtrees()
 
     static let mostBytes: Int = 768 << 10
 
@@ -37,11 +38,16 @@ extension AccessList {
         let json = (try? JSONParser.parse((tree.data(of: SystemPath.access) ?? nil) ?? [])) ?? .null
         self.init(
             clients: ClientRoll(json), members: MemberRoll(json),
-            settings: json["settings"]?.strings ?? [:])
+            settings: json["settings"]?.strings ?? [:], publicSubtrees: PublicSubtrees(json))
     }
 
     package var data: [UInt8] {
         JSONWriter.object { json in
+            if !publicSubtrees.isEmpty {
+                // `hasExtendedAccessList` expects this member first.
+                json.member("extended", true)
+                publicSubtrees.write(to: &json)
+            }
             clients.write(to: &json)
             members.write(to: &json)
             json.member("settings", strings: settings)

@@ -25,6 +25,7 @@ struct ClientAccess: Sendable {
                 + roll.remaining(of: file).map { ($0, nil) }
             return call.json(zxid: site.node.servedZxid) { json in
                 json.member("replicated", list != nil)
+                json.member("public", list?.publicSubtrees.paths ?? [])
                 json.objects("entries", rows.sorted { $0.principal.name < $1.principal.name }) {
                     json, row in
                     let kind =

@@ -65,7 +65,10 @@ package final class Authenticator: Sendable {
 
     /// The refusal for credentials that no longer give the same rights.
     func loss(of credentials: Credentials) -> Problem? {
-        guard let principal = credentials.principal, !isCurrent(credentials) else { return nil }
+        if isCurrent(credentials) { return nil }
+        guard let principal = credentials.principal else {
+            return Problem(.forbidden, "The subtree is no longer public.")
+        }
         return find(principal.proof) == nil
             ? Problem(.unauthenticated, "This node no longer knows the token.")
             : Problem(.overloaded, "Your rights have changed. Send the request again.")

@@ -17,7 +17,11 @@ package struct Credentials: Sendable {
     var hasMemberCertificate = false
     /// Whether the request has a password or a short token, so that it passes the `GuessLimit`.
     var areGuessable = false
-    /// Whether the principal no longer has the same rights; nil without one.
+    /// Whether the request is admitted only because a subtree is public.
+    var isStranger: Bool = false
+    /// Whether a page of an unlisted origin has sent the request. Its credentials were not even read.
+    var isForeignPage: Bool = false
+    /// Whether the client no longer has the same rights; nil if they cannot change.
     var areOutdated: (@Sendable () -> Bool)?
     /// `keyOwner`, if it was computed for an earlier request of the connection.
     var knownKeyOwner: Digest?

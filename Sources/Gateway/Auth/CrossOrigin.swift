@@ -4,18 +4,20 @@ import Synchronization
 
 extension OriginCheck {
     /// Adds the header fields (CORS) that let web pages of members and of the configured origins
-    /// read an answer.
-    func allow(_ request: HTTPHeaders, to response: inout HTTPResponse) {
+    /// read an answer. Any page may read the answers that it gets as a stranger.
+    func allow(_ request: HTTPHeaders, asStranger: Bool = false, to response: inout HTTPResponse) {
         let origin = request["Origin"]
         guard origin != nil || hasOrigins.load(ordering: .relaxed) else { return }
         response.headers.add("Vary", "Origin")
-        guard let origin, let text = String(ascii: origin), admits(origin: text.lowercased())
+        guard let origin, let text = String(ascii: origin),
+            asStranger || admits(origin: text.lowercased())
         else { return }
         response.headers.add("Access-Control-Allow-Origin", bytes: origin)
         response.headers.add("Access-Control-Expose-Headers", "*")
         if request.contains("Access-Control-Request-Method") {
             response.headers.add(
-                "Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE, PATCH, OPTIONS")
+                "Access-Control-Allow-Methods",
+                asStranger ? "GET, HEAD" as String : "GET, HEAD, PUT, POST, DELETE, PATCH, OPTIONS")
             response.headers.add(
                 "Access-Control-Allow-Headers",
                 """

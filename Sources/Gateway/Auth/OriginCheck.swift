@@ -98,17 +98,23 @@ package final class OriginCheck: Sendable {
 
     /// Refuses a request that a foreign web page has caused.
     func checkOrigin(_ head: HTTPRequestHead) throws(Problem) {
+        if isForeign(head) {
+            throw Problem(.forbidden, "Web pages of this origin may not do this here.")
+        }
+    }
+
+    func isForeign(_ head: HTTPRequestHead) -> Bool {
         let stated = head.headers.values("Origin")
         if stated.isEmpty {
             // For an image or a link, a browser sends no origin, but it says that the page is
             // foreign.
-            guard let site = head.headers["Sec-Fetch-Site"], isSame(site.suffix(5), as: "-site")
-            else { return }
-        } else if stated.count == 1, let origin = String(ascii: stated[0])?.lowercased() {
-            let host = head.headers["Host"].flatMap { String(ascii: $0)?.lowercased() }
-            if isAllowed(origin, host: host) { return }
+            return head.headers["Sec-Fetch-Site"].map { isSame($0.suffix(5), as: "-site") } ?? false
         }
-        throw Problem(.forbidden, "Web pages of this origin may not do this here.")
+        guard stated.count == 1, let origin = String(ascii: stated[0])?.lowercased() else {
+            return true
+        }
+        return !isAllowed(
+            origin, host: head.headers["Host"].flatMap { String(ascii: $0)?.lowercased() })
     }
 
     /// Whether a browser loads the answer for a page, for example as an image or an object. The

@@ -22,7 +22,8 @@ struct DocumentReads: Sendable {
         if let point = try call.query.point("at") {
             return try readPast(key, at: point, condition, call)
         }
-        let base = Self.patchBase(condition, call.headers)
+        // A patch would confirm a guess of an earlier state.
+        let base = call.credentials.isStranger ? nil : Self.patchBase(condition, call.headers)
         let isShort: @Sendable () -> Bool = {
             guard let found = cache.known(key), let known = found.rendering else {
                 return node.served.read { SubtreeSurvey(path, in: $0, .short).isWithinLimits }

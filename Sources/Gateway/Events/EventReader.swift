@@ -118,6 +118,7 @@ struct EventReader: Sendable {
         var progress = progress
         var access = ReadAccess(credentials)
         let forgotten = source.node.served.forgotten
+        let published = credentials.isStranger ? source.site.access.publicSubtrees : nil
         var (bytes, examinedBytes) = (0, 0)
         let mostBytes = partsTransactions ? EventReader.longestPiece : longestBatch
         var isFull: Bool { batch.events.count >= limit || bytes >= mostBytes }
@@ -139,6 +140,12 @@ struct EventReader: Sendable {
                 if isTooSlow { return false }
                 if access.allowsPast(of: event.path, then: event.znode.acl, now: present) {
                     var event = event
+                    if let published, credentials.role(at: event.path) < .read {
+                        guard source.node.served.read({ published.shows(event, in: $0) }) else {
+                            return true
+                        }
+                        event.previous = nil
+                    }
                     if forgotten.covers(event.path, at: event.zxid) {
                         event.forgetValues(present: source.node.served.view())
                     }

@@ -28,7 +28,9 @@ struct Events: Sendable {
         var reader = EventReader(
             filter: try EventFilter(call.query), credentials: call.credentials, source: source,
             limit: limit)
-        for path in reader.filter.paths { try call.credentials.require(.read, at: path) }
+        for path in reader.filter.paths where !call.credentials.isStranger {
+            try call.credentials.require(.read, at: path)
+        }
         let accept = Accept(call.headers)
         if accept.names("text/event-stream") || accept.names("application/x-ndjson") {
             reader.limit = EventStream.pieceLimit

@@ -191,6 +191,8 @@ struct PastReads: Sendable {
         after zxid: Zxid, _ call: Call, adding parameter: String = "",
         else gone: @autoclosure () -> Problem
     ) throws(Problem) -> HTTPResponse {
+        // A redirect would name a member.
+        if call.credentials.isStranger { throw gone() }
         guard let url = members.memberReachingBack(to: zxid) else {
             guard members.mayBeElsewhere(historyAfter: zxid) else { throw gone() }
             throw Problem(

@@ -9,6 +9,7 @@ final class Gatekeeper: Sendable {
     private let site: Site
     let gate: OriginCheck
     let authenticator: Authenticator
+    private let strangers: Strangers
     private let nonces = NonceLog()
     let budget: RequestBudget
     let rateLimit: RateLimit
@@ -16,6 +17,7 @@ final class Gatekeeper: Sendable {
     init(_ site: Site) {
         let options = site.options
         self.site = site
+        strangers = Strangers(access: site.access)
         budget = RequestBudget(options.budget)
         gate = OriginCheck(hosts: options.hosts, origins: options.origins, hasTLS: options.hasTLS)
         authenticator = site.authenticator
@@ -58,13 +60,25 @@ final class Gatekeeper: Sendable {
         let match = try MatchedRequest(head)
         let isMember = credentials.isMember || credentials.hasMemberCertificate
         if isMember, match.traits.contains(.forMembers) { return match }
+        do {
+            try requireRole(for: match, head, credentials)
+        } catch {
+            guard try strangers.admit(match, &credentials) else { throw error }
+            return match
+        }
+        if match.traits.contains(.severalPaths) { try strangers.admit(match, &credentials) }
+        return match
+    }
+
+    @inline(__always) private func requireRole(
+        for match: MatchedRequest, _ head: HTTPRequestHead, _ credentials: Credentials
+    ) throws(Problem) {
         try credentials.require(match.operation?.role ?? .none)
         // Even a read could otherwise push the earlier lines out of the audit log.
         if match.operation?.traits.contains(.audited) == true { try gate.checkOrigin(head) }
         if case .path(let path) = match.target {
             try credentials.require(match.operation?.role ?? .none, at: path)
         }
-        return match
     }
 
     /// What `recognize` has found for an earlier request of a connection, and what this depends on.
@@ -103,7 +117,11 @@ final class Gatekeeper: Sendable {
         if head.headers.contains("Origin"), Resource.traits(of: head).contains(.anyOrigin) {
             return Credentials()
         }
+        let isForeign = head.headers.contains("Origin") && gate.isForeign(head)
+        if isForeign, strangers.mayTry(head) { return Credentials(isForeignPage: true) }
         try gate.check(head)
+        // An old browser does not say that a page has sent its read.
+        if isForeign, !site.access.publicSubtrees.isEmpty { try gate.checkOrigin(head) }
         // Before the request of a web page, a browser sends a *preflight request* with OPTIONS. A
         // preflight request has no credentials.
         if head.method == .options { return Credentials() }
@@ -111,7 +129,7 @@ final class Gatekeeper: Sendable {
         if head.headers.contains("Idempotency-Key") {
             credentials.knownKeyOwner = credentials.keyOwner
         }
-        if !credentials.areGuessable {
+        if !credentials.areGuessable, !isForeign {
             head.context.note = Recognition(credentials, head.headers, premises)
         }
         return credentials

@@ -123,9 +123,10 @@ extension NodeInterface {
         _ call: Call, _ kind: String, _ interests: [Interest], for duration: Duration?,
         _ signal: @escaping @Sendable (Occasion) -> Void
     ) throws(Problem) -> WaitService.ID {
-        let description = WaitService.Description(
+        var description = WaitService.Description(
             kind: kind, interests: interests, address: call.request.head.peerAddress,
             network: call.request.head.peerNetwork, session: call.session)
+        description.isStranger = call.credentials.isStranger && call.credentials.principal == nil
         guard let id = waits.begin(description, for: duration, signal: signal) else {
             throw Problem(.busy, "This node, or your address, has too many waiting requests.")
         }

@@ -166,7 +166,7 @@ final class Responder: Sendable {
         if call.match.traits.contains(.anyOrigin) {
             response.headers.add("Access-Control-Allow-Origin", "*")
         } else {
-            gate.allow(call.headers, to: &response)
+            gate.allow(call.headers, asStranger: call.credentials.isForeignPage, to: &response)
         }
     }
 
@@ -179,7 +179,7 @@ final class Responder: Sendable {
         metrics.count(nil, head.method, status: response.status, duration: nil)
         requestLog.add(head, requestID, refusedWith: problem.code)
         auditor.account(for: &response, problem, head, credentials)
-        gate.allow(head.headers, to: &response)
+        gate.allow(head.headers, asStranger: credentials.isForeignPage, to: &response)
         return response
     }
 

@@ -14,7 +14,7 @@ struct Children: Sendable {
     /// `GET /v1/children/{path}`.
     func readChildren(_ call: Call) throws(Problem) -> Reply {
         let path = call.path
-        let request = try ChildrenRequest(call.query)
+        let request = try ChildrenRequest(call.query, hidesProtected: call.credentials.isStranger)
         let condition = try ReadCondition(headers: call.headers)
         if let point = try call.query.point("at") {
             return try past.readChildren(of: path, at: point, request, condition, call)
@@ -73,6 +73,7 @@ struct ChildrenRequest: Sendable {
     var prefix: [UInt8] = []
     var includesStat = false
     var includesData = false
+    private var hidesProtected: Bool = false
 
     private static let largestPage: Int64 = 10_000
     /// A page ends early when it has this many bytes.
@@ -91,7 +92,8 @@ struct ChildrenRequest: Sendable {
     /// Asks for the first page, with names only.
     init() {}
 
-    init(_ query: Query) throws(Problem) {
+    init(_ query: Query, hidesProtected: Bool = false) throws(Problem) {
+        self.hidesProtected = hidesProtected
         limit = Int(try query.integer("limit", in: 1...ChildrenRequest.largestPage) ?? 1_000)
         if let text = try query.text("cursor") { cursor = try ChildrenCursor(parsing: text) }
         prefix = Array(try query.text("prefix", isASCII: false)?.utf8 ?? "".utf8)
@@ -163,6 +165,7 @@ struct ChildrenRequest: Sendable {
         json.array("children") { json in
             tree.forEachChild(of: parent, after: self.start) { child in
                 guard tree.withName(of: child, { $0.starts(with: prefix) }) else { return false }
+                if hidesProtected, tree.acl(of: child).protects { return true }
                 let size = json.bytes.count - start
                 if count >= limit || size >= Self.largestPageBytes, let last,
                     mayEndPage(last, in: tree) || size >= Self.mostPageBytes

@@ -23,6 +23,13 @@ package final class WaitService: Sendable {
         package var session: SessionID?
         /// Milliseconds since 1970.
         package var since: Int64
+        /// Whether an anonymous client waits in a public subtree.
+        package var isStranger: Bool = false
+
+        /// What the wait takes of the strangers' share.
+        fileprivate var strangerWeight: Int {
+            isStranger ? 1 + interests.count / WaitService.interestsPerWait : 0
+        }
 
         package init(
             kind: String, interests: [Interest], address: String, network: String = "",
@@ -64,6 +71,8 @@ package final class WaitService: Sendable {
         var waiters: [ID: Waiter] = [:]
         /// The number of waiters for each `Description.network`.
         var counts: [String: Int] = [:]
+        /// Strangers may use a quarter of the limit.
+        var strangerWeight: Int = 0
         var timers: Timers<ID>
         var signalled: [(ID, Signal)] = []
         /// The last applied transaction. Signals for all changes up to it are queued or delivered.
@@ -121,10 +130,12 @@ package final class WaitService: Sendable {
             // a thousand paths could prevent other clients from waiting for a single path.
             let isModest = count <= Self.interestsPerWait
             guard state.waiters.count < limit,
+                state.strangerWeight + description.strangerWeight <= limit / 4,
                 state.counts[description.network, default: 0] < perAddress,
                 isModest || state.table.interestCount + count <= mostInterests
             else { return nil }
             state.counts[description.network, default: 0] += 1
+            state.strangerWeight += description.strangerWeight
             let id = state.table.insert(description.interests)
             state.waiters[id] = Waiter(
                 description: description, signal: signal,
@@ -157,6 +168,7 @@ package final class WaitService: Sendable {
     package func end(_ id: ID) {
         state.withLock { state in
             guard let waiter = state.waiters.removeValue(forKey: id) else { return }
+            state.strangerWeight -= waiter.description.strangerWeight
             let others = state.counts[waiter.description.network, default: 1] - 1
             state.counts[waiter.description.network] = others > 0 ? others : nil
             if let timer = waiter.timer { state.timers.cancel(timer) }

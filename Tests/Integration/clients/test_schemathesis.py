@@ -66,6 +66,8 @@ NEED_A_SET_UP = {
     "DELETE /v1/cluster/invitations/{name}",
     "POST /v1/cluster/join",
     "POST /v1/access",
+    "PUT /v1/public/{path}",
+    "DELETE /v1/public/{path}",
     "DELETE /v1/access/{name}",
 }
 

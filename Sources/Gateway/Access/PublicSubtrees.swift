@@ -1,0 +1,78 @@
+import JSON
+package import Jute
+import ZnodeTree
+
+/// The subtrees whose present values anybody may read.
+///
+/// - Source: docs/internals/trust.md, "Strangers".
+package struct PublicSubtrees: Equatable, Sendable {
+    /// For each top, the last transaction before it became public.
+    private var starts: [ZnodePath: Zxid] = [:]
+
+    private static let most: Int = 100
+
+    package var paths: [ZnodePath] { starts.keys.sorted() }
+    var isEmpty: Bool { starts.isEmpty }
+
+    /// The transaction after which the changes of a znode are public; nil if they are not.
+    func start(of path: ZnodePath) -> Zxid? {
+        starts.lazy.filter { path.isAtOrBelow($0.key) }.map(\.value).min()
+    }
+
+    mutating func publish(_ path: ZnodePath, after zxid: Zxid) throws(Problem) {
+        guard path != .root, !SystemPath.isHidden(path, from: .root) else {
+            throw Problem(
+                .badPath, "The root and the system's znodes cannot be public.", path: path)
+        }
+        guard starts[path] == nil else { return }
+        guard starts.count < Self.most else {
+            throw Problem(.tooLarge, "At most \(Self.most) subtrees can be public.")
+        }
+        starts[path] = zxid
+    }
+
+    /// Afterwards, nothing at or below the path is public.
+    mutating func withdraw(_ path: ZnodePath) throws(Problem) {
+        if let above = paths.first(where: { $0 != path && path.isAtOrBelow($0) }) {
+            throw Problem(
+                .badPath, "It would stay public as a part of \(above). Withdraw that subtree.",
+                path: path)
+        }
+        let rest = starts.filter { !$0.key.isAtOrBelow(path) }
+        guard rest.count < starts.count else {
+            throw Problem(.noName, "This subtree is not public.", path: path)
+        }
+        starts = rest
+    }
+
+    /// Whether a stranger may see an event. It must describe the present value, because even the length of
+    /// an earlier one tells `true` from `false`.
+    func shows(_ event: Event, in tree: borrowing DataTree) -> Bool {
+        guard let start = start(of: event.path), event.zxid > start, !event.znode.acl.protects
+        else { return false }
+        guard let znode = tree.find(event.path) else { return event.kind == .deleted }
+        let now = tree.stat(of: znode)
+        let then = event.znode.stat
+        guard !tree.acl(of: znode).protects, event.kind != .deleted, now.mzxid == then.mzxid,
+            now.version == then.version
+        else { return false }
+        // One transaction can create a znode twice.
+        return event.data == nil || event.data == tree.data(of: znode)
+    }
+
+    func write(to json: inout JSONWriter) {
+        json.objects("public", paths) { json, path in
+            json.member("path", path)
+            json.member("after", starts[path])
+        }
+    }
+}
+
+extension PublicSubtrees {
+    init(_ json: JSONValue) {
+        for entry in json[all: "public"] {
+            guard case .string(let path)? = entry["path"] else { continue }
+            starts[ZnodePath(bytes: path)] = entry["after"]?.text.flatMap { Zxid(parsing: $0) }
+        }
+    }
+}

@@ -1,0 +1,40 @@
+import HTTPServer
+import JSON
+import Jute
+import Node
+import NodeCore
+import ZnodeTree
+
+/// `/v1/public/{path}`.
+struct Publishing: Sendable {
+    let members: Members
+    let editor: AccessEditor
+
+    /// `PUT` makes a subtree public, and `DELETE` withdraws it.
+    func change(_ call: Call) throws(Problem) -> Reply {
+        let publishes = call.method == .put
+        // Neither {"public":false} nor `/teams/$name` with an empty variable may publish anything.
+        guard call.request.body.isEmpty else {
+            throw Problem(.badRequest, "This request has no body.")
+        }
+        if publishes, call.path != .root, call.request.head.rawPath.last == UInt8(ascii: "/") {
+            throw Problem(.badPath, "A public subtree must not end with a slash.")
+        }
+        return .task { () throws(Problem) in
+            let (paths, zxid) = try await editor.change(call) { list, tree throws(Problem) in
+                if publishes {
+                    try list.publicSubtrees.publish(call.path, after: tree.lastApplied)
+                    try tree.requireUpgraded(call.site.node.status.otherMembers, extended: true)
+                } else {
+                    try list.publicSubtrees.withdraw(call.path)
+                }
+                return list.publicSubtrees.paths
+            }
+            let unconfirmed = await members.unconfirmed(zxid, call)
+            return call.json(zxid: zxid) { json in
+                json.member("public", paths)
+                json.member("unconfirmed", unconfirmed)
+            }
+        }
+    }
+}
