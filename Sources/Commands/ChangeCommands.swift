@@ -30,7 +30,13 @@ extension EnsembleClient {
                 json.member("path", path)
             }
         }
-        return try await send(request.repeatable()).json()[cell: "zxid"]
+        do {
+            return try await send(request.repeatable()).json()[cell: "zxid"]
+        } catch  where error.kind == .denied {
+            // The subtree may be public, which only a GET can use.
+            return try await send(Request(.GET, "/v1/events", nil, ["path": "\(path)"])).json()[
+                cell: "next"]
+        }
     }
 }
 

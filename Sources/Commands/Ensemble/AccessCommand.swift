@@ -16,7 +16,8 @@ struct AccessCommand: AsyncParsableCommand {
               sudo aviary access add deploy --replace --overlap 1d
               sudo aviary access revoke alice
             """,
-        subcommands: [List.self, Add.self, Revoke.self, Enable.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Add.self, Revoke.self, PublicCommand.self, Enable.self],
+        defaultSubcommand: List.self)
 
     struct List: AdministrativeCommand {
         static let configuration = CommandConfiguration(
@@ -36,7 +37,10 @@ struct AccessCommand: AsyncParsableCommand {
                     entry["expired"] == .bool(true) ? end + " (expired)" : end,
                 ]
             }
-            output(table: [["NAME", "RIGHTS", "KIND", "SOURCE", "EXPIRES"]] + rows)
+            let published = list[all: "public"].compactMap(\.string).map {
+                ["(anybody)", "read:" + $0, "public", "ensemble", "never"]
+            }
+            output(table: [["NAME", "RIGHTS", "KIND", "SOURCE", "EXPIRES"]] + rows + published)
             let invitations = list[all: "invitations"].map {
                 [$0[cell: "id"], $0[cell: "maker"], TimeText.local($0["expires"]?.integer ?? 0)]
             }

@@ -108,11 +108,14 @@ struct RestoredState {
         let names = (access?.clients ?? ClientRoll()).names(
             at: Node.wallClock, beside: Principals(parsing: file ?? []))
         let others = oldMembers.filter { $0.addresses != plan.own.addresses }.map(\.addresses)
+        let published = (access?.publicSubtrees.paths ?? []).map {
+            "\nPublic:    anybody can read \($0)"
+        }.joined()
         return [
             "Source:    \(origin)",
             "State:     \(tree.nodeCount) znodes, at the zxid \(restoration.zxid).",
             "Written:   \(LastWrite(in: tree).timeText). Later writes are lost.",
-            "This node: the only member, at \(plan.configuration.memberURL), with TLS and tokens.",
+            "This node: the only member, at \(plan.configuration.memberURL), with TLS and tokens.\(published)",
             "Others:    "
                 + (isDrill
                     ? "are not affected. This is a drill, with its own CA and its own folder of backups."

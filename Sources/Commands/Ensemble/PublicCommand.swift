@@ -1,0 +1,43 @@
+import ArgumentParser
+import AviaryKit
+import JSON
+
+struct PublicCommand: AdministrativeCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "public",
+        abstract: "Let anybody read and follow the present values of a subtree.",
+        discussion: """
+            This includes web pages of any origin. Earlier values and protected znodes stay hidden.
+
+              sudo aviary access public /flags
+              sudo aviary access public /flags --withdraw
+            """)
+
+    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Flag(help: "End the public access at and below this path.") var withdraw: Bool = false
+    @OptionGroup var format: FormatOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    func validate() throws {
+        if path.hasLastSlash, path.text != "/" {
+            throw ValidationError(
+                "The path ends with a slash, as if a variable were not set. Remove the slash.")
+        }
+    }
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let answer = try await client.send(
+            Request(withdraw ? .DELETE : .PUT, "/v1/public", path.path)
+        ).json()
+        let line =
+            withdraw
+            ? "\(path.path) is no longer public."
+            : "Anybody who reaches a node can now read \(path.path)."
+        format.json ? output(json: answer) : output(line: line)
+        for id in answer[all: "unconfirmed"].compactMap(\.integer) {
+            note(
+                "warning: member \(id) has not confirmed the change. If it is cut off, it keeps the earlier rule until it is back"
+            )
+        }
+    }
+}
