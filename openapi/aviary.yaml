@@ -2043,6 +2043,31 @@ paths:
         '504': {$ref: '#/components/responses/Problem'}
         '507': {$ref: '#/components/responses/Problem'}
 
+  /v1/clients:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [access]
+      operationId: listClients
+      summary: What each name asks of the ensemble; for administrators.
+      description: |
+        Adds up the counts of all members. Each keeps them in memory since its start, for 4,000 names.
+        Further names count as `(others)`, and clients without a valid token or certificate as `(anonymous)`.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: The clients, the busiest first.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ClientReport'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/public/{path}:
     parameters:
       - $ref: '#/components/parameters/path'
@@ -4385,6 +4410,26 @@ components:
           description: The members that have not confirmed the change within three seconds.
           type: array
           items: {type: integer}
+    ClientReport:
+      type: object
+      required: [clients, missing]
+      properties:
+        clients:
+          type: array
+          items:
+            type: object
+            required: [name, requests, requestsPerMinute, refusals, subscriptions, lastUse]
+            properties:
+              name: {type: string}
+              requests: {type: integer, format: int64}
+              requestsPerMinute: {type: integer, format: int64, description: The rate of the last ten seconds.}
+              refusals: {type: integer, format: int64, description: 'Answers with the status 401, 403 or 429.'}
+              subscriptions: {type: integer, description: The waiting requests and streams.}
+              lastUse: {type: integer, format: int64, description: In milliseconds since 1970.}
+        missing:
+          description: The members that have not answered, or do not run Aviary 0.5.
+          type: array
+          items: {type: integer}
     Watcher:
       type: object
       required: [kind, paths, scope, since, address, session]
@@ -4398,6 +4443,7 @@ components:
         scope: {type: [string, 'null'], enum: [node, children, subtree, null]}
         since: {type: integer, format: int64}
         address: {type: string, description: The client's address.}
+        name: {type: string, description: The name of the client's token or certificate.}
         session:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/SessionID'}]
     LockMode:

@@ -23,7 +23,8 @@ package enum ClientCommands {
         CommandGroup(
             name: "Administration",
             subcommands: [
-                StatusCommand.self, AccessCommand.self, InviteCommand.self, MembersCommand.self,
+                StatusCommand.self, AccessCommand.self, ClientsCommand.self, InviteCommand.self,
+                MembersCommand.self,
                 HistoryCommand.self, RollbackCommand.self,
                 UndoCommand.self, ForgetCommand.self,
                 ExportCommand.self,

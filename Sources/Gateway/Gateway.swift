@@ -78,6 +78,7 @@ package final class Gateway: HTTPHandler {
                 waiting: $0.node.waits.count,
                 isShedding: $0.site.serverStatistics?.isShedding == true)
             $0.handlers.cluster.watch.meter.measure()
+            $0.site.clientCounts.sample(now: Node.wallClock)
         }
         tasks.start(pause: Freshness.confirmationInterval, of: freshness) { $0.keepAgeLow() }
     }

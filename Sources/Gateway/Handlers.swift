@@ -28,6 +28,7 @@ struct Handlers: Sendable {
     let memberChanges: MemberChanges
     let access: ClientAccess
     let publishing: Publishing
+    let clients: ClientReport
     let invitations: Invitations
     let memberDuties: MemberDuties?
     let health: Health
@@ -93,6 +94,7 @@ struct Handlers: Sendable {
         access = ClientAccess(
             site: site, members: members, editor: accessEditor, auditor: responder.auditor)
         publishing = Publishing(members: members, editor: accessEditor)
+        clients = ClientReport(site: site, members: members)
         invitations = Invitations(
             site: site, members: members, editor: accessEditor, auditor: responder.auditor)
         memberDuties = options.management.map { MemberDuties(site, members, $0, logger: logger) }

@@ -177,6 +177,9 @@ extension Resource {
             .put({ $0.publishing.change }, [], [.administrative, .unconditional]),
             .delete({ $0.publishing.change }, [], [.administrative, .unconditional])),
         Resource(
+            "/v1/clients", metric: "clients",
+            .get({ $0.clients.read }, [], [.administrative, .forMembers, .unconditional])),
+        Resource(
             "/v1/watchers", metric: "watchers",
             .get({ $0.events.readWatchers }, [], [.administrative, .unconditional])),
         Resource(

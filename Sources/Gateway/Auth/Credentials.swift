@@ -21,6 +21,8 @@ package struct Credentials: Sendable {
     var isStranger: Bool = false
     /// Whether a page of an unlisted origin has sent the request. Its credentials were not even read.
     var isForeignPage: Bool = false
+    /// See `ClientCounts`.
+    var countingSlot: Int16 = 0
     /// Whether the client no longer has the same rights; nil if they cannot change.
     var areOutdated: (@Sendable () -> Bool)?
     /// `keyOwner`, if it was computed for an earlier request of the connection.
@@ -29,6 +31,8 @@ package struct Credentials: Sendable {
     /// Whether the client has sent credentials. If not, a refusal may have status 401 instead of
     /// 403. Status 401 asks the client for credentials.
     package var areGiven: Bool { principal != nil || identities.contains { $0.scheme != "ip" } }
+
+    var areOfMember: Bool { isMember || hasMemberCertificate }
 
     var hasPassword: Bool { identities.contains { $0.scheme == "digest" } }
 

@@ -321,6 +321,7 @@ extension WaitService.Description: JSONWritable {
             json.member("scope", interests.first?.scope.rawValue)
             json.member("since", since)
             json.member("address", address)
+            json.member("name", ifPresent: name)
             json.member("session", session)
         }
     }

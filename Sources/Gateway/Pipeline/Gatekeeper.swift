@@ -58,8 +58,7 @@ final class Gatekeeper: Sendable {
         credentials = try recognize(head)
         checkProof(head, &credentials)
         let match = try MatchedRequest(head)
-        let isMember = credentials.isMember || credentials.hasMemberCertificate
-        if isMember, match.traits.contains(.forMembers) { return match }
+        if credentials.areOfMember, match.traits.contains(.forMembers) { return match }
         do {
             try requireRole(for: match, head, credentials)
         } catch {
@@ -126,6 +125,9 @@ final class Gatekeeper: Sendable {
         // preflight request has no credentials.
         if head.method == .options { return Credentials() }
         var credentials = try authenticator.identify(head)
+        if let name = credentials.principal?.name {
+            credentials.countingSlot = site.clientCounts.slot(of: name)
+        }
         if head.headers.contains("Idempotency-Key") {
             credentials.knownKeyOwner = credentials.keyOwner
         }

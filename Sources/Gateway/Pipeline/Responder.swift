@@ -147,6 +147,9 @@ final class Responder: Sendable {
         // depend on the speed of the server.
         let duration = call.wait == nil ? Uptime.now - call.request.head.receivedAt : nil
         metrics.count(call.match.place, call.method, status: response.status, duration: duration)
+        if !call.credentials.areOfMember {
+            site.clientCounts.count(call.credentials.countingSlot, status: response.status)
+        }
         requestLog.add(call, status: response.status, problem?.code, duration: duration)
         if let wait = call.wait {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
@@ -177,6 +180,7 @@ final class Responder: Sendable {
     ) -> HTTPResponse {
         var response = response(to: problem, requestID)
         metrics.count(nil, head.method, status: response.status, duration: nil)
+        site.clientCounts.count(credentials.countingSlot, status: response.status)
         requestLog.add(head, requestID, refusedWith: problem.code)
         auditor.account(for: &response, problem, head, credentials)
         gate.allow(head.headers, asStranger: credentials.isForeignPage, to: &response)

@@ -11,6 +11,7 @@ final class Site: Sendable {
     let options: GatewayOptions
     let access: ServedAccess
     let authenticator: Authenticator
+    let clientCounts: ClientCounts = ClientCounts()
     let startedAt = ContinuousClock.now
     /// The value of the header `Aviary-Node`: the id of this node.
     let nodeName: [UInt8]

@@ -23,6 +23,8 @@ package final class WaitService: Sendable {
         package var session: SessionID?
         /// Milliseconds since 1970.
         package var since: Int64
+        /// The name of the client's token or certificate.
+        package var name: String?
         /// Whether an anonymous client waits in a public subtree.
         package var isStranger: Bool = false
 
