@@ -195,6 +195,7 @@ paths:
         - $ref: '#/components/parameters/createOnly'
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
+        - $ref: '#/components/parameters/message'
       requestBody: {$ref: '#/components/requestBodies/Value'}
       responses:
         '200': {$ref: '#/components/responses/Written'}
@@ -235,6 +236,7 @@ paths:
         - $ref: '#/components/parameters/ttl'
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
+        - $ref: '#/components/parameters/message'
       requestBody: {$ref: '#/components/requestBodies/Value'}
       responses:
         '201': {$ref: '#/components/responses/Created'}
@@ -276,6 +278,7 @@ paths:
         - $ref: '#/components/parameters/ifMatch'
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
+        - $ref: '#/components/parameters/message'
       responses:
         '204':
           description: The znode was deleted.
@@ -472,6 +475,7 @@ paths:
         - $ref: '#/components/parameters/createOnly'
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
+        - $ref: '#/components/parameters/message'
       requestBody:
         required: true
         content:
@@ -547,6 +551,7 @@ paths:
         - $ref: '#/components/parameters/createOnly'
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
+        - $ref: '#/components/parameters/message'
       requestBody:
         required: true
         content:
@@ -758,6 +763,7 @@ paths:
           description: The `aversion` that the znode must have; -1 for any.
           schema: {type: integer, format: int32}
         - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/message'
       requestBody:
         required: true
         content:
@@ -794,6 +800,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
+        - $ref: '#/components/parameters/message'
       requestBody:
         required: true
         content:
@@ -1257,6 +1264,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/fence'
         - $ref: '#/components/parameters/idempotencyKey'
+        - $ref: '#/components/parameters/message'
       requestBody:
         required: true
         content:
@@ -1395,6 +1403,7 @@ paths:
           in: header
           description: The `ETag` of the dry run. Required, except for a dry run itself.
           schema: {type: string}
+        - $ref: '#/components/parameters/message'
       requestBody:
         required: true
         content:
@@ -1556,6 +1565,7 @@ paths:
           description: >-
             The `ETag` of a dry run. The import is applied only if the difference is still the same.
           schema: {type: string}
+        - $ref: '#/components/parameters/message'
       requestBody:
         required: true
         content:
@@ -3570,6 +3580,14 @@ components:
         used key gets 422 `key-reused`. A key is kept for at least ten minutes
         (`idempotency.retention`).
       schema: {$ref: '#/components/schemas/IdempotencyKey'}
+    message:
+      name: Aviary-Message
+      in: header
+      description: |
+        Why the client writes, for the history. UTF-8, which may be percent-encoded. The first line is
+        stored, in at most 256 bytes. Beside a member before 0.5, the write succeeds without the message,
+        and the answer says so in the header `Aviary-Warning`.
+      schema: {type: string}
     ifNoneMatch:
       name: If-None-Match
       in: header
@@ -3958,6 +3976,7 @@ components:
             The name of the token, certificate or SASL user. Null for anonymous clients, and perhaps
             beside older or Java members.
           type: [string, 'null']
+        message: {type: string, description: 'The `Aviary-Message` of the write, unless `forget` has hidden it.'}
         operation:
           description: ZooKeeper's name for this kind of transaction.
           type: string

@@ -23,6 +23,7 @@ final class Call: Sendable {
     let fence: Fence?
     /// The header `Idempotency-Key`.
     let key: IdempotencyKey?
+    let message: WriteMessage?
     /// Whether the request has looked for the record of its key; see `Outcomes.recheck`.
     let isKeyChecked = Atomic(false)
     /// The longest time that the request waits for a change. Nil if it must be answered
@@ -74,6 +75,9 @@ final class Call: Sendable {
         fence = try Fence.parse(headers)
         if let fence { try credentials.require(.read, at: fence.lock) }
         key = try IdempotencyKey.parse(headers, credentials)
+        message =
+            request.head.method == .get
+            ? nil : headers["Aviary-Message"].flatMap { WriteMessage($0, at: site.node) }
         wait =
             traits.contains(.waits)
             ? try WaitPreference.parse(
@@ -143,6 +147,7 @@ final class Call: Sendable {
             caller.subtrees = credentials.subtrees(with: .write)
             caller.identities.append(Identity(author: principal.name))
         }
+        if case .kept(let text) = message { caller.identities.append(Identity(message: text)) }
         caller.key = key.map { ($0, fingerprint) }
         return caller
     }

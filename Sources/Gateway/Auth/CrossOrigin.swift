@@ -23,7 +23,7 @@ extension OriginCheck {
                 """
                 Authorization, Content-Type, If-Match, If-None-Match, Prefer, Aviary-Session, \
                 Aviary-Auth, Aviary-Min-Zxid, Aviary-Fence, Idempotency-Key, Request-Id, \
-                Request-Timeout, Last-Event-ID
+                Request-Timeout, Last-Event-ID, Aviary-Message
                 """)
             response.headers.add("Access-Control-Max-Age", "600")
         }

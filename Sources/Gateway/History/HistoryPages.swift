@@ -26,13 +26,14 @@ private struct HistoryPage: Sendable {
     ///   - after: The page has only transactions after this one. Nil means the whole history.
     ///   - through: The newest transaction that the page may have.
     ///   - isShown: Whether the client may see a change.
+    ///   - forgotten: Hides the messages of the transactions that it concerns.
     ///   - limit: The number of lines at which the page ends. A page can be longer, because a
     ///     transaction is never split.
     /// - Returns: The page.
     /// - Throws: `HistoryGone` if the history does not reach back to `after`.
     static func read(
         _ reader: HistoryReader, _ subject: HistorySubject, after: Zxid?, through: Zxid,
-        isShown: (Change) -> Bool, limit: Int
+        isShown: (Change) -> Bool, forgotten: ForgottenValues, limit: Int
     ) throws(HistoryGone) -> HistoryPage {
         var page = HistoryPage()
         var last: Zxid?
@@ -41,6 +42,10 @@ private struct HistoryPage: Sendable {
                 page.next = last
                 return false
             }
+            let byline = Byline(stored: transaction.author)
+            let showsMessage =
+                byline.message != nil
+                && !transaction.changes.contains { forgotten.covers($0.path, at: transaction.zxid) }
             for change in transaction.changes.reversed()
             where subject.concerns(change)
                 && !SystemPath.isHidden(change.path, from: subject.path) && isShown(change)
@@ -49,7 +54,8 @@ private struct HistoryPage: Sendable {
                     json.member("zxid", transaction.zxid)
                     json.member("time", transaction.time)
                     json.member("session", transaction.session)
-                    json.member("author", transaction.author)
+                    json.member("author", byline.author)
+                    if showsMessage { json.member("message", byline.message) }
                     json.member("operation", "\(transaction.operation)")
                     json.member("type", Event.Kind(change.kind).rawValue)
                     json.member("path", change.path)
@@ -97,7 +103,8 @@ struct HistoryPages: Sendable {
                     let page = try HistoryPage.read(
                         reader, subject, after: since == nil ? nil : moment.zxid,
                         through: min(moment.now, before ?? moment.now),
-                        isShown: { access.shows($0, now: moment.present) }, limit: limit)
+                        isShown: { access.shows($0, now: moment.present) },
+                        forgotten: ForgottenValues(in: moment.present), limit: limit)
                     return (page, moment.now)
                 },
                 answer: { page, now throws(Problem) in

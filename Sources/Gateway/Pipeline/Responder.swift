@@ -154,6 +154,9 @@ final class Responder: Sendable {
         if let wait = call.wait {
             response.headers.add("Preference-Applied", WaitPreference.applied(wait))
         }
+        if case .dropped = call.message {
+            response.headers.add("Aviary-Warning", WriteMessage.warning)
+        }
         if let age = call.age.withLock({ $0 }) {
             response.headers.add("Aviary-Age-Ms", atMost: 20) { $0.put(decimal: age.milliseconds) }
         }

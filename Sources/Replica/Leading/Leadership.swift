@@ -104,7 +104,7 @@ final class Leadership {
     private func prepare(_ input: RequestPreparer.Input, _ now: Milliseconds) -> Bool {
         guard let zxid = consensus.peer.zxidOfNextProposal(now: now) else { return false }
         // The first transaction of an epoch cannot have an author.
-        if zxid.counter == 1, input.identities.author != nil {
+        if zxid.counter == 1, input.identities.byline != nil {
             proposeInternally(.multi([]), now)
             return prepare(input, now)
         }

@@ -128,8 +128,12 @@ package struct RequestPreparer: Sendable {
             session: request.input.session, cxid: request.input.cxid, zxid: request.zxid,
             time: request.time, type: txn.type)
         // Members compare the bytes of each epoch's first transaction, and ZooKeeper passes on no author.
-        let author = request.zxid.counter > 1 ? request.input.identities.author : nil
-        return TxnRecord(header: header, txn: txn, digest: digest, author: author)
+        let byline = request.zxid.counter > 1 ? request.input.identities.byline : nil
+        let record = TxnRecord(header: header, txn: txn, digest: digest, author: byline)
+        if byline == nil || record.payload.count <= juteMaximumLength + extraBytes { return record }
+        // A message must not make a write too large.
+        return TxnRecord(
+            header: header, txn: txn, digest: digest, author: request.input.identities.author)
     }
 
     private mutating func txn(
