@@ -902,6 +902,7 @@ paths:
                         status: {type: integer}
                         path: {$ref: '#/components/schemas/Path'}
                         code: {type: string}
+                        protected: {type: boolean, description: Present if an ACL hides the value from some clients.}
                       additionalProperties: true
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -4377,6 +4378,7 @@ components:
         text: {type: string, description: The new value if it is valid UTF-8.}
         base64: {type: string, contentEncoding: base64, description: The value if it is not valid UTF-8.}
         forgotten: {type: boolean, description: Replaces a value that an administrator has withdrawn.}
+        protected: {type: boolean, description: 'With `include`: present if an ACL hides the values from some clients.'}
         previous:
           description: |
             With `include=previous`, for `changed` and `deleted`: the znode just before the event.

@@ -49,6 +49,8 @@ struct Event: Sendable {
     /// or left out because the transaction has replaced too many bytes.
     var previous: PastZnode?
     var isForgotten: (value: Bool, previous: Bool) = (false, false)
+    /// Whether an ACL hides the values from some clients, then or now.
+    var isProtected: Bool = false
 
     /// Removes the values of an event that a mark covers. A value that the znode still has stays.
     mutating func forgetValues(present tree: DataTree) {
@@ -92,6 +94,7 @@ struct Event: Sendable {
         if filter.includesValue, kind == .created || kind == .changed {
             isForgotten.value ? json.member("forgotten", true) : json.data(data ?? [])
         }
+        if isProtected { json.member("protected", true) }
         guard filter.includesPrevious, let previous else { return }
         json.object("previous") { json in
             if previous.data != nil || previous.attributes.stat.dataLength == 0 {

@@ -146,6 +146,9 @@ struct EventReader: Sendable {
                         }
                         event.previous = nil
                     }
+                    if filter.includesValue || filter.includesPrevious {
+                        event.isProtected = event.znode.acl.protects || present?.protects == true
+                    }
                     if forgotten.covers(event.path, at: event.zxid) {
                         event.forgetValues(present: source.node.served.view())
                     }

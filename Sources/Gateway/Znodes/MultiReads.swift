@@ -111,6 +111,7 @@ struct MultiReads: Sendable {
                 json.member("path", path)
                 json.data(tree.data(of: znode) ?? [])
                 json.member("stat", ZnodeState(znode, in: tree))
+                if acl.protects { json.member("protected", true) }
             }
         } catch {
             json.member("status", error.status)
