@@ -26,6 +26,7 @@ public final class EnsembleClient: Sendable {
     /// The node that has last served a write, and when.
     private let lastWrite: Mutex<(endpoint: Endpoint, time: ContinuousClock.Instant)?> = Mutex(nil)
     let writes: WriteCount
+    private let hasReportedWarning: Atomic<Bool> = Atomic(false)
     let spellings: NumberSpellings = NumberSpellings()
     let idleSessions: IdleSessions = IdleSessions()
 
@@ -82,6 +83,17 @@ public final class EnsembleClient: Sendable {
             timeout: statedTimeout, route: Route(endpoints.indices.shuffled(), isRandom: true),
             writes: writes,
             wording: wording, report: report, now: now)
+    }
+
+    /// A client whose writes have this message.
+    package func explaining(_ message: String) -> EnsembleClient {
+        var headers = credentials
+        // A node stores less than this, and refuses a very long header.
+        headers["Aviary-Message"] = Request.escaped(String(message.unicodeScalars.prefix(300)).utf8)
+        return EnsembleClient(
+            endpoints, credentials: headers, tokenFile: tokenFile, transport: transport,
+            timeout: statedTimeout, keepsOrder: keepsOrder, wording: wording, report: report,
+            now: now)
     }
 
     /// The nodes in a random order, unless the client keeps the given one.
@@ -368,6 +380,12 @@ public final class EnsembleClient: Sendable {
         case .success(var answer):
             answer.endpoint = endpoint
             answer.sentAt = sentAt
+            if request.headers["Aviary-Message"] != nil,
+                let warning = answer.header("Aviary-Warning"),
+                !hasReportedWarning.exchange(true, ordering: .relaxed)
+            {
+                report("warning: \(warning)")
+            }
             // The caller judges other pages, because they are harmless as answers to a probe.
             if answer.status < (answer.isFromNode ? 400 : 500) { return answer }
             guard answer.isFromNode else {

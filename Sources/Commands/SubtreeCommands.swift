@@ -49,7 +49,7 @@ func show(change: JSONValue, asJSON: Bool) {
             """)
 }
 
-struct RollbackCommand: ClientCommand {
+struct RollbackCommand: WritingCommand {
     static let configuration = CommandConfiguration(
         commandName: "rollback",
         abstract: "Bring a subtree back to an earlier state (owners).",
@@ -71,6 +71,7 @@ struct RollbackCommand: ClientCommand {
     @Flag(help: "Also restore the ACLs of znodes that still exist.") var restoreAcl = false
     @OptionGroup var size: SizeOptions
     @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
@@ -137,7 +138,7 @@ struct ExportCommand: ClientCommand {
     }
 }
 
-struct ImportCommand: ClientCommand {
+struct ImportCommand: WritingCommand {
     static let configuration = CommandConfiguration(
         commandName: "import",
         abstract: "Write an export or a snapshot into a subtree (owners).",
@@ -158,6 +159,7 @@ struct ImportCommand: ClientCommand {
     @Flag(help: "Only show what would change.") var dryRun = false
     @OptionGroup var size: SizeOptions
     @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {

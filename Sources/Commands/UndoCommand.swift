@@ -2,7 +2,7 @@ import ArgumentParser
 import AviaryKit
 import JSON
 
-struct UndoCommand: ClientCommand {
+struct UndoCommand: WritingCommand {
     static let configuration = CommandConfiguration(
         commandName: "undo", abstract: "Revert one transaction, and keep the later ones (owners).",
         discussion: """
@@ -18,6 +18,7 @@ struct UndoCommand: ClientCommand {
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
     @OptionGroup var preview: PreviewOptions
     @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {

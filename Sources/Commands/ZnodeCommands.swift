@@ -86,7 +86,7 @@ extension Answer {
     }
 }
 
-struct SetCommand: ClientCommand {
+struct SetCommand: WritingCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Write a value. Creates the znode and its parents if needed.",
         discussion: """
@@ -104,6 +104,7 @@ struct SetCommand: ClientCommand {
     @Flag(help: "Write only if the znode does not exist.") var ifAbsent = false
     @OptionGroup var acl: ACLOptions
     @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
@@ -144,7 +145,7 @@ struct SetCommand: ClientCommand {
     }
 }
 
-struct CreateCommand: ClientCommand {
+struct CreateCommand: WritingCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create a znode that does not exist, and print its path.",
         discussion: """
@@ -164,6 +165,7 @@ struct CreateCommand: ClientCommand {
     @Flag(help: "Delete it when its last child is deleted.") var container = false
     @OptionGroup var acl: ACLOptions
     @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
@@ -183,7 +185,7 @@ struct CreateCommand: ClientCommand {
     }
 }
 
-struct RemoveCommand: ClientCommand {
+struct RemoveCommand: WritingCommand {
     static let configuration = CommandConfiguration(
         commandName: "rm", abstract: "Delete a znode.",
         discussion: """
@@ -198,6 +200,7 @@ struct RemoveCommand: ClientCommand {
     var ifVersion: Int32?
     @OptionGroup var size: SizeOptions
     @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {

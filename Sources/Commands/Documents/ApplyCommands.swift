@@ -134,7 +134,7 @@ struct DiffCommand: ClientCommand {
     }
 }
 
-struct ApplyCommand: ClientCommand {
+struct ApplyCommand: WritingCommand {
     static let configuration = CommandConfiguration(
         commandName: "apply",
         abstract: "Write a file or a folder into a subtree, in one transaction.",
@@ -151,6 +151,7 @@ struct ApplyCommand: ClientCommand {
     @OptionGroup var source: SourceOptions
     @Flag(name: .shortAndLong, help: "Do not ask.") var yes: Bool = false
     @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func validate() throws {

@@ -74,7 +74,7 @@ struct Preview {
         warn(ofProtected: deletions)
     }
 
-    private static func show(_ path: String, from old: [UInt8], to new: [UInt8], mark: String) {
+    static func show(_ path: String, from old: [UInt8], to new: [UInt8], mark: String) {
         if max(old.count, new.count) > 80, let before = lines(ofList: old),
             let after = lines(ofList: new), before != after
         {
