@@ -7,7 +7,7 @@ package struct Candidacy: Sendable {
         let warning: String?
     }
 
-    private let client: EnsembleClient
+    package let client: EnsembleClient
     package let path: String
     /// Asks for the lock. If the same session repeats it, there is still only one entry.
     private let request: Request

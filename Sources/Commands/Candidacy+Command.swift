@@ -1,21 +1,68 @@
 import AviaryKit
 import Foundation
+import JSON
+import Jute
 
 extension Candidacy {
     /// Runs a command for as long as this process is the holder, and ends with the command's status.
-    func run(_ options: SupervisionOptions, _ connection: ConnectionOptions) async {
+    func run(
+        _ options: SupervisionOptions, _ connection: ConnectionOptions,
+        onceIn period: JobPeriod? = nil
+    ) async {
         let supervisor = Supervisor()
         await supervisor.run {
-            let lock = try await win(sessionTimeout: options.sessionTimeout.value) { session in
-                supervisor.beforeExit { await session.close() }
-            } onQueue: {
-                if isatty(STDERR_FILENO) == 1 { note("waiting for \(path)") }
+            if let period, try await period.isUsed(client) { return skip(period) }
+            let lock = try await win(options, supervisor)
+            if let period, try await !period.claim(client, fence: lock.fence) {
+                return skip(period)
             }
             var variables = connection.childVariables
             variables["AVIARY_FENCE"] = lock.fence
             variables["AVIARY_LOCK_ZXID"] = lock.zxid
             return try await supervise(supervisor.start(options.command, variables), lock)
         }
+    }
+
+    private func win(_ options: SupervisionOptions, _ supervisor: Supervisor)
+        async throws(AviaryError) -> AviaryLock
+    {
+        do {
+            return try await win(sessionTimeout: options.sessionTimeout.value) { session in
+                supervisor.beforeExit { await session.close() }
+            } onQueue: {
+                if isatty(STDERR_FILENO) == 1 {
+                    Task { note("waiting for \(path)\(await holder())") }
+                }
+            }
+        } catch  where error.kind == .lockBusy {
+            throw AviaryError(.lockBusy, code: error.code, "\(error)\(await holder())")
+        }
+    }
+
+    /// A further line for a message; empty if the holder has left, or cannot be read.
+    private func holder() async -> String {
+        do {
+            let lock = try await client.send(
+                Request(.GET, "/v1/locks", ZnodePath(path)), within: .milliseconds(500)
+            ).json()
+            guard let holder = lock[all: "holders"].first else { return "" }
+            let name = oneLine(Array((holder.znodeValue ?? []).prefix(200)))
+            let since = TimeText.local(holder["since"]?.integer ?? 0)
+            return
+                "\n  held by \(name.isEmpty ? "a client without a name" : name), which asked at \(since); its entry is \(path)/\(holder[cell: "token"])"
+        } catch {
+            return ""
+        }
+    }
+
+    /// Returns the exit status. cron would mail any output.
+    private func skip(_ period: JobPeriod) -> Int32 {
+        if isatty(STDERR_FILENO) == 1 {
+            note(
+                "the job has started in this period already; `aviary rm \(period.mark)` lets it run again"
+            )
+        }
+        return 0
     }
 
     /// Waits until the command has ended. Stops it if the lock is lost, or may be lost soon.

@@ -42,6 +42,7 @@ struct LockCommand: ClientCommand {
 
               aviary lock /locks/deploy -- ./deploy.sh
               aviary lock /locks/backup --no-wait -- ./backup.sh    # 75 if it is held
+              aviary lock /locks/mail --once-per 1h -- ./mail.sh    # in the crontab of each machine
             """)
 
     @Argument(help: "The name of the lock.") var path: PathArgument
@@ -50,13 +51,28 @@ struct LockCommand: ClientCommand {
     @Option(name: .shortAndLong, help: .init("Wait at most this long.", valueName: "duration"))
     var wait: DurationArgument?
     @Flag(help: "Share the lock with other clients that use --shared.") var shared = false
+    @Option(
+        help: .init(
+            "Start COMMAND at most once in each period, such as each hour of UTC. Otherwise end with the status 0.",
+            valueName: "duration"))
+    var oncePer: DurationArgument?
     @OptionGroup var entry: NameOptions
     @OptionGroup var supervision: SupervisionOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
-    func validate() throws { try supervision.requireCommand() }
+    func validate() throws {
+        try supervision.requireCommand()
+        guard let oncePer else { return }
+        if oncePer.value < .seconds(1) { throw ValidationError("--once-per needs at least 1s.") }
+        // Curator would take the mark for a contender.
+        if shared || entry.names == .curator {
+            throw ValidationError("--once-per cannot have --shared or --names curator.")
+        }
+    }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let now = Int64(Date().timeIntervalSince1970 * 1_000)
+        let period = oncePer.map { JobPeriod(of: path.path, length: $0.value, now: now) }
         let request = Request(.POST, "/v1/locks", path.path).with { json in
             json.member("mode", shared ? "shared" : "exclusive")
             json.member("queue", !noWait)
@@ -64,7 +80,7 @@ struct LockCommand: ClientCommand {
             json.member("value", "\(machineName()), process \(getpid())")
         }
         await Candidacy(client, path.text, request, wait: noWait ? .zero : wait?.value)
-            .run(supervision, connection)
+            .run(supervision, connection, onceIn: period)
     }
 }
 
