@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryKit
 import JSON
+import Jute
 
 /// `--acl`, in the form of ZooKeeper's zkCli.
 struct ACLOptions: ParsableArguments {
@@ -38,5 +39,42 @@ struct ACLOptions: ParsableArguments {
         }
         let perms = ACLEntry.Permission.allCases.filter { letters.contains($0.rawValue.prefix(1)) }
         return ACLEntry(scheme: scheme, id: id, perms: perms)
+    }
+}
+
+extension ACLOptions {
+    /// Warns if a new znode is less protected than its ACL or its place suggests.
+    func warnOfFolder(ofNew path: ZnodePath, _ client: EnsembleClient) async {
+        let isOpen = stated.isEmpty
+        for folder in sequence(first: path, next: \.parent).dropFirst().prefix(isOpen ? 4 : 1) {
+            guard !isOpen || folder != .root,
+                let free = await Self.permissionsOfAll(at: folder, client)
+            else { return }
+            if isOpen, !free.contains("read") {
+                return note(
+                    "warning: \(folder) is protected, but the new \(path) is open to all readers. Create a secret with --acl"
+                )
+            }
+            if !isOpen, free.contains("delete") {
+                note(
+                    "warning: the folder \(folder) is open, so any writer there can delete \(path) and put another value in its place. Create a folder with --acl first"
+                )
+            }
+        }
+    }
+
+    /// Nil if the ACL cannot be read, which must not fail a write that has worked.
+    private static func permissionsOfAll(at folder: ZnodePath, _ client: EnsembleClient) async
+        -> [String]?
+    {
+        do {
+            let acl = try await client.send(
+                Request(.GET, "/v1/acl", folder), within: .milliseconds(500)
+            ).json()
+            return acl.array?.filter { $0[cell: "scheme"] == "world" }.flatMap { $0[all: "perms"] }
+                .compactMap(\.string)
+        } catch {
+            return nil
+        }
     }
 }

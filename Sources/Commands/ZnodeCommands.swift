@@ -121,6 +121,7 @@ struct SetCommand: WritingCommand {
             request.with(value: bytes, acl: acl.entries).fenced().once())
         let receipt = try answer.receipt(path.path)
         if format.json { output(json: receipt) }
+        if answer.status == 201 { await acl.warnOfFolder(ofNew: path.path, client) }
         if receipt["stat"]?["numChildren"]?.integer ?? 0 > 0,
             let zxid = answer.zxid.flatMap({ Zxid(parsing: $0) }),
             await hasReplacedNote(with: bytes, at: zxid, client)
@@ -182,6 +183,7 @@ struct CreateCommand: WritingCommand {
         )
         .receipt(sequential ? nil : path.path)
         if format.json { output(json: created) } else { output(line: created[cell: "path"]) }
+        await acl.warnOfFolder(ofNew: path.path, client)
     }
 }
 
