@@ -1225,6 +1225,7 @@ paths:
                 type: object
                 required: [transactions, next]
                 properties:
+                  hint: {type: string, description: For people; present if the request probably meant something else.}
                   transactions:
                     type: array
                     items: {$ref: '#/components/schemas/HistoryLine'}
@@ -4184,6 +4185,7 @@ components:
       type: object
       required: [path, stat]
       properties:
+        hint: {type: string, description: For people; present if the request probably meant something else.}
         path: {$ref: '#/components/schemas/Path'}
         text: {type: string, description: The value if it is valid UTF-8.}
         base64: {type: string, contentEncoding: base64, description: The value if it is not valid UTF-8.}
@@ -4395,6 +4397,7 @@ components:
       type: object
       required: [events, next, more]
       properties:
+        hint: {type: string, description: For people; present if the request probably meant something else.}
         events:
           type: array
           items: {$ref: '#/components/schemas/Event'}
@@ -4521,6 +4524,7 @@ components:
       type: object
       required: [path, holders, queue]
       properties:
+        hint: {type: string, description: For people; present if the request probably meant something else.}
         warning: {type: string, description: Present if the queue mixes kinds of names.}
         path: {$ref: '#/components/schemas/Path'}
         holders:

@@ -121,6 +121,11 @@ struct WatchCommand: ClientCommand {
             found = []
         }
         if !children {
+            if let znode = found.first, znode["stat"]?["numChildren"] != .integer(0),
+                DocumentNote(znode.znodeValue ?? []) != nil, isatty(STDERR_FILENO) == 1
+            {
+                note("\(path.path) has no value, but children; -r follows them")
+            }
             try await show(found.first ?? .null)
         } else if format.json {
             try await deliver(JSONValue.array(found).encoded)

@@ -177,7 +177,15 @@ struct ImportCommand: WritingCommand {
             ]
         ).slow()
         request.file = (descriptor, bytes, { progress.advance(by: $0) })
-        let answer = try await client.send(request).json()
+        let answer: JSONValue
+        do { answer = try await client.send(request).json() } catch
+            where error.kind == .usage && SourceFormat(ofFile: file) != nil
+        {
+            throw AviaryError(
+                .usage,
+                "\(error)\n`import` reads the files of `aviary export`. For a configuration file, use `aviary apply`."
+            )
+        }
         progress.end()
         guard dryRun, !format.json else { return show(change: answer, asJSON: format.json) }
         show(difference: answer, changesACLs: true)

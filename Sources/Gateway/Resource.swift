@@ -192,7 +192,7 @@ package struct MatchedRequest: Sendable {
     /// - Throws: `no-route`, `method-not-allowed`, `bad-path`, `bad-parameter`.
     package init(_ head: HTTPRequestHead) throws(Problem) {
         guard let (place, parameter) = head.withRawPath(Resource.find) else {
-            throw Problem(.noRoute)
+            throw Problem(.noRoute, Hints.route(head.rawPath[...]))
         }
         let resource = Resource.all[place]
         self.place = place
@@ -206,7 +206,7 @@ package struct MatchedRequest: Sendable {
         guard let operation = resource.operations.first(where: { $0.method == method }),
             operation.applies(to: target)
         else {
-            var problem = Problem(.methodNotAllowed)
+            var problem = Problem(.methodNotAllowed, Hints.method(method, of: resource))
             problem.allow = resource.allow(target)
             throw problem
         }

@@ -93,7 +93,13 @@ enum Program {
         } catch {
             let (status, message) = (Aviary.exitCode(for: error), Aviary.fullMessage(for: error))
             if status.isSuccess || message.isEmpty { Aviary.exit(withError: error) }
-            writeLine(message, to: STDERR_FILENO)
+            let wantsTTL =
+                CommandLine.arguments.dropFirst().first == "set"
+                && message.contains("Unknown option '--ttl'")
+            writeLine(
+                wantsTTL
+                    ? "Error: Only a new znode can get a time to live: aviary create PATH VALUE --ttl 1h"
+                    : message, to: STDERR_FILENO)
             if message.contains(/Unknown option '-[0-9.]/) {
                 writeLine(
                     "Put -- before a value that begins with a dash: aviary set /app/limit -- -1",

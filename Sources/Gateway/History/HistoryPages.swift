@@ -113,6 +113,7 @@ struct HistoryPages: Sendable {
                         call.json(zxid: now, reserving: size) { json in
                             json.array("transactions") { $0.verbatim(page.lines.bytes) }
                             json.member("next", page.next.map { node.cursor($0).text })
+                            json.member("hint", ifPresent: Hints.scope(of: path, call))
                         })
                 })
         }

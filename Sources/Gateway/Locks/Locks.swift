@@ -150,6 +150,9 @@ struct Locks: Sendable {
         return call.json(zxid: zxid, tag: tag, reserving: size) { json in
             json.member("path", path)
             json.contention(contention, kind)
+            if kind == .lock, contention.contenders.isEmpty, state.stat.numChildren > 0 {
+                json.member("hint", Hints.folderOfLocks)
+            }
             json.member("warning", ifPresent: MixedQueue(at: path, in: tree)?.description)
         }
     }

@@ -158,6 +158,9 @@ final class ZnodeReads: Sendable {
             json.member("path", path)
             json.data(data, forcingBase64: form == .jsonBase64)
             json.member("stat", state)
+            if call.wait != nil, condition.ifNoneMatch == nil, !call.query.contains("until") {
+                json.member("hint", Hints.waitWithoutTag)
+            }
         }
         return HTTPResponse(status: 200, headers: headers, body: body)
     }

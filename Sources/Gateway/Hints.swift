@@ -1,0 +1,48 @@
+import HTTPServer
+import Jute
+import Node
+import Replica
+import ZnodeTree
+
+/// The right forms of natural guesses. A hint never changes the result of a request.
+enum Hints {
+    static let waitWithoutTag: StaticString =
+        "A read waits only if If-None-Match has the ETag of the last answer."
+    static let folderOfLocks: StaticString =
+        "This reads one path, and nobody contends for it. /v1/search?name=*lock* finds the entries of all locks."
+
+    /// For `no-route`.
+    static func route(_ path: ArraySlice<UInt8>) -> String? {
+        let names = path.prefix(64).split(separator: UInt8(ascii: "/")).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        guard let name = names.first(where: { $0 != "v1" }) else { return nil }
+        return switch name {
+        case "health", "healthz", "ready", "status":
+            "Health checks use /readyz or /livez, and /v1/cluster has the details."
+        case "events", "history":
+            "The path is a parameter here, as in /v1/\(name)?path=/app&scope=subtree."
+        default: nil
+        }
+    }
+
+    /// For `method-not-allowed`.
+    static func method(_ method: HTTPMethod, of resource: Resource) -> String? {
+        method == .delete && resource.address == "/v1/documents/{path}"
+            ? "To delete a document, send DELETE /v1/znodes/PATH?recursive=true." : nil
+    }
+
+    /// For events and the history of a folder.
+    static func scope(of path: ZnodePath, _ call: Call) -> String? {
+        guard !call.query.contains("scope") else { return nil }
+        let isFolder = call.site.node.served.read { tree in
+            guard let znode = tree.find(path), tree.stat(of: znode).numChildren > 0 else {
+                return false
+            }
+            return !tree.acl(of: znode).protects
+        }
+        return isFolder
+            ? "This covers only the znode itself. scope=subtree also covers the znodes below it."
+            : nil
+    }
+}
