@@ -51,7 +51,8 @@ struct Sessions: Sendable {
         let usual = min(site.options.sessionTimeout.upperBound, site.options.longestSession)
         let form = #"The body must be {"timeout":"30s"}."#
         let wanted =
-            body.isEmpty ? nil : try JSONObject(body, ["timeout"], else: form).duration("timeout")
+            body.isEmpty || body.count < 8 && body.filter { $0 > 0x20 } == Array("null".utf8)
+            ? nil : try JSONObject(body, ["timeout"], else: form).duration("timeout")
         let isCrowded = node.served.read { $0.sessionCount } >= Self.mostLongSessions
         let granted = min(wanted ?? usual, isCrowded ? usual : site.options.longestSession)
         return max(granted, site.options.sessionTimeout.lowerBound)
