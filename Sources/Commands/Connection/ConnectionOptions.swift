@@ -120,7 +120,12 @@ package struct ConnectionOptions: ParsableArguments {
     /// The variables with which a child process reaches the same ensemble as the same user.
     var childVariables: [String: String] {
         // A command has ended at its start if `effective` fails.
-        var variables = ((try? effective()) ?? flags).variables(over: Self.exported)
+        let used = (try? effective()) ?? flags
+        var variables = used.variables(over: Self.exported)
+        // Node takes a private CA from no other place.
+        if environment("NODE_EXTRA_CA_CERTS") == nil {
+            variables["NODE_EXTRA_CA_CERTS"] = used.withAbsolutePaths.cacert
+        }
         if keepOrder { variables["AVIARY_KEEP_ORDER"] = "1" }
         // A wrong mode is reported by the command that uses it.
         variables["AVIARY_VALUES"] = (try? values())?.rawValue

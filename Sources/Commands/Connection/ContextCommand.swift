@@ -13,7 +13,8 @@ struct ContextCommand: AsyncParsableCommand {
               aviary status --context prod
               aviary context use prod
             """,
-        subcommands: [List.self, Save.self, Use.self, Remove.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Save.self, Use.self, Run.self, Remove.self],
+        defaultSubcommand: List.self)
 
     struct List: ContextSubcommand {
         static let configuration = CommandConfiguration(abstract: "Show the contexts.")
@@ -79,6 +80,26 @@ struct ContextCommand: AsyncParsableCommand {
                 saved.current = name
             }
             if name != nil { ConnectionOptions.warnOfWinningVariables() }
+        }
+    }
+
+    struct Run: ClientCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Run a program with the nodes and credentials of your context as variables.",
+            discussion: "  aviary context run -- python3 app.py")
+        @OptionGroup(title: "Connection") var connection: ConnectionOptions
+        @Argument(parsing: .postTerminator, help: "The command, after --.") var command: [String] =
+            []
+
+        func validate() throws {
+            if command.isEmpty { throw ValidationError("The command is missing: add -- COMMAND.") }
+        }
+
+        func run(_ client: EnsembleClient) async throws(AviaryError) {
+            let supervisor = Supervisor(.server)
+            await supervisor.run {
+                try await supervisor.start(command, connection.childVariables).wait()
+            }
         }
     }
 

@@ -45,6 +45,8 @@ struct LoginCommand: AsyncParsableCommand {
         if let file = new.cacert {
             output(line: "For curl, the CA certificate is in \(file).")
         }
+        output(
+            line: "To give this login to a program, start it with `aviary context run -- PROGRAM`.")
         isDefault
             ? ConnectionOptions.warnOfWinningVariables()
             : output(
