@@ -189,6 +189,9 @@ static const unsigned char client_token_js[] = {
 static const unsigned char client_defaults_js[] = {
 #embed "../../clients/javascript/client/defaults.js"
 };
+static const unsigned char mask_js[] = {
+#embed "files/mask.js"
+};
 static const unsigned char keys_js[] = {
 #embed "files/keys.js"
 };
@@ -250,6 +253,7 @@ static const struct {
     {"versions.js", versions_js, sizeof versions_js},
     {"access.js", access_js, sizeof access_js},
     {"access-dialogs.js", access_dialogs_js, sizeof access_dialogs_js},
+    {"mask.js", mask_js, sizeof mask_js},
     {"keys.js", keys_js, sizeof keys_js},
     {"notes.js", notes_js, sizeof notes_js},
     {"recovery.md", recovery_md, sizeof recovery_md},

@@ -7,6 +7,7 @@ import { childPath, count, escapePath, plural, preview, size } from './format.js
 import { inlineEditor } from './inline-editor.js'
 import { revealLine } from './invisible.js'
 import { noteIn, realName, typeOf } from './notes.js'
+import { maskButton } from './mask.js'
 
 /** @typedef {import('./documents.js').Member} Member */
 /** @typedef {{ members: Member[], tag?: string, note?: string }} Contents Only a document has a tag. */
@@ -32,9 +33,21 @@ async function listChildren(path, reason, options) {
     const znode = znodes.get(member.path)
     if (!stat || [401, 403].includes(znode?.status)) return { ...member, note: 'hidden' }
     if (stat.numChildren) return { ...member, note: plural(stat.numChildren, 'child', 'children') }
-    return znode?.stat ? { ...member, value: znode, type: typeOf(znode.text ?? '', entries?.get(name)) } : { ...member, note: size(stat.dataLength) }
+    return znode?.stat ? { ...member, value: { ...znode, protected: false }, isProtected: znode.protected, type: typeOf(znode.text ?? '', entries?.get(name)) } : { ...member, note: size(stat.dataLength) }
   })
   return { members, note: `${reason} These are its ${json.next ? `first ${count(members.length)} ` : ''}children.` }
+}
+
+/**
+ * A document has no ACLs. A znode that is gone meanwhile counts as protected.
+ * @param {Member[]} members
+ * @param {{ headers: Headers }} document The answer that has the members.
+ * @param {Options} options
+ */
+async function withProtection(members, document, options) {
+  const paths = document.headers.has('Aviary-Protected') ? members.map(member => member.path) : []
+  const masked = new Set((await readZnodes(paths, options)).filter(znode => znode.protected || !znode.stat).map(znode => znode.path))
+  return members.map(member => ({ ...member, isProtected: masked.has(member.path) }))
 }
 
 /** @param {string} path @param {AbortSignal} signal */
@@ -46,6 +59,8 @@ export function contentsView(path, signal) {
   let isLarge = false
   /** @type {Map<string, HTMLElement>} The rows that are being edited. A change must not replace them. */
   const editors = new Map()
+  /** @type {Set<string>} */
+  const revealed = new Set()
 
   /** @param {number} children @param {object} headers @returns {Promise<Contents>} */
   async function read(children, headers) {
@@ -56,12 +71,12 @@ export function contentsView(path, signal) {
       const known = contents
       const answer = await readTexts(path, { signal, headers: { ...headers, 'If-None-Match': known.tag } })
         .catch(error => [403, 413].includes(error.status) ? error : Promise.reject(error))
-      if (answer.status === 304) return known
+      if (answer.status === 304) return { ...known, members: await withProtection(known.members, answer, { signal, headers }) }
       if (answer.status === 403) return listing('An ACL hides a part of this folder.')
       // The tag of a document with noted types ends with x.
       const exact = answer.tag?.endsWith('x"') ? await readDocument(path, { signal, headers }) : null
       const members = answer.status === 200 && answer.text.length <= mostCharacters && membersOf(answer.json, path, exact?.json)
-      if (members && members.length <= mostMembers) return { members, tag: answer.tag, note: members.length ? '' : 'There are no znodes of clients here.' }
+      if (members && members.length <= mostMembers) return { members: await withProtection(members, answer, { signal, headers }), tag: answer.tag, note: members.length ? '' : 'There are no znodes of clients here.' }
       isLarge = true
     }
     return listing('This folder is too large to show as a document.')
@@ -81,7 +96,12 @@ export function contentsView(path, signal) {
   }
 
   /** @param {Member} member */
-  const row = member => editors.get(member.path) ?? h('div', { 'data-key': member.path }, nameCell(member), valueCell(member, () => edit(member)))
+  const cell = member => member.isProtected && member.value && !revealed.has(member.path)
+    ? maskButton(member.path, () => { revealed.add(member.path); draw() })
+    : valueCell(member, () => edit(member))
+
+  /** @param {Member} member */
+  const row = member => editors.get(member.path) ?? h('div', { 'data-key': member.path }, nameCell(member), cell(member))
 
   function draw() {
     const ofDeleted = [...editors].filter(([edited]) => !contents.members.some(member => member.path === edited))

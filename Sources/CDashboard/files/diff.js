@@ -5,6 +5,7 @@ import { empty, h } from './dom.js'
 import { bytesOf, hex, indentJSON, plural } from './format.js'
 import { revealLine } from './invisible.js'
 import { typeChange } from './notes.js'
+import { maskedIfProtected } from './mask.js'
 
 /** Above this number of pairs of lines, the changed part is shown as replaced as a whole. */
 const mostPairs = 4_000_000
@@ -69,7 +70,7 @@ export function editList({ results, kept = [] }) {
     protectionWarning(results),
     results.filter(edit => results.length === 1 || !isOnlyNote(edit)).toSorted((a, b) => (b.op === 'delete') - (a.op === 'delete')).slice(0, mostShownEdits).map(edit => [
       h('div.change', h(`span.tag.${tones[edit.op]}`, edit.op), h('span.path', revealLine(edit.label ?? edit.path)), edit.types && h('span.tag.warning', typeChange(edit))),
-      Boolean(edit.old || edit.new) && edit.old !== edit.new && difference(valueOf(edit.old), valueOf(edit.new), 200),
+      Boolean(edit.old || edit.new) && edit.old !== edit.new && maskedIfProtected(edit, difference(valueOf(edit.old), valueOf(edit.new), 200)),
     ]),
     results.length > mostShownEdits && h('p.muted', `and ${plural(results.length - mostShownEdits, 'other znode')}`),
     kept.length > 0 && h('p.muted', `${plural(kept.length, 'ephemeral')} will stay.`))

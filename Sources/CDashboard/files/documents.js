@@ -12,6 +12,7 @@ import { typeOf } from './notes.js'
  * @property {string} [type] That of a leaf in an exact read.
  * @property {number} level 0 for a child of the folder.
  * @property {boolean} isFolder
+ * @property {boolean} [isProtected]
  * @property {Value | null} value
  * @property {string} [note] Is shown in place of a value.
  */

@@ -29,7 +29,7 @@ export const isLockEntry = path => /(__r?lock__|\/_c_[^/]*-(lock-|latch-|__READ_
 export const treeLink = path => '#/tree' + escapePath(path)
 
 /** The beginning of the value of a znode or an event. */
-export const preview = value => value.base64 ? '(binary)' : noteIn(value) ? '' : value.text?.slice(0, 200) ?? ''
+export const preview = value => value.protected && (value.text || value.base64) ? '••••••' : value.base64 ? '(binary)' : noteIn(value) ? '' : value.text?.slice(0, 200) ?? ''
 
 export const bytesOf = value => value.base64
   ? Uint8Array.from(atob(value.base64), character => character.charCodeAt(0))

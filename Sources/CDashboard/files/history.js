@@ -5,6 +5,7 @@ import { difference, editList, protectionWarning } from './diff.js'
 import { ask, button, empty, h, pathLink, render } from './dom.js'
 import { count, escapePath, parentPath, plural, time } from './format.js'
 import { noteIn, typeChange } from './notes.js'
+import { maskedIfProtected } from './mask.js'
 
 /** Of one transaction. */
 const mostShownChanges = 5
@@ -56,7 +57,7 @@ export function historyView(path, signal) {
           h('div.change', h(`span.tag.${change.type}`, change.type), pathLink(change.path),
             mayChange && isTop && button('Restore', () => askToRestore(change), { 'aria-label': `Restore ${change.path}` })),
           (event?.forgotten || event?.previous?.forgotten) && h('p.muted', 'An administrator has withdrawn a value of this change.'),
-          (old || now) && difference(old, now, 40),
+          (old || now) && maskedIfProtected(event, difference(old, now, 40)),
         ]
       }),
       changes.length > shown.length && h('p.muted', `and ${plural(changes.length - shown.length, 'other znode')}`))
@@ -90,15 +91,15 @@ async function rollbackEdits(plan, to) {
   const kinds = [['delete', 'delete', 'deleted'], ['change', 'change', 'changed'], ['create', 'create', 'created'], ['kept', 'cannot restore', 'warning']]
   const read = (path, at) => request('znodes' + escapePath(path), { query: { at }, patience: 60_000 })
     .then(({ json }) => noteIn(json) ? null : json, error => error.code === 'no-node' ? null : Promise.reject(error))
-  const values = async (kind, path) => {
+  const values = async (kind, path, isProtected) => {
     const [old, now] = [kind === 'create' ? null : await read(path), kind === 'delete' ? null : await read(path, to)]
-    return (old || now) && difference(old, now, 200)
+    return (old || now) && maskedIfProtected({ path, protected: isProtected }, difference(old, now, 200))
   }
   const edits = []
   for (const [kind, verb, tone] of kinds) {
-    for (const [n, { path, label, types }] of plan[kind].filter(row => !row.onlyNote).entries()) {
+    for (const [n, { path, label, types, protected: isProtected }] of plan[kind].filter(row => !row.onlyNote).entries()) {
       edits.push(h('div.change', h(`span.tag.${tone}`, verb), h('span.path', label ?? path), types && h('span.tag.warning', typeChange({ types }))),
-        kind !== 'kept' && n < mostShownValues && await values(kind, path).catch(error => h('p.muted', error.message)))
+        kind !== 'kept' && n < mostShownValues && await values(kind, path, isProtected).catch(error => h('p.muted', error.message)))
     }
   }
   return h('div.edits.scroll', { tabindex: 0 }, edits)

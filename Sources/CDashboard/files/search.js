@@ -116,7 +116,7 @@ async function searchValues(text, signal) {
       znodes++
       bytes += znode.stat?.dataLength ?? 0
       const start = znode.text?.toLowerCase().indexOf(text.toLowerCase()) ?? -1
-      if (start >= 0) matches.push([pathLink(znode.path), h('div.preview', start > 20 && '…', znode.text.slice(Math.max(0, start - 20), start + 200))])
+      if (start >= 0) matches.push([pathLink(znode.path), h('div.preview', znode.protected ? '••••••' : [start > 20 && '…', znode.text.slice(Math.max(0, start - 20), start + 200)])])
     }
     if (matches.length > mostMatches) break
   }

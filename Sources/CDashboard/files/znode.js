@@ -13,6 +13,7 @@ import { quotaReader, quotaView } from './quota.js'
 import { sizesView } from './search.js'
 import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.js'
 import { compareVersions } from './versions.js'
+import { maskButton, protects } from './mask.js'
 
 /** A longer value is cut, because a browser takes long to show it. */
 const mostShownBytes = 64 << 10
@@ -26,6 +27,7 @@ export function znodePanel(path, signal) {
   /** The last answers. Each is null, or has `json` and `tag`, or is an error. */
   let [znode, acl, sizes] = [null, null, null]
   let newestLoad = 0
+  let isRevealed = false
 
   const read = (resource, options) => request(resource + escapePath(path), { signal, ...options }).catch(error => {
     if (error.status < 500) return error
@@ -37,7 +39,7 @@ export function znodePanel(path, signal) {
     const number = ++newestLoad
     const headers = { 'Aviary-Min-Zxid': zxid || null }
     const answers = await Promise.all([
-      read('znodes', { headers }), tab === 'ACL' ? read('acl', { headers }) : acl,
+      read('znodes', { headers }), read('acl', { headers }),
       // The node visits each znode for this, so it is not repeated after each change.
       tab === 'Size' ? sizes ?? read('sizes', { patience: 60_000 }) : null, tab === 'History' && history.load(),
     ])
@@ -91,6 +93,9 @@ export function znodePanel(path, signal) {
 
   function valueView(value) {
     if (value.stat.numChildren && noteIn(value)) return [h('div.pager'), statFacts(value.stat)]
+    if (value.stat.dataLength && !isRevealed && protects(acl?.json ?? [])) {
+      return [h('div.pager', maskButton(path, () => { isRevealed = true; draw() })), statFacts(value.stat)]
+    }
     const indented = value.text && indentJSON(value.text)
     const formats = [!value.base64 && 'Text', indented && 'JSON', 'Hex'].filter(Boolean)
     const chosen = formats.includes(format) ? format : indented ? 'JSON' : formats[0]

@@ -82,6 +82,15 @@ struct DocumentReads: Sendable {
             throw Problem(.noNode, path: call.path, zxid: zxid, etag: .missing)
         }
         try rendering.survey.requireDocument(for: call.credentials)
+        var response = try represent(rendering, zxid: zxid, patch, condition, call)
+        if rendering.hasProtectedZnodes { response.headers.add("Aviary-Protected", "true") }
+        return response
+    }
+
+    private func represent(
+        _ rendering: Rendering, zxid: Zxid, _ patch: DocumentPatch?, _ condition: ReadCondition,
+        _ call: Call
+    ) throws(Problem) -> HTTPResponse {
         if let known = try call.known(rendering.tag, condition, zxid: zxid) { return known }
         if let body = patch?.body(for: call.credentials) {
             // A cache would take the patch for the document.

@@ -13,6 +13,7 @@ final class Rendering: Sendable {
     let tag: EntityTag
     /// How long it takes to check the ACLs, in bytes of `ShortWork`.
     let accessWork: Int
+    let hasProtectedZnodes: Bool
     /// `ForgottenValues.version` of its tree.
     let forgottenVersion: Zxid
     private let packed: Mutex<[UInt8]??> = Mutex(nil)
@@ -39,6 +40,7 @@ final class Rendering: Sendable {
             survey, values == .text ? plain : (values == .exact ? exact : nil) ?? text(values)
         )
         forgottenVersion = ForgottenValues.version(in: tree)
+        hasProtectedZnodes = survey.acls.contains(where: \.protects)
         accessWork = survey.acls.reduce(0) { $0 + 128 * $1.count }
     }
 
