@@ -6,6 +6,7 @@ import { difference } from './diff.js'
 import { ask, h, render } from './dom.js'
 import { escapePath } from './format.js'
 import { allowsUser } from './permissions.js'
+import { protects } from './mask.js'
 
 /** @typedef {import('./acl.js').Entry} Entry */
 
@@ -26,6 +27,10 @@ function lockOutWarning(old, wanted) {
   ]
 }
 
+/** @param {Entry[]} old @param {Entry[]} wanted */
+const documentWarning = (old, wanted) => !protects(old) && protects(wanted) && h('p.notice.warning',
+  'Clients that this ACL does not name lose every document that contains this znode. Their programs stop following changes, and cannot start again. Keep secrets in a subtree of their own.')
+
 /** @param {string} path @param {{ json: Entry[], tag: string }} present */
 export function editACL(path, present) {
   const [target, review] = ['acl' + escapePath(path), h('div.stack')]
@@ -36,7 +41,7 @@ export function editACL(path, present) {
   /** @param {Entry[] | null} acl */
   function setReviewed(acl) {
     reviewed = acl
-    render(review, acl && [h('h3', 'Saving makes these changes:'), difference(asValue(present.json), asValue(acl)), lockOutWarning(present.json, acl)])
+    render(review, acl && [h('h3', 'Saving makes these changes:'), difference(asValue(present.json), asValue(acl)), lockOutWarning(present.json, acl), documentWarning(present.json, acl)])
     dialog.querySelector('.primary').textContent = acl ? 'Save' : 'Review'
   }
 

@@ -29,10 +29,16 @@ async function create(path, body, query = {}, headers = {}) {
   location.hash = treeLink(json?.path ?? path)
 }
 
-/** @param {string} parent */
-export function askToCreate(parent) {
+/**
+ * Without the permission `admin`, an ACL is read without its hashes. The user's own identity takes their place.
+ * @param {import('./acl.js').Entry} entry
+ */
+const usable = entry => entry.scheme === 'digest' && entry.id.endsWith(':x') ? { ...entry, scheme: 'auth', id: '' } : entry
+
+/** @param {string} parent @param {import('./acl.js').Entry[]} proposed The ACL of a protected folder. */
+export function askToCreate(parent, proposed) {
   const text = h('textarea', { rows: 6, spellcheck: 'false' })
-  const acl = aclFields([])
+  const acl = aclFields(proposed.map(usable))
   ask({
     title: `New znode in ${parent}`,
     content: [
@@ -40,7 +46,7 @@ export function askToCreate(parent) {
       field('Value', text),
       field('Time to live', h('input', { name: 'ttl', placeholder: 'for ever' }), 'For example 30s, 5m or 7d.'),
       h('label', h('input', { name: 'sequential', type: 'checkbox' }), ' Append a sequence number'),
-      h('details', h('summary', 'Protect it with an ACL'), acl.content),
+      h('details', { open: proposed.length > 0 }, h('summary', 'Protect it with an ACL'), acl.content),
     ],
     action: 'Create',
     mayClose: () => !text.value || confirm('Discard this value?'),

@@ -78,7 +78,7 @@ export function znodePanel(path, signal) {
       tab === 'Value' && [
         canChange && button(znode.json.stat.numChildren ? 'Edit own value' : 'Edit', () => editValue(path)),
         canChange && znode.json.stat.numChildren > 0 && button('Edit as document', () => editDocument(path)),
-        mayWrite && button('New znode', () => askToCreate(path)),
+        mayWrite && button('New znode', () => askToCreate(path, acl?.json && protects(acl.json) ? acl.json : [])),
         exists && may('owner', path) && path !== '/' && ['Copy', 'Move'].map(action => button(action, () => askToCopy(path, action))),
         exists && button('Download', () => askToDownload(path, znode.json)),
         mayWrite && button('Upload', () => askToUpload(path)),
