@@ -116,7 +116,7 @@ export function contentsView(path, signal) {
      * @param {number} children
      * @param {object} headers
      */
-    read: (children, headers) => read(children, headers).catch(error => [403, 404].includes(error.status) ? { members: [] } : Promise.reject(error)),
+    read: (children, headers) => read(children, headers).catch(error => [401, 403, 404].includes(error.status) ? { members: [] } : Promise.reject(error)),
     /** @param {Contents} loaded */
     show(loaded) {
       contents = loaded

@@ -17,7 +17,7 @@ const detailOf = stat => ({ children: stat.numChildren, bytes: stat.dataLength, 
  * For `catch`: a znode that is gone or hidden is no error here.
  * @param {any} error
  */
-const ifRefused = error => [403, 404].includes(error.status) ? null : Promise.reject(error)
+const ifRefused = error => [401, 403, 404].includes(error.status) ? null : Promise.reject(error)
 
 /**
  * Where a path is or belongs in a sorted list.
