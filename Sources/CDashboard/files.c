@@ -192,6 +192,9 @@ static const unsigned char client_defaults_js[] = {
 static const unsigned char mask_js[] = {
 #embed "files/mask.js"
 };
+static const unsigned char message_js[] = {
+#embed "files/message.js"
+};
 static const unsigned char keys_js[] = {
 #embed "files/keys.js"
 };
@@ -254,6 +257,7 @@ static const struct {
     {"access.js", access_js, sizeof access_js},
     {"access-dialogs.js", access_dialogs_js, sizeof access_dialogs_js},
     {"mask.js", mask_js, sizeof mask_js},
+    {"message.js", message_js, sizeof message_js},
     {"keys.js", keys_js, sizeof keys_js},
     {"notes.js", notes_js, sizeof notes_js},
     {"recovery.md", recovery_md, sizeof recovery_md},

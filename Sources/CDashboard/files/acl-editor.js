@@ -3,10 +3,11 @@
 import { aclFields, permissions } from './acl.js'
 import { news, request } from './api.js'
 import { difference } from './diff.js'
-import { ask, h, render } from './dom.js'
+import { h, render } from './dom.js'
 import { escapePath } from './format.js'
 import { allowsUser } from './permissions.js'
 import { protects } from './mask.js'
+import { askToWrite } from './message.js'
 
 /** @typedef {import('./acl.js').Entry} Entry */
 
@@ -64,5 +65,5 @@ export function editACL(path, present) {
     }
   }
 
-  const dialog = ask({ title: `ACL of ${path}`, content: [fields.content, review], action: 'Review', submit })
+  const dialog = askToWrite({ title: `ACL of ${path}`, content: [fields.content, review], action: 'Review', submit })
 }

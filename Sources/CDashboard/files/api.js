@@ -71,6 +71,19 @@ function withPassword(options, pair) {
   return { ...options, headers: { 'Aviary-Auth': value, ...options?.headers } }
 }
 
+/** The message of the writes that are under way, and a node's warning about it. */
+let message = null
+
+/** Gives the writes of `work` a message for the history. */
+export async function withMessage(text, work) {
+  const own = message = { text, warning: null }
+  try {
+    return { result: await work(), warning: own.warning }
+  } finally {
+    if (message === own) message = null
+  }
+}
+
 /**
  * Sends a request to the page's node, or to `node`. `onlyReads` marks a request that changes nothing.
  * @param {string} target
@@ -82,9 +95,15 @@ export function request(target, { node, bearer = sender.token, pair = password, 
   const once = isWrite && /^(znodes|documents|transactions)/.test(target)
   // A slow link gets ten seconds more than the node, so that the node's own verdict arrives.
   if (once) options.headers = { 'Request-Timeout': '5s', ...options.headers }
+  const sent = isWrite && message?.text ? message : null
+  if (sent) options.headers = { 'Aviary-Message': encodeURIComponent(sent.text), ...options.headers }
+  const noteWarning = answer => {
+    if (sent) sent.warning = answer.headers.get('Aviary-Warning')
+    return answer
+  }
   const manner = isWrite ? { once, patience: 15_000 } : { repeatable: true, timeout: 0, patience: 5000 }
   const via = node ? new Aviary({ nodes: node, token: bearer, credentials: sender.credentials }).sender : sender
-  return via.send('/v1/' + target, { ...manner, ...withPassword(options, pair) }).catch(error => { throw Object.assign(error, { isWrite }) })
+  return via.send('/v1/' + target, { ...manner, ...withPassword(options, pair) }).then(noteWarning, error => { throw Object.assign(error, { isWrite }) })
 }
 
 /**

@@ -7,9 +7,10 @@ import './codemirror-yaml.js'
 import { follow, request } from './api.js'
 import { difference, editList } from './diff.js'
 import { readDocument, writeDocument } from './documents.js'
-import { ask, button, h, render } from './dom.js'
+import { button, h, render } from './dom.js'
 import { bytesOf, escapePath, hex, indentJSON, parseHex } from './format.js'
 import { planEdit } from './keys.js'
+import { askToWrite } from './message.js'
 
 /** @typedef {{ text?: string, base64?: string, tag: string }} Version */
 /**
@@ -128,7 +129,7 @@ function edit(path, subject) {
 
   const isChanged = () => editor.getValue() !== subject.text
   const format = button('Format', () => editor.setValue(indentJSON(editor.getValue()) ?? editor.getValue()))
-  const dialog = ask({
+  const dialog = askToWrite({
     title: `Edit ${path}`, action: 'Review', submit, mayClose: () => !isChanged() || confirm('Discard your changes?'),
     content: [h('div.pager', h('span', subject.hint), format), area, warning, conflict, review],
   })

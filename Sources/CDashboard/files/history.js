@@ -6,6 +6,7 @@ import { ask, button, empty, h, pathLink, render } from './dom.js'
 import { count, escapePath, parentPath, plural, time } from './format.js'
 import { noteIn, typeChange } from './notes.js'
 import { maskedIfProtected } from './mask.js'
+import { askToWrite } from './message.js'
 
 /** Of one transaction. */
 const mostShownChanges = 5
@@ -37,7 +38,7 @@ export function historyView(path, signal) {
   }
 
   async function transaction(changes, key, isNewest) {
-    const [{ zxid, author, time: moment }] = changes
+    const [{ zxid, author, message, time: moment }] = changes
     const deleted = new Set(changes.filter(change => change.type === 'deleted').map(change => change.path))
     const shown = changes.toSorted((a, b) => a.path < b.path ? -1 : 1).slice(0, mostShownChanges)
     const query = { path: shown.map(change => change.path), since: before(zxid), include: 'value,previous', limit: 1 }
@@ -49,6 +50,7 @@ export function historyView(path, signal) {
         mayChange && h('div.actions',
           button('Undo', () => askToUndo(zxid), { 'aria-label': `Undo ${zxid}` }),
           !isNewest && !deleted.has(path) && button('Back to this state', () => askToRollBack('Roll back', path, zxid, `its state after the change at ${time(moment)}`), { 'aria-label': `Back to this state, ${zxid}` }))),
+      message && h('p.message', message),
       shown.map(change => {
         const event = events.find(each => each.zxid === zxid && each.path === change.path && each.type === change.type)
         const [old, now] = [event?.previous, event].map(value => noteIn(value) ? null : value)
@@ -68,7 +70,7 @@ export function historyView(path, signal) {
 
 async function askToUndo(zxid) {
   const { json } = await request('undo', { method: 'POST', onlyReads: true, patience: 60_000, body: { zxid, dryRun: true } })
-  ask({
+  askToWrite({
     title: 'Undo this change?', content: [h('p', 'Later changes of other znodes stay.'), editList(json)],
     action: 'Undo', submit: () => request('undo', { method: 'POST', patience: 60_000, body: { zxid } }),
   })
@@ -114,7 +116,7 @@ async function askToRollBack(action, path, to, moment) {
     return ask({ title, content: empty(counts.kept ? 'Only ephemerals differ, and they belong to their sessions.' : 'The subtree already has this state.') })
   }
   const edits = await rollbackEdits(dryRun.json, to)
-  ask({
+  askToWrite({
     title,
     content: [
       h('p', `This brings the znode and everything below it back to ${moment}. It creates ${count(counts.create)}, changes ${count(counts.change)} and deletes ${count(counts.delete)} znodes. Existing ACLs stay as they are.`),

@@ -7,6 +7,7 @@ import { editValue } from './editor.js'
 import { escapePath } from './format.js'
 import { isPlainLine } from './invisible.js'
 import { planEdit } from './keys.js'
+import { explained, messageInput } from './message.js'
 
 const mostCharacters = 200
 
@@ -24,6 +25,7 @@ export async function inlineEditor(path, close) {
 
   const [changes, errors] = [h('div'), h('div')]
   const input = h('input', { value: text, 'aria-label': `Value of ${path}`, autocomplete: 'off', spellcheck: 'false', oninput: compare })
+  const message = messageInput()
   let isSaving = false
   let shownWarning = ''
 
@@ -39,7 +41,7 @@ export async function inlineEditor(path, close) {
       throw new Error(`${edit.warning} Save again to do that.`)
     }
     try {
-      await edit.save()
+      await explained(message, edit.save)
     } catch (error) {
       if (/** @type {any} */ (error).status !== 412) throw error
       present = (await request(target)).json
@@ -58,5 +60,5 @@ export async function inlineEditor(path, close) {
   }
 
   const onkeydown = (/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && close()
-  return h('form', { onsubmit, onkeydown }, input, h('button.primary', 'Save'), button('Cancel', close), changes, errors)
+  return h('form', { onsubmit, onkeydown }, input, message, h('button.primary', 'Save'), button('Cancel', close), changes, errors)
 }

@@ -7,6 +7,7 @@ import { readDocument, writeDocument } from './documents.js'
 import { ask, field, h } from './dom.js'
 import { bytesOf, childPath, escapePath, nameOf, parentPath, size, treeLink } from './format.js'
 import { entryOperations } from './keys.js'
+import { askToWrite } from './message.js'
 
 /** No znode and no document can be larger. */
 const mostUploadBytes = 16 << 20
@@ -39,7 +40,7 @@ const usable = entry => entry.scheme === 'digest' && entry.id.endsWith(':x') ? {
 export function askToCreate(parent, proposed) {
   const text = h('textarea', { rows: 6, spellcheck: 'false' })
   const acl = aclFields(proposed.map(usable))
-  ask({
+  askToWrite({
     title: `New znode in ${parent}`,
     content: [
       field('Name', h('input', { name: 'child', required: true, autocomplete: 'off' }), 'a/b/c also creates a and b.'),
@@ -58,7 +59,7 @@ export function askToCreate(parent, proposed) {
 }
 
 /** @param {string} from @param {'Copy' | 'Move'} action */
-export const askToCopy = (from, action) => ask({
+export const askToCopy = (from, action) => askToWrite({
   title: `${action} ${from}`,
   content: field('New path', h('input', { name: 'to', value: from, required: true, autocomplete: 'off' }),
     'Everything below it comes along, with its ACLs, in one transaction. Ephemerals are not copied.'),

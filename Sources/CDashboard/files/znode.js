@@ -4,7 +4,7 @@ import { editACL } from './acl-editor.js'
 import { hasRole, may, news, request, state } from './api.js'
 import { contentsView } from './contents.js'
 import { curlButton } from './curl.js'
-import { ask, button, empty, facts, failure, field, h, render, row, table } from './dom.js'
+import { button, empty, facts, failure, field, h, render, row, table } from './dom.js'
 import { editDocument, editValue } from './editor.js'
 import { bytesOf, count, duration, escapePath, hexDump, indentJSON, parentPath, plural, size, time, treeLink } from './format.js'
 import { historyView } from './history.js'
@@ -14,6 +14,7 @@ import { sizesView } from './search.js'
 import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.js'
 import { compareVersions } from './versions.js'
 import { maskButton, protects } from './mask.js'
+import { askToWrite } from './message.js'
 
 /** A longer value is cut, because a browser takes long to show it. */
 const mostShownBytes = 64 << 10
@@ -130,7 +131,7 @@ const aclTable = acl =>
 function askToDelete(path, { stat }) {
   const recursive = stat.numChildren > 0
   const name = path.slice(path.lastIndexOf('/') + 1)
-  ask({
+  askToWrite({
     title: `Delete ${path}?`,
     content: recursive
       ? [h('p', `This also deletes its ${plural(stat.numChildren, 'child', 'children')}, and everything below them.`),
