@@ -195,6 +195,9 @@ static const unsigned char mask_js[] = {
 static const unsigned char message_js[] = {
 #embed "files/message.js"
 };
+static const unsigned char clients_js[] = {
+#embed "files/clients.js"
+};
 static const unsigned char keys_js[] = {
 #embed "files/keys.js"
 };
@@ -258,6 +261,7 @@ static const struct {
     {"access-dialogs.js", access_dialogs_js, sizeof access_dialogs_js},
     {"mask.js", mask_js, sizeof mask_js},
     {"message.js", message_js, sizeof message_js},
+    {"clients.js", clients_js, sizeof clients_js},
     {"keys.js", keys_js, sizeof keys_js},
     {"notes.js", notes_js, sizeof notes_js},
     {"recovery.md", recovery_md, sizeof recovery_md},

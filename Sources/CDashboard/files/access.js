@@ -5,6 +5,7 @@ import { hasRole, may, repeat, request, state } from './api.js'
 import { curlButton } from './curl.js'
 import { button, empty, failure, h, render, row, table } from './dom.js'
 import { time } from './format.js'
+import { clientsCard } from './clients.js'
 
 /**
  * @typedef {object} Credential
@@ -25,8 +26,8 @@ const credentialRow = (entry, actions) => row(JSON.stringify(entry),
   [entry.expires ? time(entry.expires) : 'never', entry.expired && [' ', h('span.tag.critical', 'expired')]],
   entry.source === 'file' ? h('span.muted', 'in the tokens file') : actions)
 
-/** @param {{ replicated: boolean, entries: Credential[] }} list @param {() => void} reload */
-function accessView({ replicated, entries }, reload) {
+/** @param {{ replicated: boolean, entries: Credential[], public?: string[] }} list @param {() => void} reload */
+function accessView({ replicated, entries, public: published = [] }, reload) {
   // The actions concern all credentials of a name, so only its last row has them.
   const lastOfName = new Map(entries.map(entry => [entry.name, entry]))
   const actions = (/** @type {Credential} */ entry) => may('admin') && lastOfName.get(entry.name) === entry && h('div.actions',
@@ -45,6 +46,7 @@ function accessView({ replicated, entries }, reload) {
       ? 'The ensemble keeps its tokens, so they work at every node.'
       : 'Each node reads its own tokens file. With replicated access, the ensemble keeps the tokens, and you can add and revoke them here.',
     ' Each node also accepts its own admin-token.'),
+    published.length > 0 && h('p.notice.warning', `Anybody can read ${published.join(' and ')}.`),
     entries.length ? table(['Name', 'Rights', 'Created', 'Expires', h('span.hidden', 'Actions')], entries.map(entry => credentialRow(entry, actions(entry)))) : empty('There are no tokens yet.'),
   ]
 }
@@ -54,7 +56,7 @@ export function showAccess(main, signal) {
   main.append(h('h1.hidden', 'Access'))
   if (!hasRole('admin')) return main.append(empty('Sign in as an administrator to see who has access.'))
   const [errors, card] = [h('div'), h('section.card', empty('Loading…'))]
-  main.append(errors, card)
+  main.append(errors, card, clientsCard(signal))
   const onError = (/** @type {Error} */ error) => render(errors, failure(error))
   let shown = ''
 
