@@ -53,7 +53,11 @@ function showBar() {
   const pill = document.getElementById('connection')
   pill.className = `pill ${level}`
   if (pill.textContent !== text) pill.textContent = text
-  document.title = level === 'good' ? 'Aviary' : `Aviary: ${text}`
+  const name = document.getElementById('name')
+  name.hidden = !cluster?.id
+  name.textContent = cluster?.id ?? ''
+  const title = cluster?.id ? `${cluster.id} · Aviary` : 'Aviary'
+  document.title = level === 'good' ? title : `${title}: ${text}`
   document.body.classList.toggle('stale', !isConnected && !!cluster)
   document.getElementById('access').hidden = !hasRole('admin')
   account.textContent = isSignedIn ? `Sign out ${user.name ?? ''}` : 'Sign in'
