@@ -198,6 +198,9 @@ static const unsigned char message_js[] = {
 static const unsigned char clients_js[] = {
 #embed "files/clients.js"
 };
+static const unsigned char login_code_js[] = {
+#embed "files/login-code.js"
+};
 static const unsigned char keys_js[] = {
 #embed "files/keys.js"
 };
@@ -262,6 +265,7 @@ static const struct {
     {"mask.js", mask_js, sizeof mask_js},
     {"message.js", message_js, sizeof message_js},
     {"clients.js", clients_js, sizeof clients_js},
+    {"login-code.js", login_code_js, sizeof login_code_js},
     {"keys.js", keys_js, sizeof keys_js},
     {"notes.js", notes_js, sizeof notes_js},
     {"recovery.md", recovery_md, sizeof recovery_md},

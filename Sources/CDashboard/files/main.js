@@ -10,6 +10,7 @@ import { showRecovery } from './recovery.js'
 import { showReference } from './reference.js'
 import { showServices } from './services.js'
 import { showTree } from './tree.js'
+import { tokenIn } from './login-code.js'
 
 /** Each page gets its element, a signal that ends it, and the rest of the address. */
 const pages = { ensemble: showEnsemble, tree: showTree, services: showServices, live: showLive, access: showAccess, recovery: showRecovery, api: showReference, help: showHelp }
@@ -77,7 +78,7 @@ function askForToken(refusal) {
     title: 'Sign in',
     content: [
       refusal && h('p', refusal),
-      field('Token', h('input', { name: 'token', type: 'password', autocomplete: 'off', required: !isOpen }), hint),
+      field('Token or login code', h('input', { name: 'token', type: 'password', autocomplete: 'off', required: !isOpen }), hint),
       h('details', h('summary', 'Add a password for protected znodes'), h('div.filters',
         field('User', h('input', { name: 'user', autocomplete: 'off' })),
         field('Password', h('input', { name: 'password', type: 'password', autocomplete: 'off' })))),
@@ -87,7 +88,7 @@ function askForToken(refusal) {
     action: 'Sign in',
     submit({ token, user, password, keep }) {
       if (!user.value !== !password.value) throw new Error('Enter both the user and the password, or neither.')
-      return signIn(token.value.trim() || null, user.value ? `${user.value}:${password.value}` : null, keep.checked)
+      return signIn(tokenIn(token.value.trim()) || null, user.value ? `${user.value}:${password.value}` : null, keep.checked)
     },
   })
   if (refusal) refusalDialog = dialog
