@@ -201,6 +201,9 @@ static const unsigned char clients_js[] = {
 static const unsigned char login_code_js[] = {
 #embed "files/login-code.js"
 };
+static const unsigned char menu_js[] = {
+#embed "files/menu.js"
+};
 static const unsigned char keys_js[] = {
 #embed "files/keys.js"
 };
@@ -266,6 +269,7 @@ static const struct {
     {"message.js", message_js, sizeof message_js},
     {"clients.js", clients_js, sizeof clients_js},
     {"login-code.js", login_code_js, sizeof login_code_js},
+    {"menu.js", menu_js, sizeof menu_js},
     {"keys.js", keys_js, sizeof keys_js},
     {"notes.js", notes_js, sizeof notes_js},
     {"recovery.md", recovery_md, sizeof recovery_md},

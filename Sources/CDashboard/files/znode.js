@@ -15,6 +15,7 @@ import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.j
 import { compareVersions } from './versions.js'
 import { maskButton, protects } from './mask.js'
 import { askToWrite } from './message.js'
+import { buttonsWithMenu } from './menu.js'
 
 /** A longer value is cut, because a browser takes long to show it. */
 const mostShownBytes = 64 << 10
@@ -29,6 +30,7 @@ export function znodePanel(path, signal) {
   let [znode, acl, sizes] = [null, null, null]
   let newestLoad = 0
   let isRevealed = false
+  const withMenu = buttonsWithMenu(draw, signal)
 
   const read = (resource, options) => request(resource + escapePath(path), { signal, ...options }).catch(error => {
     if (error.status < 500) return error
@@ -69,6 +71,7 @@ export function znodePanel(path, signal) {
 
   function draw() {
     const [exists, mayWrite] = [Boolean(znode?.json), may('write', path)]
+    const isFolder = znode?.json?.stat.numChildren > 0
     const canChange = mayWrite && exists
     contents.element.hidden = tab !== 'Value'
     render(header, choice('View', ['Value', 'ACL', 'History', 'Size'], tab, choose), curlButton(target))
@@ -76,15 +79,15 @@ export function znodePanel(path, signal) {
       !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
       mayWrite && tab === 'ACL' && acl?.json && button('Edit ACL', () => editACL(path, acl)),
       tab === 'History' && hasRole('owner', path) && button('Compare versions', () => compareVersions(path)),
-      tab === 'Value' && [
-        canChange && button(znode.json.stat.numChildren ? 'Edit own value' : 'Edit', () => editValue(path)),
-        canChange && znode.json.stat.numChildren > 0 && button('Edit as document', () => editDocument(path)),
+      tab === 'Value' && withMenu([
+        canChange && (isFolder ? button('Edit as document', () => editDocument(path)) : button('Edit', () => editValue(path))),
         mayWrite && button('New znode', () => askToCreate(path, acl?.json && protects(acl.json) ? acl.json : [])),
         exists && may('owner', path) && path !== '/' && ['Copy', 'Move'].map(action => button(action, () => askToCopy(path, action))),
         exists && button('Download', () => askToDownload(path, znode.json)),
         mayWrite && button('Upload', () => askToUpload(path)),
+        canChange && isFolder && button('Edit own value', () => editValue(path)),
         canChange && path !== '/' && button('Delete', () => askToDelete(path, znode.json), { class: 'risky' }),
-      ])
+      ]))
     if (tab === 'History') return content.firstChild === history.element || content.replaceChildren(history.element)
     if (content.firstChild === history.element) content.replaceChildren()
     const [answer, view] = { Value: [znode, valueView], ACL: [acl, aclTable], Size: [sizes, sizesView] }[tab]

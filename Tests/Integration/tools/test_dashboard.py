@@ -65,6 +65,12 @@ def value_of(member, path):
 
 def press(page, name):
     dialog = page.get_by_role("dialog")
+    in_menu = name in ("Copy", "Move", "Download", "Upload", "Edit own value", "Delete")
+    if in_menu and not dialog.count():
+        more = page.get_by_role("button", name="More", exact=True)
+        expect(more.or_(page.get_by_role("button", name=name, exact=True))).to_be_visible()
+        if more.count():
+            more.click()
     (dialog if dialog.count() else page).get_by_role("button", name=name, exact=True).click()
 
 
