@@ -6,7 +6,7 @@ import { empty, failure, field, h, pathLink, render, row, table } from './dom.js
 import { count, duration, escapePath, isLockEntry, nameOf, parentPath, plural, time } from './format.js'
 
 /** @typedef {{ path: string, address?: string, stat: { ctime: number, mode: string } }} Registration */
-/** @typedef {{ registrations: Registration[], isCut: boolean }} Listing */
+/** @typedef {{ registrations: Registration[], deserted: string[], isCut: boolean }} Listing */
 
 const mostZnodes = 2000
 
@@ -29,6 +29,8 @@ async function readRegistrations(folder, options) {
   return {
     registrations: znodes.map(({ path, stat }) => ({ path, stat, address: addresses.get(path) }))
       .filter(({ stat, address }) => stat && (address || stat.mode === 'ephemeral')),
+    // A service without instances is a folder that has had children.
+    deserted: znodes.filter(({ path, stat }) => stat?.cversion > 0 && !stat.numChildren && path !== folder && !addresses.has(path)).map(({ path }) => path),
     isCut: Boolean(below.next) || znodes.some(znode => znode.code === 'too-large'),
   }
 }
@@ -42,15 +44,16 @@ function registrationRow({ path, address, stat }) {
 }
 
 /** @param {string} folder @param {Listing} listing */
-function serviceCards(folder, { registrations, isCut }) {
+function serviceCards(folder, { registrations, deserted, isCut }) {
   /** @type {Map<string, Registration[]>} */
   const services = /** @type {any} */ (Map).groupBy(registrations, (/** @type {Registration} */ { path }) => parentPath(path))
+  for (const path of deserted) services.set(path, [])
   const prefix = folder.replace(/\/?$/, '/')
   return [
     isCut && h('p.notice.warning', { 'data-key': 'cut' }, `The list may be incomplete: it covers at most ${count(mostZnodes)} znodes and 16 MiB. Choose a smaller folder.`),
-    [...services].map(([path, instances]) => h('section.card', { 'data-key': path, 'aria-label': path },
-      h('header', h('h2', pathLink(path, path.slice(prefix.length) || path)), h('span.pill', plural(instances.length, 'instance'))),
-      table(['Instance', 'Address', 'Age'], instances.map(registrationRow)))),
+    [...services].sort(([one], [other]) => one < other ? -1 : 1).map(([path, instances]) => h('section.card', { 'data-key': path, 'aria-label': path },
+      h('header', h('h2', pathLink(path, path.slice(prefix.length) || path)), h(instances.length ? 'span.pill' : 'span.pill.critical', plural(instances.length, 'instance'))),
+      instances.length > 0 && table(['Instance', 'Address', 'Age'], instances.map(registrationRow)))),
     !services.size && empty(`Nothing is registered below ${folder}. Try `, h('code', 'aviary register FOLDER/web/1 10.0.0.7:80 -- your-server')),
   ]
 }
