@@ -4,6 +4,7 @@ import { request } from './api.js'
 import { difference } from './diff.js'
 import { ask, empty, failure, field, h, render } from './dom.js'
 import { escapePath, time } from './format.js'
+import { maskedIfProtected } from './mask.js'
 
 /** @typedef {{ zxid: string, type: string, version: number, time: number, author: string | null }} Change */
 
@@ -12,26 +13,27 @@ const mostChanges = 10_000
 /**
  * The label of each version by its zxid, the newest first.
  * @param {Change[]} history
+ * @param {boolean} isFolder
  */
-function versionsIn(history) {
+function versionsIn(history, isFolder) {
   const changes = history.filter(change => change.type !== 'acl')
   /** @type {Map<string, string>} */
   const versions = new Map()
   for (const { zxid, type, version, author, time: moment } of changes) {
     // Of several writes in one transaction, only the last can be read.
-    if (!versions.has(zxid)) versions.set(zxid, `${type === 'deleted' ? 'Deleted' : `Version ${version}`} · ${time(moment)} · ${author ?? 'no name'}`)
+    if (!versions.has(zxid)) versions.set(zxid, `${isFolder ? zxid : type === 'deleted' ? 'Deleted' : `Version ${version}`} · ${time(moment)} · ${author ?? 'no name'}`)
   }
   const oldest = changes.at(-1)
   if (oldest && oldest.type !== 'created') versions.set((BigInt('0x' + oldest.zxid) - 1n).toString(16).padStart(16, '0'), `Before ${time(oldest.time)}`)
   return versions
 }
 
-/** @param {string} path */
-export async function compareVersions(path) {
+/** @param {string} path @param {boolean} isFolder */
+export async function compareVersions(path, isFolder) {
   const title = `Versions of ${path}`
-  const { json } = await request('history', { patience: 60_000, query: { path, limit: mostChanges } })
-  const versions = [...versionsIn(json.transactions)]
-  if (versions.length < 2) return ask({ title, content: empty('The history has no second version of this znode’s own value.') })
+  const { json } = await request('history', { patience: 60_000, query: { path, scope: isFolder ? 'subtree' : 'node', limit: mostChanges } })
+  const versions = [...versionsIn(json.transactions, isFolder)]
+  if (versions.length < 2) return ask({ title, content: empty('The history has no second version of this znode.') })
 
   const result = h('div')
   const [from, to] = [1, 0].map(chosen => h('select', { onchange: compare }, versions.map(([value, label], n) => h('option', { value, selected: n === chosen }, label))))
@@ -40,10 +42,10 @@ export async function compareVersions(path) {
   function compare() {
     running.abort()
     const { signal } = running = new AbortController()
-    const read = (/** @type {string} */ at) => request('znodes' + escapePath(path), { signal, patience: 60_000, query: { at } })
-      .then(answer => answer.json, error => error.code === 'no-node' ? null : Promise.reject(error))
+    const read = (/** @type {string} */ at) => request((isFolder ? 'documents' : 'znodes') + escapePath(path), { signal, patience: 60_000, query: { at, values: isFolder && 'exact' } })
+      .then(answer => isFolder ? { text: answer.text, protected: answer.headers.has('Aviary-Protected') } : answer.json, error => error.code === 'no-node' ? null : Promise.reject(error))
     render(result, empty('Loading…'))
-    Promise.all([read(from.value), read(to.value)]).then(([old, now]) => difference(old, now), failure).then(view => signal.aborted || render(result, view))
+    Promise.all([read(from.value), read(to.value)]).then(([old, now]) => maskedIfProtected({ path, protected: old?.protected || now?.protected }, difference(old, now)), failure).then(view => signal.aborted || render(result, view))
   }
 
   ask({ title, content: [field('From', from), field('To', to), result] })

@@ -78,7 +78,7 @@ export function znodePanel(path, signal) {
     render(tools,
       !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
       mayWrite && tab === 'ACL' && acl?.json && button('Edit ACL', () => editACL(path, acl)),
-      tab === 'History' && hasRole('owner', path) && button('Compare versions', () => compareVersions(path)),
+      tab === 'History' && hasRole('owner', path) && button('Compare versions', () => compareVersions(path, znode?.json?.stat.numChildren > 0)),
       tab === 'Value' && withMenu([
         canChange && (isFolder ? button('Edit as document', () => editDocument(path)) : button('Edit', () => editValue(path))),
         mayWrite && button('New znode', () => askToCreate(path, acl?.json && protects(acl.json) ? acl.json : [])),
@@ -122,7 +122,7 @@ const choice = (label, names, chosen, choose) => h('div.choice', { role: 'group'
   names.map(name => button(name, () => choose(name), { 'aria-pressed': `${name === chosen}` })))
 
 const statFacts = stat => facts({
-  Version: count(stat.version), Children: count(stat.numChildren), Mode: stat.mode, Created: stat.ctime ? time(stat.ctime) : null, Changed: stat.mtime ? time(stat.mtime) : null,
+  Version: count(stat.version), Children: count(stat.numChildren), Mode: stat.mode, Created: stat.ctime ? time(stat.ctime) : null, [stat.numChildren ? 'Own value changed' : 'Changed']: stat.mtime ? time(stat.mtime) : null,
   'Created in transaction': h('code', stat.czxid), 'Changed in transaction': h('code', stat.mzxid),
   ...stat.ephemeralOwner && { Session: h('code', stat.ephemeralOwner) },
   ...stat.ttlMs && { 'Time to live': duration(stat.ttlMs) },
