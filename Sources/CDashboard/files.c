@@ -204,6 +204,9 @@ static const unsigned char login_code_js[] = {
 static const unsigned char menu_js[] = {
 #embed "files/menu.js"
 };
+static const unsigned char rebase_js[] = {
+#embed "files/rebase.js"
+};
 static const unsigned char keys_js[] = {
 #embed "files/keys.js"
 };
@@ -270,6 +273,7 @@ static const struct {
     {"clients.js", clients_js, sizeof clients_js},
     {"login-code.js", login_code_js, sizeof login_code_js},
     {"menu.js", menu_js, sizeof menu_js},
+    {"rebase.js", rebase_js, sizeof rebase_js},
     {"keys.js", keys_js, sizeof keys_js},
     {"notes.js", notes_js, sizeof notes_js},
     {"recovery.md", recovery_md, sizeof recovery_md},

@@ -11,11 +11,13 @@ import { button, h, render } from './dom.js'
 import { bytesOf, escapePath, hex, indentJSON, parseHex } from './format.js'
 import { planEdit } from './keys.js'
 import { askToWrite } from './message.js'
+import { rebase } from './rebase.js'
 
 /** @typedef {{ text?: string, base64?: string, tag: string }} Version */
 /**
  * @typedef {object} Subject
  * @property {string} hint
+ * @property {boolean} [merges] Whether a save keeps the keys that another client has changed.
  * @property {string} text
  * @property {Version} seen
  * @property {() => Promise<Version>} read
@@ -55,10 +57,10 @@ export async function editValue(path) {
 export async function editDocument(path) {
   const read = () => readDocument(path).then(({ text, tag }) => ({ text, tag }), orMissing)
   const put = (/** @type {string} */ body, /** @type {Version} */ present, dryRun = false) =>
-    writeDocument('PUT', path, body, { dryRun, headers: condition(present) })
+    writeDocument('PUT', path, present.text && present.tag !== seen.tag ? rebase(seen.text || '{}', body, present.text) : body, { dryRun, headers: condition(present) })
   const seen = await read()
   return edit(path, {
-    seen, read, save: put, text: indentJSON(seen.text) ?? '{}',
+    seen, read, save: put, merges: true, text: indentJSON(seen.text) ?? '{}',
     hint: 'Each member is a znode. A member that you remove is deleted.',
     review: async (text, present) => editList((await put(text, present, true)).json),
   })
@@ -98,7 +100,7 @@ function edit(path, subject) {
     present = now
     setReviewed(null)
     render(conflict,
-      h('p.notice.warning', `Another client has ${now.tag === missing ? 'deleted' : 'changed'} this meanwhile. If you save, you overwrite its change:`),
+      h('p.notice.warning', `Another client has ${now.tag === missing ? 'deleted' : 'changed'} this meanwhile. ${subject.merges && now.tag !== missing ? 'Its change stays, except in the keys that you edit' : 'If you save, you overwrite its change'}:`),
       difference(subject.seen, now))
   }
 
