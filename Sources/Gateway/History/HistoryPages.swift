@@ -37,6 +37,8 @@ private struct HistoryPage: Sendable {
     ) throws(HistoryGone) -> HistoryPage {
         var page = HistoryPage()
         var last: Zxid?
+        var subject = subject
+        subject.showsMessages = true
         try reader.forEachBackward(subject, after: after, through: through) { transaction in
             if page.count >= limit || page.lines.bytes.count >= mostBytes {
                 page.next = last
