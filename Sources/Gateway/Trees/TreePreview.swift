@@ -83,7 +83,11 @@ struct TreePreview {
         json.member("path", row.path)
         if let znode = difference.currentTree.find(row.path) {
             json.member("mzxid", difference.currentTree.stat(of: znode).mzxid)
-            if difference.currentTree.acl(of: znode).protects { json.member("protected", true) }
+        }
+        if [difference.currentTree, difference.targetTree].contains(where: {
+            $0.acl(of: row.path)?.protects == true
+        }) {
+            json.member("protected", true)
         }
         // Deprecated. The znodes in JSON lines have no zxids.
         let then = difference.targetTree.stat(of: row.path)?.mzxid
