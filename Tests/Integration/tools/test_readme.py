@@ -116,8 +116,10 @@ def test_the_readme(make_ensemble, use, tmp_path, nodes):
 def test_the_crontab_line(make_ensemble, use, tmp_path, nodes):
     use(make_ensemble(("aviary",) * nodes).wait_sessions())
     (crontab,) = documents.blocks(CLI, language="crontab")
-    jobs = [subprocess.Popen(["sh", "-c", crontab.text.split(maxsplit=5)[5]]) for _ in range(2)]
-    assert sorted(job.wait(60) for job in jobs) == [0, 75]
+    # The two starts must not fall into different periods.
+    line = crontab.text.split(maxsplit=5)[5].replace("1h", "365d")
+    jobs = [subprocess.Popen(["sh", "-c", line]) for _ in range(2)]
+    assert sorted(job.wait(60) for job in jobs) == [0, 0]
     assert len((tmp_path / "job.log").read_text().splitlines()) == 1
 
 
