@@ -23,9 +23,9 @@ def _leader_other_than_first(ensemble):
 
 
 def test_configuration(make_ensemble, shell, tmp_path, monkeypatch):
-    ensemble = make_ensemble(
-        settings={"http.tokens": write_tokens(tmp_path / "tokens"), "http.anonymous": "read"}
-    )
+    ensemble = make_ensemble().wait_announced()
+    eventually(lambda: ensemble[1].http.put("/v1/access").expect(200), "access is replicated")
+    monkeypatch.setenv("AVIARY_ENDPOINTS", f"127.0.0.1:{ensemble[1].seat.http}")
     monkeypatch.setenv("PATH", shell.variables["PATH"])
     shown = documents.blocks("docs/guides/configuration.md", language="console")
     leader = _leader_other_than_first(ensemble)
