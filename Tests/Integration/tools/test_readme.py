@@ -192,7 +192,8 @@ def test_the_page_about_history(make_ensemble, tmp_path, monkeypatch):
     ensemble = make_ensemble().wait_announced().wait_sessions()
     monkeypatch.setenv("PATH", f"{aviary.binary().parent}:{os.environ['PATH']}")
     monkeypatch.setenv("AVIARY_ENDPOINTS", f"127.0.0.1:{ensemble[1].seat.http}")
-    documents.run(ensemble, documents.blocks(HISTORY, language="console"), tmp_path)
+    for page in (HISTORY, "docs/guides/secrets.md"):
+        documents.run(ensemble, documents.blocks(page, language="console"), tmp_path)
 
 
 @pytest.mark.parametrize("shell", ["bash", "sh"])
