@@ -23,11 +23,12 @@ extension AviaryError {
     static let help = """
         EXIT STATUS:
           0   done
-          1   `diff` has found a difference
+          1   `diff` has found a difference; `status`: something needs attention
           64  wrong arguments
           65  conflict: the znode exists, has children, or has another version
           66  the znode does not exist
           69  no node could serve the request; nothing was changed
+              `status`: there is no leader
           70  another error
           74  the write may or may not have happened
           75  another client holds the lock
