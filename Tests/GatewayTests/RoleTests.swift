@@ -63,6 +63,37 @@ import Testing
         }
     }
 
+    @Test(arguments: [[], ["Origin", "https://other.test", "Authorization", "Bearer admin"]])
+    func `a public subtree opens four routes to a stranger`(fields: [String]) async throws {
+        let headers = stride(from: 0, to: fields.count, by: 2).map {
+            (name: fields[$0], value: fields[$0 + 1])
+        }
+        try await LoneGateway.run(options()) { lone in
+            for target in ["access", "znodes/a", "public/a"] {
+                #expect(await lone.send(.put, "/v1/" + target, "", token("admin")).status < 300)
+            }
+            var served: [String] = []
+            for resource in Resource.all {
+                for operation in resource.operations where operation.role > .none {
+                    for top in ["a", "ab"] {
+                        let path = operation.method == .delete ? top + "/b__lock__0000000000" : top
+                        let target =
+                            resource.address.replacing("{path}", with: path).replacing(
+                                /\{\w+\}/, with: "0000000100000001")
+                            + (operation.parameters.contains("path") ? "?path=/" + top : "")
+                        let status = await lone.send(operation.method, target, "", headers).status
+                        if ![401, 403].contains(status) { served.append("\(status) \(target)") }
+                    }
+                }
+            }
+            #expect(
+                served
+                    == ["znodes/a", "children/a", "documents/a", "events?path=/a"].map {
+                        "200 /v1/" + $0
+                    })
+        }
+    }
+
     @Test func `a token with a subtree reaches nothing outside it`() async throws {
         try await LoneGateway.run(options()) { lone in
             let tenant = token("tenant")
