@@ -183,7 +183,7 @@ struct CreateCommand: WritingCommand {
         )
         .receipt(sequential ? nil : path.path)
         if format.json { output(json: created) } else { output(line: created[cell: "path"]) }
-        await acl.warnOfFolder(ofNew: path.path, client)
+        if !body.isEmpty { await acl.warnOfFolder(ofNew: path.path, client) }
     }
 }
 
