@@ -69,6 +69,8 @@ def test_a_page_follows_a_flag_and_a_person_signs_in(three, public, page, site, 
     (tmp_path / "index.html").write_text(html)
     a.run("set", "/flags/banner", "true")
     a.run("access", "public", "/flags")
+    # A lost request must not look like a refused origin.
+    page.route("**/v1/documents/**", lambda route: route.abort(), times=3)
     page.goto(site)
     expect(page.locator("#banner")).to_be_visible()
     used = eventually(lambda: next(n for n in members if n.get("/v1/watchers").json["watchers"]), "it waits")

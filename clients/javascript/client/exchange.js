@@ -109,7 +109,7 @@ export async function exchange(node, target, request) {
     }
   } catch (error) {
     request.signal?.throwIfAborted()
-    if (!response && !end.signal.aborted && await refusesOrigin(node, end.signal)) {
+    if (!response && !end.signal.aborted && await refusesOrigin(node, probeFor(target, method), end.signal)) {
       throw new AviaryError('origin', `${node} does not let pages of ${location.origin} use it. Add this origin to http.cors.origins.`)
     }
     throw connectionError(node, error)
@@ -160,17 +160,24 @@ function connectionError(node, error) {
 }
 
 /**
+ * A cheap request that a node refuses to the same origins. Some reads are open to all while a subtree is public.
+ * @param {string} target
+ */
+const probeFor = (target, method = 'GET') => method === 'GET' && /^\/v1\/(znodes|children|documents|events)/.test(target) ? '/v1/events' : '/livez'
+
+/**
  * In a browser, a refused origin looks like a dead node. But every origin may read /client.js.
  * @param {string} node
+ * @param {string} probe
  * @param {AbortSignal} signal
  */
-async function refusesOrigin(node, signal) {
+async function refusesOrigin(node, probe, signal) {
   if (!globalThis.location || new URL(node).origin === location.origin) return false
   const reads = (/** @type {string} */ target) =>
     fetch(node + target, { method: 'HEAD', cache: 'no-store', signal }).then(() => true, () => false)
   // A balancer's error page cannot be read either, and its nodes take turns. So the order varies.
   for (const isPublic of [true, false, false, true, true, false, true]) {
-    if (await reads(isPublic ? '/client.js' : '/livez') !== isPublic) return false
+    if (await reads(isPublic ? '/client.js' : probe) !== isPublic) return false
   }
   return true
 }

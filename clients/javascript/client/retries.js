@@ -24,11 +24,17 @@ export const patienceIn = round => 2000 + 4000 * Math.min(round, 2)
 export const isWorthTrying = (remaining, timeout) => remaining > Math.min(500, timeout / 4)
 
 /**
+ * Such an error is final only if all addresses give it.
+ * @param {string | undefined} code
+ */
+export const isOfOneAddress = code => code === 'certificate' || code === 'origin'
+
+/**
  * Whether the next address gets the request after this error.
  * @param {import('./error.js').AviaryError} error
  * @param {boolean} repeatable
  */
 export function isTemporary({ code, outcome, problem }, repeatable) {
   if (outcome !== 'not-applied') return repeatable && (outcome === 'unknown' || code === 'node-behind')
-  return code === 'certificate' || Boolean(problem.retryable) && !['held', 'no-space', 'too-many-keys'].includes(code)
+  return isOfOneAddress(code) || Boolean(problem.retryable) && !['held', 'no-space', 'too-many-keys'].includes(code)
 }

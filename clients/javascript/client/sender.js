@@ -2,7 +2,7 @@ import { AviaryError, expecting } from './error.js'
 import { exchange } from './exchange.js'
 import { warnOfUnknown } from './options.js'
 import { environment, loadCrypto } from './platform.js'
-import { allowance, isTemporary, isWorthTrying, longestWrite, oldestKey, patienceIn, pauseAfter } from './retries.js'
+import { allowance, isOfOneAddress, isTemporary, isWorthTrying, longestWrite, oldestKey, patienceIn, pauseAfter } from './retries.js'
 import { Slots } from './slots.js'
 import { abortAfter, following, sleep, stopwatch } from './time.js'
 import { longestTokenWait, readToken, tokenChanges, tokenIn } from './token.js'
@@ -284,7 +284,7 @@ export class Sender {
         if (!(error instanceof AviaryError) || signal?.aborted) throw error
         if (error.code === 'no-node') this.hasTokenWorked = true
         progress.failures.set(node, error)
-        const isFinal = !isTemporary(error, repeatable) || nodes.every(each => progress.failures.get(each)?.code === 'certificate')
+        const isFinal = !isTemporary(error, repeatable) || nodes.every(each => isOfOneAddress(progress.failures.get(each)?.code))
         if (wasDoubtful && error.outcome === 'not-applied') error.outcome = 'unknown'
         if (isFinal) throw error
         progress.isDoubtful = method !== 'GET' && error.outcome !== 'not-applied'
