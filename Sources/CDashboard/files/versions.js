@@ -28,13 +28,15 @@ function versionsIn(history, isFolder) {
   return versions
 }
 
-/** @param {string} path @param {boolean} isFolder */
-export async function compareVersions(path, isFolder) {
+/** @param {string} path @param {boolean} isFolder @param {boolean} isProtected */
+export async function compareVersions(path, isFolder, isProtected) {
   const title = `Versions of ${path}`
   const { json } = await request('history', { patience: 60_000, query: { path, scope: isFolder ? 'subtree' : 'node', limit: mostChanges } })
   const versions = [...versionsIn(json.transactions, isFolder)]
   if (versions.length < 2) return ask({ title, content: empty('The history has no second version of this znode.') })
 
+  const isNowProtected = isFolder && await request('documents' + escapePath(path), { method: 'HEAD', onlyReads: true })
+    .then(answer => answer.headers.has('Aviary-Protected'), () => true)
   const result = h('div')
   const [from, to] = [1, 0].map(chosen => h('select', { onchange: compare }, versions.map(([value, label], n) => h('option', { value, selected: n === chosen }, label))))
   let running = new AbortController()
@@ -45,7 +47,7 @@ export async function compareVersions(path, isFolder) {
     const read = (/** @type {string} */ at) => request((isFolder ? 'documents' : 'znodes') + escapePath(path), { signal, patience: 60_000, query: { at, values: isFolder && 'exact' } })
       .then(answer => isFolder ? { text: answer.text, protected: answer.headers.has('Aviary-Protected') } : answer.json, error => error.code === 'no-node' ? null : Promise.reject(error))
     render(result, empty('Loading…'))
-    Promise.all([read(from.value), read(to.value)]).then(([old, now]) => maskedIfProtected({ path, protected: old?.protected || now?.protected }, difference(old, now)), failure).then(view => signal.aborted || render(result, view))
+    Promise.all([read(from.value), read(to.value)]).then(([old, now]) => maskedIfProtected({ path, protected: isProtected || isNowProtected || old?.protected || now?.protected }, difference(old, now)), failure).then(view => signal.aborted || render(result, view))
   }
 
   ask({ title, content: [field('From', from), field('To', to), result] })

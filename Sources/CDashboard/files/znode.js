@@ -78,7 +78,7 @@ export function znodePanel(path, signal) {
     render(tools,
       !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
       mayWrite && tab === 'ACL' && acl?.json && button('Edit ACL', () => editACL(path, acl)),
-      tab === 'History' && hasRole('owner', path) && button('Compare versions', () => compareVersions(path, znode?.json?.stat.numChildren > 0)),
+      tab === 'History' && hasRole('owner', path) && button('Compare versions', () => compareVersions(path, znode?.json?.stat.numChildren > 0, Boolean(acl?.json) && protects(acl.json))),
       tab === 'Value' && withMenu([
         canChange && (isFolder ? button('Edit as document', () => editDocument(path)) : button('Edit', () => editValue(path))),
         mayWrite && button('New znode', () => askToCreate(path, acl?.json && protects(acl.json) ? acl.json : [])),
