@@ -17,6 +17,7 @@ const isFolder = value => value?.constructor === Object && !('s/base64' in value
 /** @param {any} base @param {any} ours @param {any} theirs @returns {unknown} Undefined for a deleted key. */
 function merge(base, ours, theirs) {
   if (JSON.stringify(ours) === JSON.stringify(base)) return theirs
+  if (theirs === undefined && isFolder(base) && isFolder(ours)) return merge(base, ours, {})
   if (!isFolder(ours) || !isFolder(theirs)) return ours
   return Object.fromEntries(Object.keys({ ...ours, ...theirs }).map(key => [key, merge(base?.[key], ours[key], theirs[key])]))
 }
