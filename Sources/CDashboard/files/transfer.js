@@ -127,7 +127,7 @@ export const askToUpload = path => ask({
     const write = (/** @type {object} */ options) =>
       isValue ? request(target, { method: 'PUT', body: bytes, ...options }) : writeDocument('PATCH', path, text ?? bytes, options)
     const { json, tag } = await (isValue ? request(target) : write({ dryRun: true }))
-    ask({
+    askToWrite({
       title: `Upload ${file.name} to ${path}?`,
       content: !isValue ? editList(json) : text == null ? h('p', `${size(file.size)} replace the present ${size(json.stat.dataLength)}.`) : difference(json, { text }),
       action: 'Upload',
