@@ -127,8 +127,9 @@ struct ChildrenRequest: Sendable {
         tree.forEachChild(of: parent, after: start) { child in
             guard tree.withName(of: child, { $0.starts(with: prefix) }) else { return false }
             let stat = tree.stat(of: child)
-            add(stat.mzxid.rawValue)
             add(Int64(stat.aversion))
+            if hidesProtected, tree.acl(of: child).protects { return true }
+            add(stat.mzxid.rawValue)
             if includesStat { add(stat.pzxid.rawValue) }
             count += 1
             return count < limit || !mayEndPage(child, in: tree)
