@@ -94,7 +94,7 @@ package struct Applicant: Sendable {
                 json.member("electionPort", address.electionPort)
                 json.member("role", asObserver ? "observer" : "participant")
                 json.member("replaces", ifPresent: replacing)
-            }.with(header: "Request-Timeout", "5s")
+            }.with(header: "Request-Timeout", "5s").with(header: "Aviary-Extended", "true")
         request.patience = .seconds(12)
         let answer = try await client.send(request.repeatable()).json()
         guard let id = answer["id"]?.integer, let generation = answer["generation"]?.integer else {

@@ -85,6 +85,10 @@ struct Invitations: Sendable {
             ) { list, tree throws(Problem) in
                 let present = node.members(in: tree)
                 let record = try list.members.admit(application, to: present, now: Node.wallClock)
+                // This is a header, because a member of 0.4 refuses unknown fields of the body.
+                if tree.hasExtendedAccessList, !call.headers.contains("Aviary-Extended") {
+                    throw Problem(.needsUpgrade, "A subtree is public, so a new member needs Aviary 0.5 or later.")
+                }
                 guard
                     present.servers.allSatisfy({
                         $0.quorumAddress.isLoopback == application.server.quorumAddress.isLoopback

@@ -133,11 +133,13 @@ def test_a_login_reaches_python_and_node(founded, tmp_path):
 
 @pytest.mark.old_binary
 def test_an_older_member_gets_no_message_and_no_public_subtree(three):
-    a, _, c, _ = three
+    a, _, c, d = three
     old = os.environ["AVIARY_OLD_BINARY"]
     if not aviary.run("--version", executable=old).stdout.startswith("0.4"):
         pytest.skip(f"{CANNOT} run this with another release than 0.4")
     a.run("access", "public", "/kept")
+    earlier.runs(d, old)
+    assert "Aviary 0.5" in refused(d.attempt("join", a.invitation(), *d.place))
     c.process.terminate()
     earlier.runs(c, old)
     c.process.start()
