@@ -12,7 +12,11 @@ extension Candidacy {
         let supervisor = Supervisor()
         await supervisor.run {
             if let period, try await period.isUsed(client) { return skip(period) }
-            let lock = try await win(options, supervisor)
+            let lock: AviaryLock
+            do throws(AviaryError) { lock = try await win(options, supervisor) } catch {
+                guard let period, error.kind == .lockBusy else { throw error }
+                return skip(period)
+            }
             if let period, try await !period.claim(client, fence: lock.fence) {
                 return skip(period)
             }
@@ -59,7 +63,7 @@ extension Candidacy {
     private func skip(_ period: JobPeriod) -> Int32 {
         if isatty(STDERR_FILENO) == 1 {
             note(
-                "the job has started in this period already; `aviary rm \(period.mark)` lets it run again"
+                "the job is running, or has run in this period; \(period.mark) has its last start"
             )
         }
         return 0

@@ -65,13 +65,14 @@ struct LockCommand: ClientCommand {
         guard let oncePer else { return }
         if oncePer.value < .seconds(1) { throw ValidationError("--once-per needs at least 1s.") }
         // Curator would take the mark for a contender.
-        if shared || entry.names == .curator {
-            throw ValidationError("--once-per cannot have --shared or --names curator.")
+        if shared || wait != nil || entry.names == .curator {
+            throw ValidationError("--once-per cannot have --shared, --wait or --names curator.")
         }
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let now = Int64(Date().timeIntervalSince1970 * 1_000)
+        let noWait = noWait || oncePer != nil
         let period = oncePer.map { JobPeriod(of: path.path, length: $0.value, now: now) }
         let request = Request(.POST, "/v1/locks", path.path).with { json in
             json.member("mode", shared ? "shared" : "exclusive")
