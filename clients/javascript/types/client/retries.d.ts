@@ -13,3 +13,4 @@ export const allowance: 3000;
 export function pauseAfter(round: number, chance?: number): number;
 export function patienceIn(round: number): number;
 export function isWorthTrying(remaining: number, timeout: number): boolean;
+export function isOfOneAddress(code: string | undefined): boolean;
