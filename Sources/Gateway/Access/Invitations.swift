@@ -87,7 +87,9 @@ struct Invitations: Sendable {
                 let record = try list.members.admit(application, to: present, now: Node.wallClock)
                 // This is a header, because a member of 0.4 refuses unknown fields of the body.
                 if tree.hasExtendedAccessList, !call.headers.contains("Aviary-Extended") {
-                    throw Problem(.needsUpgrade, "A subtree is public, so a new member needs Aviary 0.5 or later.")
+                    throw Problem(
+                        .needsUpgrade,
+                        "A subtree is public, so a new member needs Aviary 0.5 or later.")
                 }
                 guard
                     present.servers.allSatisfy({

@@ -56,9 +56,18 @@ def test_a_warning(cli, top, name, text, warning):
 
 def test_sources_of_texts_take_names_and_types_from_all_others(cli, top):
     cli.variables["AVIARY_VALUES"] = "exact"
-    names = save(cli, a_env="DB_POOL=2", b_yaml="db: {pool: 1}\na: true\nb: true", c_properties="a=false\nb=False")
+    names = save(
+        cli,
+        a_env="DB_POOL=2",
+        b_yaml="db: {pool: 1}\na: true\nb: true",
+        c_properties="a=false\nb=False",
+    )
     assert "counts as true: b." in cli.run("apply", top, *names, "-y").stderr
-    assert json.loads(cli.run("get", top, "-r").stdout) == {"db": {"pool": 1}, "a": False, "b": "False"}
+    assert json.loads(cli.run("get", top, "-r").stdout) == {
+        "db": {"pool": 1},
+        "a": False,
+        "b": "False",
+    }
 
 
 def test_a_long_list_shows_its_changed_line(cli, top):

@@ -35,7 +35,7 @@ def test_a_message_survives_a_restart_but_not_forget(make_ensemble, shell, tmp_p
     cli = shell.use([node], "root")
     node.http.put("/v1/documents/app", {"a": "old", "b": ""}, Aviary_Message="why%1B").expect(200)
     cli.run("set", "/app/a", "new")
-    node.take_snapshot()
+    cli.run("snapshot", "file")
     node.stop()
     node.start().wait_ready()
     shown = cli.run("history", "/app/b").stdout
@@ -58,7 +58,9 @@ def test_clients_are_counted_on_all_members(ensemble, root, http):
     def counts():
         report = root.get("/v1/clients").json
         assert report["missing"] == []
-        return next((c["requests"], c["refusals"]) for c in report["clients"] if c["name"] == "olga")
+        return next(
+            (c["requests"], c["refusals"]) for c in report["clients"] if c["name"] == "olga"
+        )
 
     http.get("/v1/clients").expect(403)
     requests, refusals = counts()
@@ -91,4 +93,7 @@ def test_a_busy_lock_names_its_holder_and_a_job_runs_once(cli, top):
     ],
 )
 def test_a_natural_guess_gets_a_hint(root, method, target, status, hint):
-    assert hint in root.request(method, target).expect(status).json["hint" if status == 200 else "detail"]
+    assert (
+        hint
+        in root.request(method, target).expect(status).json["hint" if status == 200 else "detail"]
+    )

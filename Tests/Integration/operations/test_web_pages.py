@@ -73,7 +73,9 @@ def test_a_page_follows_a_flag_and_a_person_signs_in(three, public, page, site, 
     page.route("**/v1/documents/**", lambda route: route.abort(), times=3)
     page.goto(site)
     expect(page.locator("#banner")).to_be_visible()
-    used = eventually(lambda: next(n for n in members if n.get("/v1/watchers").json["watchers"]), "it waits")
+    used = eventually(
+        lambda: next(n for n in members if n.get("/v1/watchers").json["watchers"]), "it waits"
+    )
     used.process.kill()
     other = next(node for node in members if node is not used)
     other.run("set", "/flags/banner", "false")
@@ -95,9 +97,13 @@ def test_the_certificate_reloads_and_leaves_members_alone(founded, public):
     a.process.terminate()
     config = a.folder / "aviary.cfg"
     plain = config.read_text()
-    for name, cause in [("localhost", "member's address"), ("10.0.0.1", "only by a name"), ("x.test", "not valid for")]:
+    for name, cause in [
+        ("localhost", "member's address"),
+        ("10.0.0.1", "only by a name"),
+        ("x.test", "not valid for"),
+    ]:
         add_certificate(a, public, name)
-        ended = aviary.run("config", "check", "--config", config)
+        ended = aviary.run("config", "check", config)
         assert ended.returncode and cause in ended.stdout + ended.stderr
         config.write_text(plain)
     context = public.context()
@@ -125,10 +131,17 @@ def test_a_login_reaches_python_and_node(founded, tmp_path):
     variables = aviary.environment() | {"HOME": str(tmp_path), "XDG_CONFIG_HOME": str(tmp_path)}
     code = founded[0].run("access", "add", "alice", "read", "--login")
     succeeded(aviary.run("login", code, env=variables))
-    script = f"import('{aviary.ROOT}/clients/javascript/client.js').then(async m => console.log((await new m.Aviary().get('/kept')).text))"
-    for program in [["node", "-e", script], [sys.executable, "-c", "import aviary; print(aviary.Aviary().get('/kept').text)"]]:
+    script = f"import('{aviary.ROOT}/clients/javascript/client.js')"
+    script += ".then(async m => console.log((await new m.Aviary().get('/kept')).text))"
+    for program in [
+        ["node", "-e", script],
+        [sys.executable, "-c", "import aviary; print(aviary.Aviary().get('/kept').text)"],
+    ]:
         command = [aviary.binary(), "context", "run", "--", *program]
-        assert subprocess.check_output(command, env=variables, cwd=aviary.ROOT / "clients/python") == b"one\n"
+        assert (
+            subprocess.check_output(command, env=variables, cwd=aviary.ROOT / "clients/python")
+            == b"one\n"
+        )
 
 
 @pytest.mark.old_binary
@@ -145,7 +158,10 @@ def test_an_older_member_gets_no_message_and_no_public_subtree(three):
     c.process.start()
     a.wait_for_log("a public subtree needs Aviary 0.5")
     a.run("access", "public", "/kept", "--withdraw")
-    eventually(lambda: "not stored" in a.attempt("set", "/kept", "two", "-m", "why").stderr, "the old member is back")
+    eventually(
+        lambda: "not stored" in a.attempt("set", "/kept", "two", "-m", "why").stderr,
+        "the old member is back",
+    )
     assert "why" not in a.run("history", "/kept", "-n", "1")
     assert "Aviary 0.5" in refused(a.attempt("access", "public", "/kept"))
     assert "are missing" in a.attempt("clients").stderr

@@ -53,7 +53,10 @@ def test_a_protected_znode_stays_hidden(node):
 
 def test_waits_are_limited_and_end_with_a_withdrawal(node):
     target = events("/flags", wait="30s")
-    with Held(node, target, **PAGE) as poll, Stream(node, target, Accept="application/x-ndjson", **PAGE) as stream:
+    with (
+        Held(node, target, **PAGE) as poll,
+        Stream(node, target, Accept="application/x-ndjson", **PAGE) as stream,
+    ):
         wait_held(node, 2)
         node.http.get(target, **PAGE).expect(429)
         node.http.get(events("/flags", wait="10ms")).expect(200)

@@ -22,7 +22,9 @@ def test_protected_values_are_masked_until_a_click(node, visit):
     sign_in(page)
     expect(page.locator(".document")).to_contain_text("hunter2")
     for path in ("/vault/pw", "/vault"):
-        node.http.put(f"/v1/acl{path}", [{"scheme": "ip", "id": "127.0.0.1", "perms": ALL}]).expect(200)
+        node.http.put(f"/v1/acl{path}", [{"scheme": "ip", "id": "127.0.0.1", "perms": ALL}]).expect(
+            200
+        )
     expect(page.locator("main")).not_to_contain_text("hunter2")
     press(page, "More")
     examine(page, "masked")
