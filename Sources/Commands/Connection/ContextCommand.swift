@@ -96,9 +96,26 @@ struct ContextCommand: AsyncParsableCommand {
         }
 
         func run(_ client: EnsembleClient) async throws(AviaryError) {
+            var variables = connection.childVariables
+            // Node reads only one file, and a company's proxy often needs it already.
+            if let earlier = environment("NODE_EXTRA_CA_CERTS"),
+                let own = try connection.effective().cacert, own != earlier
+            {
+                do {
+                    let both = try [earlier, own].flatMap {
+                        PEM.certificates(in: try readInput("@" + $0))
+                    }
+                    variables["NODE_EXTRA_CA_CERTS"] = try Contexts.save(
+                        authorities: both.flatMap(PEM.text))
+                } catch {
+                    note(
+                        "warning: the ensemble's CA could not be added to NODE_EXTRA_CA_CERTS: \(error)"
+                    )
+                }
+            }
             let supervisor = Supervisor(.server)
-            await supervisor.run {
-                try await supervisor.start(command, connection.childVariables).wait()
+            await supervisor.run { [variables] in
+                try await supervisor.start(command, variables).wait()
             }
         }
     }

@@ -127,8 +127,10 @@ def test_a_restore_shows_and_keeps_a_public_subtree(founded):
     assert succeeded(aviary.run("get", "/kept", *stranger)) == "one"
 
 
-def test_a_login_reaches_python_and_node(founded, tmp_path):
+@pytest.mark.parametrize("has_other_ca", [False, True])
+def test_a_login_reaches_python_and_node(founded, public, tmp_path, has_other_ca):
     variables = aviary.environment() | {"HOME": str(tmp_path), "XDG_CONFIG_HOME": str(tmp_path)}
+    variables["NODE_EXTRA_CA_CERTS"] = str(public.ca) if has_other_ca else ""
     code = founded[0].run("access", "add", "alice", "read", "--login")
     succeeded(aviary.run("login", code, env=variables))
     script = f"import('{aviary.ROOT}/clients/javascript/client.js')"
