@@ -57,7 +57,7 @@ extension ACLOptions {
             }
             if !isOpen, free.contains("delete") {
                 note(
-                    "warning: the folder \(folder) is open, so any writer there can delete \(path) and put another value in its place. Create a folder with --acl first"
+                    "warning: the folder \(folder) is open, so any writer there can delete \(path) and put another value in its place, and other readers lose the folder's whole document. Create a folder with --acl first"
                 )
             }
         }

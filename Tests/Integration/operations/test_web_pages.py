@@ -119,6 +119,7 @@ def test_the_certificate_reloads_and_leaves_members_alone(founded, public):
 
 def test_a_restore_shows_and_keeps_a_public_subtree(founded):
     a = founded[0]
+    assert "does not exist yet" in a.attempt("access", "public", "/kpet").stderr
     a.run("access", "public", "/kept")
     a.process.terminate()
     assert "anybody can read /kept" in a.run("restore", "-y")
