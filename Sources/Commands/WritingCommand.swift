@@ -3,7 +3,7 @@ import AviaryKit
 
 struct MessageOptions: ParsableArguments {
     @Option(
-        name: .shortAndLong,
+        name: .shortAndLong, parsing: .unconditional,
         help: .init(
             "Say why, for the history. Its first line is stored, up to 256 bytes.",
             valueName: "text"))
