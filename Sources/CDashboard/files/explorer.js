@@ -42,14 +42,14 @@ export function explorer(signal) {
   /** @param {string} path @param {string} id */
   function row(path, id) {
     const { name, level } = folders.label(path)
-    const { children = 0, bytes = 0, mode = 'persistent', preview = '' } = folders.details.get(path) ?? {}
+    const { children = 0, bytes = 0, mode = 'persistent', preview = '', note } = folders.details.get(path) ?? {}
     const onclick = (/** @type {any} */ event) => event.target.matches('.twist') ? toggle(path) : choose(path)
     return h(path === active ? 'div.active' : 'div', {
       id, role: 'treeitem', 'data-key': path, title: name, onclick, 'aria-label': name, 'aria-level': level,
       'aria-selected': `${path === selected}`, 'aria-expanded': children > 0 && `${folders.open.has(path)}`,
     },
     h('span.indent', ' '.repeat(2 * Math.min(level - 1, 8))), h('span.twist'), h('span.name', revealLine(name)),
-    h('span.preview', preview || (bytes ? size(bytes) : '')),
+    h('span.preview', preview || (bytes && !note ? size(bytes) : '')),
     mode !== 'persistent' && h('span.tag', mode.replace('persistent-with-', '')), children > 0 && h('span.tag', count(children)))
   }
 
