@@ -142,7 +142,9 @@ import Zab
                 continue  // a default in words, such as "2 ticks"
             }
             // These defaults are paths that depend on other keys.
-            if ["dataDir", "dataLogDir", "http.tls.key", "audit.directory"].contains(key.name) {
+            if ["dataDir", "dataLogDir", "http.tls.key", "http.web.key", "audit.directory"]
+                .contains(key.name)
+            {
                 continue
             }
             // For these keys, it matters whether they are set at all.
