@@ -584,7 +584,9 @@ def test_health_metrics_and_members_are_served_at_the_limit_of_connections(make_
         )
         if begin_answer(connection).status == 200:
             streams.append(connection)
-        return len(streams) == 10
+            return False
+        # Each of the other two members may keep a connection.
+        return len(streams) >= 8
 
     def reports():
         """How often other members have got this node's status."""
