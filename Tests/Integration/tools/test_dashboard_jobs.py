@@ -164,9 +164,9 @@ def test_folder_as_one_document(node, top, enter):
     node.http.put(znode(f"{top}/late"), "x", **BOB).expect(201)
     expect(page.get_by_text("Another client has changed")).to_be_visible()
     press(page, "Review")
-    expect(page.locator("dialog .change")).to_have_count(3)
+    expect(page.locator("dialog .change")).to_have_count(2)
     finish(page, "Save")
-    assert document(node, top) == {"db": {"host": MARKUP, "pool": "30"}}
+    assert document(node, top) == {"db": {"host": MARKUP, "pool": "30"}, "late": "x"}
 
 
 def test_undo_and_restore(node, top, enter):
