@@ -94,6 +94,11 @@ def _command(info, name):
         needed += [] if argument["isOptional"] else spellings[:1]
         if "defaultValue" in argument:
             yield name, f"{spellings[0]}/default={argument['defaultValue']}"
+        elif stated := re.search(
+            r"\(AVIARY_VALUES; default: (\w+)\)", argument.get("abstract", "")
+        ):
+            # The parser cannot know a default that a variable may replace.
+            yield name, f"{spellings[0]}/default={stated[1]}"
         for spelling in spellings:
             yield name, f"{spelling}:{argument['kind']}"
             yield from ((name, f"{spelling}={value}") for value in argument.get("allValues", []))

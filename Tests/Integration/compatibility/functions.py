@@ -28,6 +28,10 @@ def collect(checkout):
 def python(checkout):
     with mock.patch("sys.path", [str(checkout / "clients/python"), *sys.path]):
         package = importlib.import_module("aviary")
+    # A call without `values` has the mode of its client.
+    with mock.patch.dict(os.environ, clear=True), package.Aviary() as client:
+        mode = getattr(getattr(client, "_client", None), "_mode", lambda _: None)(None)
+    effective = {"values/default=None": f"values/default={mode!r}"}
     for name in package.__all__:
         kind = getattr(package, name)
         fields = dataclasses.fields(kind) if dataclasses.is_dataclass(kind) else ()
@@ -41,7 +45,9 @@ def python(checkout):
             if isinstance(member, property):
                 yield name, key
             elif inspect.isfunction(member) and re.match("[a-z]|__(init|a?enter|a?exit)", key):
-                yield from ((f"{name}.{key}", fact) for fact in python_function(member))
+                yield from (
+                    (f"{name}.{key}", effective.get(fact, fact)) for fact in python_function(member)
+                )
 
 
 def python_function(function):
