@@ -38,7 +38,9 @@ def whoami(node, token):
 def test_tokens_are_taken_over_added_replaced_and_revoked(make_ensemble, settings, visit):
     node = make_ensemble(("aviary",), settings)[1]
     page = open_access(visit, node, token_of("bob"))
-    expect(page.get_by_role("row", name="owner:/<b>team")).to_contain_text("in the tokens file")
+    expect(page.locator("section").first.get_by_role("row", name="owner:/<b>team")).to_contain_text(
+        "in the tokens file"
+    )
     press(page, "Turn on replicated access")
     for text in ("cannot be undone", "refuses ZooKeeper", "alice, bob"):
         expect(page.get_by_role("dialog")).to_contain_text(text)
@@ -65,7 +67,7 @@ def test_tokens_are_taken_over_added_replaced_and_revoked(make_ensemble, setting
     page.get_by_label("Overlap").fill("1h")
     press(page, "Replace")
     tokens = (first, take_token(page))
-    rows = page.get_by_role("row", name="ci+1@shop")
+    rows = page.locator("section").first.get_by_role("row", name="ci+1@shop")
     expect(rows).to_have_count(2)
     expect(rows.filter(has_text="never")).to_have_count(0)
     assert [whoami(node, token).json["subtrees"] for token in tokens] == [grants, grants]
@@ -132,5 +134,5 @@ def test_absent_members_are_named_and_503_keeps_the_sign_in(make_ensemble, setti
     page.reload()
     expect(page.get_by_text("cannot check the ensemble")).to_be_visible()
     other.start()
-    expect(page.get_by_role("row", name="carol")).to_be_visible()
+    expect(page.locator("section").first.get_by_role("row", name="carol")).to_be_visible()
     expect(page.get_by_role("dialog")).to_have_count(0)

@@ -73,6 +73,7 @@ def test_passwords_open_protected_znodes(node, top, visit):
     page.get_by_label("User").fill("carol")
     page.get_by_label("Password").fill(PASSWORD)
     sign_in(page, token_of("alice"))
+    page.locator("button.mask").click()
     for value in ("21", "22", "23"):
         node.http.put(znode(path), value, **BOB).expect(200)
         expect(page.locator("pre.value")).to_have_text(value)

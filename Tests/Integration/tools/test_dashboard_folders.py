@@ -126,7 +126,9 @@ def test_services_come_and_go(node, top, enter):
     expect(page.locator("td").last).to_have_text(re.compile(r"^\d+ s$"))
     examine(page, "services")
     node.http.delete(f"/v1/sessions/{session['id']}", **headers).expect(204)
-    expect(page.get_by_role("heading", level=2)).to_have_text(["mail"])
+    expect(page.locator("main .pill")).to_have_text(
+        ["0 instances", "1 instance", "0 instances", "0 instances"]
+    )
 
 
 def test_a_key_keeps_its_type_and_its_name(node, top, enter):
