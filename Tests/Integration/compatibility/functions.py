@@ -133,5 +133,8 @@ def swift_declaration(name, text):
     subject = f"{name.partition('(')[0]}({needed})"
     yield subject, f"{head}(){''.join(characters)}"
     yield from ((subject, each) for each in parameters if " = " in each)
+    if "values: DocumentValue.Form? = nil" in parameters:
+        # Each call with a plain form still compiles. DocumentTests checks that nil means text.
+        yield subject, "values: DocumentValue.Form = .text"
     labels = [each.partition(":")[0].strip() for each in parameters]
     yield from ((subject, f"{a}<{b}") for a, b in itertools.combinations(labels, 2))
