@@ -103,6 +103,8 @@ struct Contract: Sendable {
         if random.oneIn(4) { headers += Roles.headers(using: &random) }
         var target = Array((path + (query.isEmpty ? "" : "?") + query.joined(separator: "&")).utf8)
         if random.oneIn(12) { target.mutate(using: &random) }
+        // `Roles` expects that the paths of all other requests stay private.
+        target.replace("/v1/public".utf8, with: "/v1/public/unread".utf8)
         var body = self.body(operation, seen, &headers, &random)
         if random.oneIn(12) { body.mutate(using: &random) }
         return Request(
