@@ -21,7 +21,7 @@ public final class EnsembleClient: Sendable {
     private let statedTimeout: Duration?
     private let route: Route
     private let keepsOrder: Bool
-    /// The default of `values` for documents; nil if nobody has chosen one.
+    /// The default of `values` for documents; nil if none is set.
     let defaultForm: DocumentValue.Form?
     /// The node that has last served a write, and when.
     private let lastWrite: Mutex<(endpoint: Endpoint, time: ContinuousClock.Instant)?> = Mutex(nil)

@@ -9,7 +9,7 @@ enum Hints {
     static let waitWithoutTag: StaticString =
         "A read waits only if If-None-Match has the ETag of the last answer."
     static let folderOfLocks: StaticString =
-        "This reads one path, and nobody contends for it. /v1/search?name=*lock* finds the entries of all locks."
+        "This reads one path, which has no holder and no queue. /v1/search?name=*lock* finds the entries of all locks."
 
     /// For `no-route`.
     static func route(_ path: ArraySlice<UInt8>) -> String? {

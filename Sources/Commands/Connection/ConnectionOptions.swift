@@ -76,8 +76,8 @@ package struct ConnectionOptions: ParsableArguments {
             from: { () throws(AviaryError) in try Contexts.atStart.get() })
     }
 
-    /// The mode for documents: that of `--values`, of AVIARY_VALUES or of the context. Nil if nobody has
-    /// chosen one. As for the connection, `--context` wins over the variable.
+    /// The mode for documents: that of `--values`, of AVIARY_VALUES or of the context. Nil if none is
+    /// set. As for the connection, `--context` wins over the variable.
     func values(stated: Document.Values? = nil) throws(AviaryError) -> Document.Values? {
         if let stated { return stated }
         let saved = try chosen().values

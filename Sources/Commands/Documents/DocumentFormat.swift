@@ -47,7 +47,7 @@ struct DocumentOptions: ParsableArguments {
         return options
     }
 
-    /// Says so if nobody has chosen a mode, and the text will have other types than an exact read.
+    /// Warns if no mode is set, and the text will have other types than an exact read.
     func warnOfTypes(in document: Document, tag: String?) {
         func hasLiteral(_ part: Document) -> Bool {
             JSONParser.isLiteral(part.value ?? [])

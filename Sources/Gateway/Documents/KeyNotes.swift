@@ -6,8 +6,8 @@ import ZnodeTree
 ///
 /// They are stored in the notes of folders, but **an entry belongs to its key**:
 ///
-/// - Whoever writes a key also writes its entry, and leaves the folder's other entries alone.
-/// - Whoever changes an entry also writes its key. So ACLs, watches, guards and the history apply.
+/// - A write of a key also writes its entry, and leaves the folder's other entries alone.
+/// - A change of an entry also writes its key. So ACLs, watches, guards and the history apply.
 ///
 /// - Source: docs/internals/requests.md, "Notes".
 struct KeyNotes {

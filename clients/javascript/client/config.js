@@ -51,7 +51,7 @@ export class Config {
     this.documents = documents
     /** @private */
     this.source = { path, target: '/v1/documents' + escapePath(path), values, decode, fill, fallback: this.value }
-    /** @private True until the first warning, if nobody has chosen a mode. */
+    /** @private True until the first warning, if no mode is set. */
     this.warnsOfText = !values
     /** @private The JSON behind `value`; empty for the default. */
     this.shown = ''

@@ -26,7 +26,7 @@ export class Config<T> {
     private documents;
     /** @private */
     private source;
-    /** @private True until the first warning, if nobody has chosen a mode. */
+    /** @private True until the first warning, if no mode is set. */
     private warnsOfText;
     /** @private The JSON behind `value`; empty for the default. */
     private shown;
