@@ -4,21 +4,32 @@ import Foundation
 import Jute
 import Storage
 
-/// Finds the node that the Debian package runs, or the one in a folder of `aviary init --dir`.
+/// Finds the node that the Debian package or a container runs, or the one in a folder of `aviary init --dir`.
 struct InstalledService: LocalNodes {
     static let folder: String = "/etc/aviary"
 
+    /// Whether root works with the package's service, which does not see this process's variables.
+    static var isInCharge: Bool {
+        geteuid() == 0 && Systemd.isRunning && access(folder + "/aviary.cfg", F_OK) == 0
+    }
+
     func connection(in folder: String?, anyService: Bool) throws(AviaryError) -> Connection? {
-        let file = (folder ?? Self.folder) + "/aviary.cfg"
+        let volume = folder == nil && !Self.isInCharge ? Volume() : nil
+        let home = folder ?? volume?.folder ?? Self.folder
+        let file = home + "/aviary.cfg"
         var configuration: Configuration
         do {
-            configuration = try Draft(file: file, environment: [:], arguments: []).configuration
+            configuration = try
+                (volume == nil
+                ? Draft(file: file, environment: [:], arguments: []) : Volume.draft()).configuration
         } catch {
             // Without the package, the usual address applies.
             if folder == nil { return nil }
             throw AviaryError(.usage, "\(error)")
         }
-        if folder == nil {
+        if volume != nil {
+            configuration.dataDirectory = absolutePath(configuration.dataDirectory)
+        } else if folder == nil {
             configuration.dataDirectory = Self.absolute(configuration.dataDirectory)
         }
         let data = configuration.dataDirectory
@@ -37,7 +48,7 @@ struct InstalledService: LocalNodes {
         var connection = Self.connection(to: configuration)
         if access(data, X_OK) != 0 {
             // Other users of this machine need a token of their own.
-            (connection.token, connection.cacert) = (nil, (folder ?? Self.folder) + "/ca.pem")
+            (connection.token, connection.cacert) = (nil, home + "/ca.pem")
         }
         return connection
     }

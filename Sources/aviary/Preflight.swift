@@ -17,8 +17,7 @@ struct Preflight {
     /// be read.
     static func draft(file: String?, arguments: [String]) -> Draft {
         do {
-            let environment = ProcessInfo.processInfo.environment
-            return try Draft(file: file, environment: environment, arguments: arguments)
+            return try Volume.draft(file: file, arguments: arguments)
         } catch {
             fail(error)
         }

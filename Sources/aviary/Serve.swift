@@ -139,9 +139,8 @@ struct Serve: AsyncParsableCommand {
         _ configuration: inout Configuration, file: String?, settings: [String], logger: Logger
     ) {
         do {
-            let new = try Configuration.load(
-                file: file, environment: ProcessInfo.processInfo.environment, arguments: settings
-            ).configuration
+            var draft = try Volume.draft(file: file, arguments: settings)
+            let new = try draft.finished()
             configuration.output = new.output
             configuration.gateway.origins = new.gateway.origins
             configuration.gateway.access.requestsPerSecond = new.gateway.access.requestsPerSecond

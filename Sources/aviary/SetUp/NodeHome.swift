@@ -40,15 +40,19 @@ func requireConsent(_ question: String) throws {
 
 func absolutePath(_ path: String) -> String { URL(fileURLWithPath: path).standardizedFileURL.path }
 
-/// Where a node is set up, and who runs it: the package's service, or a user with `--dir`.
+/// Where a node is set up, and who runs it: the package's service, a container, or a user with `--dir`.
 struct NodeHome {
     let folder: String
     let isService: Bool
+    let isVolume: Bool
 
     /// Changes the working directory, because the relative paths of the configuration start there.
     init(dir: String?) throws {
         if dir == "" { throw SetUpError("--dir must not be empty") }
-        (folder, isService) = (dir.map(absolutePath) ?? InstalledService.folder, dir == nil)
+        let volume = InstalledService.isInCharge ? nil : Volume()?.folder
+        folder = dir.map(absolutePath) ?? volume ?? InstalledService.folder
+        isService = dir == nil && volume == nil
+        isVolume = folder == volume
         guard isService else {
             if chdir(folder) != 0, errno != ENOENT {
                 throw SetUpError("\(folder): \(String(cString: strerror(errno)))")
@@ -69,12 +73,16 @@ struct NodeHome {
     /// A copy of the CA certificate that every user can read.
     var publicCertificate: String { folder + "/ca.pem" }
     var backupFolder: String { isService ? "/var/backups/aviary" : folder + "/backups" }
-    var dataFolder: String { isService ? "/var/lib/aviary" : folder + "/data" }
+    var dataFolder: String {
+        if isService { return "/var/lib/aviary" }
+        return isVolume ? folder : folder + "/data"
+    }
     private var hasSystemd: Bool { isService && Systemd.isRunning }
 
     /// How the operator runs another command for this node.
     func command(_ words: String) -> String {
-        isService ? "sudo aviary \(words)" : "aviary \(words) --dir \(Self.quoted(folder))"
+        if isVolume { return "aviary \(words)" }
+        return isService ? "sudo aviary \(words)" : "aviary \(words) --dir \(Self.quoted(folder))"
     }
 
     static func quoted(_ path: String) -> String {
@@ -165,6 +173,10 @@ struct NodeHome {
         }
         guard hasSystemd else {
             if try isRunning(in: configuration.dataDirectory) { return nil }
+            if isVolume {
+                say("Start the container with its default command (`aviary serve`), or restart it.")
+                return nil
+            }
             let user = isService ? "sudo -u aviary env -C \(folder) " : ""
             say(
                 "Start the node, or restart it if it is waiting:\n  \(user)aviary serve --config \(Self.quoted(file))"

@@ -45,7 +45,8 @@ struct NodePlan {
         if present.configuration.backup.directory == nil {
             values["backup.directory"] = home.backupFolder
         }
-        if !own.quorumAddress.isLoopback, Ports.resolvesToLoopback(own.host) {
+        // A container is often reached by the name of its machine, through published ports.
+        if !own.quorumAddress.isLoopback, home.isVolume || Ports.resolvesToLoopback(own.host) {
             (values["http.address"], values["quorumListenOnAllIPs"]) = ("0.0.0.0", "true")
         } else if !["0.0.0.0", "::"].contains(present.configuration.http.address.host) {
             values["http.address"] = own.host
