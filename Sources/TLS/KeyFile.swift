@@ -14,6 +14,15 @@ package struct KeyFile: Equatable, Sendable {
         self.password = password
     }
 
+    /// The file with the CAs that this system trusts: as in Debian and Alpine, in Fedora, or in SUSE.
+    package static var systemAuthorities: String {
+        let paths = [
+            "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
+            "/etc/ssl/ca-bundle.pem",
+        ]
+        return paths.first { access($0, F_OK) == 0 } ?? paths[0]
+    }
+
     /// A larger file is certainly not a file with keys.
     private static let largest = 4 << 20
 

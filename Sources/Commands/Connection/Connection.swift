@@ -78,7 +78,7 @@ extension Connection {
         let nodes = try nodes()
         let settings = TLSContext.Settings(
             certificate: cert.map { KeyFile($0) }, key: key.map { KeyFile($0) },
-            authorities: KeyFile(cacert ?? "/etc/ssl/certs/ca-certificates.crt"))
+            authorities: KeyFile(cacert ?? KeyFile.systemAuthorities))
         let tls: TLSContext?
         do {
             tls = nodes.contains(where: \.hasTLS) ? try TLSContext(settings) : nil

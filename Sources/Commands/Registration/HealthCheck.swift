@@ -21,7 +21,7 @@ struct HealthCheck: ParsableArguments, Sendable {
     @Option(
         help: .init("The CA certificate of an https service.", valueName: "file"),
         completion: .file())
-    var checkCacert: String = "/etc/ssl/certs/ca-certificates.crt"
+    var checkCacert: String = KeyFile.systemAuthorities
 
     var isWanted: Bool { check != nil || checkCommand != nil }
 
