@@ -21,6 +21,13 @@ struct LoginCommand: AsyncParsableCommand {
             "The name of the context (default: the name of the ensemble).", valueName: "name"))
     var context: String?
 
+    @Option(
+        name: .shortAndLong,
+        help: .init(
+            "Reach the nodes here, such as at a forwarded port, instead of at the code's addresses.",
+            valueName: "a,b,c"))
+    var endpoints: String?
+
     func run() async {
         do { try await logIn(LoginCode(argument: code)) } catch { error.exit() }
     }
@@ -28,7 +35,8 @@ struct LoginCommand: AsyncParsableCommand {
     private func logIn(_ code: LoginCode) async throws(AviaryError) {
         let name = context ?? code.ensemble
         if name.isEmpty { throw AviaryError(.usage, "the name of a context must not be empty") }
-        var new = Connection(endpoints: code.nodes, token: code.token)
+        let nodes = endpoints ?? code.nodes
+        var new = Connection(endpoints: nodes, token: code.token)
         if !code.authorities.isEmpty {
             new.cacert = try Contexts.save(authorities: code.authorities.flatMap(PEM.text))
         }
@@ -40,7 +48,7 @@ struct LoginCommand: AsyncParsableCommand {
         }
         output(
             line:
-                "Logged in as \(me[cell: "name"]). The context '\(name)' has the nodes \(code.nodes)."
+                "Logged in as \(me[cell: "name"]). The context '\(name)' has the nodes \(nodes)."
         )
         if let file = new.cacert {
             output(line: "For curl, the CA certificate is in \(file).")
