@@ -2208,6 +2208,34 @@ paths:
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/cluster/standing:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [access]
+      operationId: getStanding
+      summary: Whether a declared node serves, or has data.
+      description: |
+        Nodes with `cluster.declared` ask each other before they found, join or restore. Needs no credentials.
+      responses:
+        '200':
+          description: The node's standing.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [state, restorable, declaration]
+                properties:
+                  state: {type: string, enum: [serving, leaderless, empty, waiting, restoring]}
+                  restorable: {type: string, description: The zxid of its data or else of its newest backup.}
+                  declaration: {type: string, description: A hash of `cluster.id` and `cluster.declared`.}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/cluster/invitations:
     parameters:
       - $ref: '#/components/parameters/requestID'
@@ -2319,6 +2347,7 @@ paths:
                 electionPort: {type: integer, default: 3888}
                 role: {type: string, enum: [participant, observer], description: Its role after the join.}
                 replaces: {type: integer, description: The member whose place it takes.}
+                declaredAs: {type: integer, description: The number of a declared node. Its secret comes from the CA's key.}
       responses:
         '200':
           description: What the new node needs.
@@ -2342,7 +2371,7 @@ paths:
                     description: The settings that all members share.
                     type: object
                     additionalProperties: {type: string}
-                  caKey: {type: string, description: The key of the CA as PEM. A dry run lacks it.}
+                  caKey: {type: string, description: The key of the CA as PEM. A dry run and the answer to a declared node lack it.}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}

@@ -156,6 +156,9 @@ extension Resource {
             "/v1/cluster/ca", metric: "ca",
             .get({ $0.invitations.readAuthority }, [], [.open, .unconditional])),
         Resource(
+            "/v1/cluster/standing", metric: "standing",
+            .get({ $0.invitations.readStanding }, [], [.open, .unconditional])),
+        Resource(
             "/v1/cluster/invitations", metric: "invitations",
             .post({ $0.invitations.invite }, [], [.json, .administrative, .unconditional])),
         Resource(

@@ -38,7 +38,7 @@ struct Aviary: AsyncParsableCommand {
                 subcommands: [
                     InitCommand.self, Join.self, RestoreCommand.self, Serve.self, Local.self,
                     CertificatesCommand.self, TokenCommand.self, ConfigCommand.self,
-                    DataCommand.self,
+                    DataCommand.self, HealthCommand.self,
                 ])
         ]
 

@@ -36,7 +36,12 @@ struct InstalledService: LocalNodes {
         // The lock cannot be examined if the folder is missing, or belongs to another user.
         let isRunning =
             (try? PosixDisk().isLocked("\(data)/\(FileNames.version)/\(FileNames.lock)")) == true
-        if let lack = configuration.lackOfData { throw AviaryError(.unavailable, lack) }
+        if let lack = configuration.lackOfData {
+            let waiting =
+                "this node is no member at present. `aviary health` and its log say what it waits for"
+            throw AviaryError(
+                .unavailable, configuration.ensemble.declared.isEmpty ? lack : waiting)
+        }
         guard configuration.ensemble.isManaged else {
             if folder != nil {
                 throw AviaryError(
@@ -53,13 +58,20 @@ struct InstalledService: LocalNodes {
         return connection
     }
 
-    static func connection(to configuration: Configuration) -> Connection {
+    /// Where the programs of its own machine reach a node.
+    static func url(of configuration: Configuration) -> String {
         let http = configuration.http
         let host = ["0.0.0.0", "::"].contains(http.address.host) ? "localhost" : http.address.host
         let isManaged = configuration.ensemble.isManaged
         let scheme = http.certificate == nil && !isManaged ? "http" : "https"
+        return "\(scheme)://\(HostPort(host: host, port: http.address.port))"
+    }
+
+    static func connection(to configuration: Configuration) -> Connection {
+        let http = configuration.http
+        let isManaged = configuration.ensemble.isManaged
         var connection = Connection(variables: [:])
-        connection.endpoints = "\(scheme)://\(HostPort(host: host, port: http.address.port))"
+        connection.endpoints = url(of: configuration)
         connection.cacert =
             (isManaged
             ? MemberFiles(in: configuration.dataDirectory).authority.path("ca.pem")

@@ -117,6 +117,13 @@ struct Member {
             // The request that has removed this node may still wait for its answer.
             if managed?.dismissal(grace: .milliseconds(1_500)) != nil { onDismissal() }
         }
+        if !configuration.ensemble.declared.isEmpty {
+            let journal = SetUpJournal(MemberFiles(in: configuration.dataDirectory))
+            reloads.start(pause: .milliseconds(500), of: gateway) { _ in
+                // `aviary restore` waits for the data, and reports a lock that cannot be examined.
+                if (try? journal.isLocked()) == true { onRestart() }
+            }
+        }
         if let patrol {
             reloads.start(pause: .milliseconds(500), of: gateway) { _ in
                 if await patrol.run() { managed?.noteRemoval() }

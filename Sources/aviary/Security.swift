@@ -106,7 +106,7 @@ final class Security: Sendable {
         return problem(of: members, at: configuration.me?.host).map { [$0] } ?? []
     }
 
-    private static func httpsProfile(_ http: Configuration.HTTP, _ rules: PeerRules? = nil) throws
+    static func httpsProfile(_ http: Configuration.HTTP, _ rules: PeerRules? = nil) throws
         -> TLSProfile?
     {
         guard let certificate = http.certificate else { return nil }

@@ -33,6 +33,8 @@ struct Serve: AsyncParsableCommand {
         case restart
         /// The ensemble no longer wants this node.
         case dismiss
+        /// The `Enrolment` of a declared node has ended.
+        case enrolled
     }
 
     func run() async {
@@ -53,10 +55,13 @@ struct Serve: AsyncParsableCommand {
     ) async {
         var task = task
         let (signals, hangups) = (Signals(SIGINT, SIGTERM), Signals(SIGHUP))
-        let preflight = Preflight(Preflight.draft(file: file, arguments: settings))
-        let lack = preflight.configuration.lackOfData
-        if lack == nil { preflight.report() }
-        var configuration = preflight.configuration
+        let draft = Preflight.draft(file: file, arguments: settings)
+        let declaration: Declaration?
+        do { declaration = try Declaration(draft) } catch { fail(error) }
+        let preflight = Preflight(draft)
+        let lack = declaration == nil ? preflight.configuration.lackOfData : nil
+        if lack == nil, declaration == nil { preflight.report() }
+        var configuration = declaration?.configuration ?? preflight.configuration
         OutputLogHandler.configure(configuration.output)
         LoggingSystem.bootstrap { _ in OutputLogHandler() }
         let logger = Logger(label: "aviary")
@@ -85,11 +90,28 @@ struct Serve: AsyncParsableCommand {
         }
         if let lack { return await standBy(because: lack, configuration, &orders, logger) }
         guard case .success = await names.result else { return logger.info("stopped") }
+        var isDismissed = false
         do {
             while true {
-                let member = try await Member.start(
-                    configuration, logger: logger, onRestart: { told.yield(.restart) },
-                    onDismissal: { told.yield(.dismiss) })
+                if let declaration {
+                    let enrolment = try Enrolment(
+                        declaration, isDismissed: isDismissed, logger: logger)
+                    guard try await enrol(enrolment, declaration, told, &orders, logger) else {
+                        break
+                    }
+                    let enrolled = Preflight(Preflight.draft(file: file, arguments: settings))
+                    enrolled.report()
+                    configuration = enrolled.configuration
+                }
+                let member: Member
+                do {
+                    member = try await Member.start(
+                        configuration, logger: logger, onRestart: { told.yield(.restart) },
+                        onDismissal: { told.yield(.dismiss) })
+                } catch is Dismissal where declaration != nil {
+                    isDismissed = true
+                    continue
+                }
                 if !aviary_notify_ready() {
                     logger.warning("cannot tell systemd that the node has started")
                 }
@@ -108,6 +130,10 @@ struct Serve: AsyncParsableCommand {
                 beside.cancel()
                 if await beside.value { task = nil }
                 await member.stop()
+                if order != .stop, declaration != nil {
+                    isDismissed = member.managed?.dismissal() != nil
+                    continue
+                }
                 if order != .stop, let dismissal = member.managed?.dismissal() { throw dismissal }
                 if order != .restart { break }
                 logger.info("restarting the node")
@@ -118,6 +144,27 @@ struct Serve: AsyncParsableCommand {
         } catch {
             fail(error)
         }
+    }
+
+    /// Runs an enrolment, and drops the orders that were meant for the earlier member.
+    ///
+    /// - Returns: False if the node must stop.
+    private static func enrol(
+        _ enrolment: Enrolment, _ declaration: Declaration, _ told: AsyncStream<Order>.Continuation,
+        _ orders: inout AsyncStream<Order>.Iterator, _ logger: Logger
+    ) async throws -> Bool {
+        let enrolling = Task {
+            defer { told.yield(.enrolled) }
+            async let _ = RemovedMember.tellOthers(
+                Preflight(declaration.draft).configuration, logger: logger)
+            try await enrolment.run()
+        }
+        while let order = await orders.next(), order != .enrolled {
+            if order == .stop { enrolling.cancel() }
+        }
+        if enrolling.isCancelled { return false }
+        try await enrolling.value
+        return true
     }
 
     /// Waits for an operator, and serves no clients. After an exit, a service would only start again.

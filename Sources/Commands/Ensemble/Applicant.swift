@@ -68,6 +68,17 @@ package struct Applicant: Sendable {
                 + reasons.map { "\n  " + $0 }.joined())
     }
 
+    /// A declared node, which has the CA already, and applies at the member with this URL.
+    package init(at url: String, trusting certificate: [UInt8], secret: String) throws(AviaryError)
+    {
+        self.secret = secret
+        self.certificate = certificate
+        client = EnsembleClient(
+            try Endpoint.list(url, prefersTLS: true), credentials: [:],
+            transport: SocketTransport(tls: try Self.context(trusting: certificate)),
+            timeout: .seconds(5), wording: nil, report: { _ in })
+    }
+
     private static func context(trusting certificate: [UInt8]?) throws(AviaryError) -> TLSContext {
         do {
             return try TLSContext(
@@ -80,7 +91,7 @@ package struct Applicant: Sendable {
     /// Asks to join. `key` is a PEM file with the node's private key, and any certificate for it.
     package func apply(
         at address: MemberAddress, key: [UInt8], replacing: PeerID?, asObserver: Bool,
-        isDryRun: Bool
+        isDryRun: Bool, declaredAs: PeerID? = nil
     )
         async throws(AviaryError) -> Grant
     {
@@ -94,6 +105,7 @@ package struct Applicant: Sendable {
                 json.member("electionPort", address.electionPort)
                 json.member("role", asObserver ? "observer" : "participant")
                 json.member("replaces", ifPresent: replacing)
+                json.member("declaredAs", ifPresent: declaredAs)
             }.with(header: "Request-Timeout", "5s").with(header: "Aviary-Extended", "true")
         request.patience = .seconds(12)
         let answer = try await client.send(request.repeatable()).json()

@@ -32,6 +32,16 @@ struct Invitations: Sendable {
                 String(decoding: try management().authority.certificate, as: UTF8.self)))
     }
 
+    /// `GET /v1/cluster/standing`.
+    func readStanding(_ call: Call) throws(Problem) -> Reply {
+        guard let terms = try management().declared else {
+            throw Problem(.notManaged, "This node has no cluster.declared.")
+        }
+        let status = node.status
+        let standing = terms.standing(isSynchronized: status.isSynchronized, logged: status.logged)
+        return .now(call.json(zxid: node.servedZxid) { standing.write(to: &$0) })
+    }
+
     /// `POST /v1/cluster/invitations`.
     func invite(_ call: Call) throws(Problem) -> Reply {
         let body =
@@ -84,7 +94,14 @@ struct Invitations: Sendable {
                 call, isDryRun: isDryRun
             ) { list, tree throws(Problem) in
                 let present = node.members(in: tree)
-                let record = try list.members.admit(application, to: present, now: Node.wallClock)
+                let record =
+                    if let id = application.declaredAs {
+                        try list.members.admit(
+                            declared: application, as: id, secret: management.declared?.secret,
+                            to: present)
+                    } else {
+                        try list.members.admit(application, to: present, now: Node.wallClock)
+                    }
                 // This is a header, because a member of 0.4 refuses unknown fields of the body.
                 if tree.hasExtendedAccessList, !call.headers.contains("Aviary-Extended") {
                     throw Problem(
@@ -112,7 +129,9 @@ struct Invitations: Sendable {
                 json.member("lineage", utf8: lineage?.data ?? [])
                 json.member("generation", management.peers.generation)
                 json.member("settings", strings: settings)
-                if !isDryRun { json.member("caKey", utf8: management.authority.key) }
+                if !isDryRun, application.declaredAs == nil {
+                    json.member("caKey", utf8: management.authority.key)
+                }
             }
         }
     }
@@ -136,7 +155,7 @@ struct Invitations: Sendable {
         }
         auditor.audit(
             change:
-                "member \(record.id) at \(address.addresses) has used an invitation, from \(call.request.head.peerAddress)"
+                "member \(record.id) at \(address.addresses) was admitted, from \(call.request.head.peerAddress)"
         )
         return node.members(in: node.served.view())
     }
@@ -145,7 +164,10 @@ struct Invitations: Sendable {
         let form = "The body needs secret, key, proof and host. `aviary join` sends it."
         let body = try JSONObject(
             bytes,
-            ["secret", "key", "proof", "replaces", "role", "host", "quorumPort", "electionPort"],
+            [
+                "secret", "key", "proof", "replaces", "role", "host", "quorumPort", "electionPort",
+                "declaredAs",
+            ],
             else: form)
         guard let secret = body["secret"]?.text, let key = body["key"]?.text,
             let proof = body["proof"]?.text,
@@ -155,7 +177,7 @@ struct Invitations: Sendable {
             id: 0, host: "", quorumPort: 2888, electionPort: 3888, role: .participant)
         return MemberRoll.Application(
             secret: secret, key: key, proof: proof, server: try usual.changed(by: body),
-            replaces: try body.serverID("replaces"))
+            replaces: try body.serverID("replaces"), declaredAs: try body.serverID("declaredAs"))
     }
 }
 

@@ -17,11 +17,14 @@ package struct Management: Sendable {
     /// The settings that new members get from this one.
     let settings: [String: String]
     let peers: PeerRules
+    /// Nil without `cluster.declared`.
+    let declared: DeclaredTerms?
 
     package init(
         authority: CertificateAuthority.Pair, key: String, url: String, settings: [String: String],
-        peers: PeerRules
+        peers: PeerRules, declared: DeclaredTerms?
     ) {
+        self.declared = declared
         (self.authority, self.key, self.url) = (authority, key, url)
         (self.settings, self.peers) = (settings, peers)
     }

@@ -42,6 +42,8 @@ package struct MemberRoll: Equatable, Sendable {
         /// Its address, and the role that it wants in the end. The number has no meaning.
         var server: Server
         var replaces: PeerID?
+        /// The number of a declared node, which has no invitation.
+        var declaredAs: PeerID?
     }
 
     private(set) var invitations: [Invitation] = []
@@ -137,6 +139,39 @@ package struct MemberRoll: Equatable, Sendable {
         }
         let record = try place(for: node, among: members)
         (invitations[index].key, invitations[index].proof) = (node.key, proof)
+        records.append(record)
+        return record
+    }
+
+    /// Gives a declared node its number, with a new key if that number is a member already.
+    mutating func admit(
+        declared node: Application, as id: PeerID, secret: String?, to members: Membership
+    )
+        throws(Problem) -> Record
+    {
+        guard let secret, storedHash(of: secret) == storedHash(of: node.secret) else {
+            throw Problem(
+                .badInvitation,
+                "A declared node needs the same ca.key and cluster.id as the declared members.")
+        }
+        if let other = members.servers.first(where: {
+            ($0.id == id) != $0.hasAddresses(of: node.server)
+        }) {
+            throw Problem(
+                .memberExists,
+                "Member \(other.id) is at \(other.addresses), which contradicts cluster.declared.")
+        }
+        if let known = record(of: node.key) {
+            guard known.id == id, !refusedKeys(among: members).contains(node.key) else {
+                throw Problem(.badInvitation, "This key was removed or replaced. Restart the node.")
+            }
+            return known
+        }
+        var node = node
+        node.replaces = id
+        let record =
+            members[id] == nil
+            ? Record(id: id, key: node.key, stage: .invited) : try place(for: node, among: members)
         records.append(record)
         return record
     }

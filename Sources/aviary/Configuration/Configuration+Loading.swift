@@ -61,6 +61,7 @@ extension Draft {
         if let file { read(try PropertiesFile(reading: file), named: file) }
         read(environment: environment)
         check { draft throws(ConfigurationError) in try draft.read(arguments: arguments) }
+        if !configuration.ensemble.declared.isEmpty { configuration.ensemble.isManaged = true }
     }
 
     mutating func read(_ properties: PropertiesFile, named file: String) {

@@ -60,6 +60,10 @@ extension Configuration {
         var allowsChanges = false
         /// Whether the node keeps its members and certificates itself (`cluster.managed`).
         var isManaged: Bool = false
+        /// The addresses of the members that set themselves up (`cluster.declared`).
+        var declared: [String] = []
+        /// The folder with their CA (`cluster.ca`).
+        var authorityFolder: String?
         /// `standaloneEnabled`.
         var mayStandAlone = true
         /// A file with the lines `server.N` (`dynamicConfigFile`).

@@ -1,3 +1,4 @@
+import Commands
 import Gateway
 import Jute
 import Logging
@@ -51,6 +52,17 @@ extension ConfigurationKey {
             "cluster.managed", .flag, \.ensemble.isManaged, default: "false",
             "set by aviary init, join and restore: the node keeps its members and certificates in dataDir"
         ),
+        .init(
+            "cluster.declared",
+            .list(of: "addresses of the form host[:quorumPort:electionPort]") {
+                MemberAddress(argument: $0) != nil
+            },
+            \.ensemble.declared, default: "",
+            "addresses of managed members that set themselves up, as in the Helm chart; myid counts from 1 in this list"
+        ),
+        .init(
+            "cluster.ca", .path, \.ensemble.authorityFolder,
+            "folder with ca.pem and ca.key, for a declared member that has no CA yet"),
         .init("peerType", .role, \.peerType, "participant or observer, as the server line says"),
         .init(
             "reconfigEnabled", .flag, \.ensemble.allowsChanges, default: "false",

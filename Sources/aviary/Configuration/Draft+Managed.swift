@@ -36,6 +36,7 @@ extension Draft {
     /// Sets what `cluster.managed` implies.
     mutating func applyManaged() {
         for name in configuration.texts.keys.sorted() where ConfigurationKey.isManaged(name) {
+            if name == "myid", !configuration.ensemble.declared.isEmpty { continue }
             problems.append(
                 error(
                     name,

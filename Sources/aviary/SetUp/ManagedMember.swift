@@ -43,7 +43,8 @@ final class ManagedMember: Sendable {
         authorityEnd = Certificate(pem: authority.certificate)?.expiry
         management = Management(
             authority: authority, key: own.key, url: configuration.memberURL,
-            settings: configuration.ensembleSettings, peers: peers
+            settings: configuration.ensembleSettings, peers: peers,
+            declared: try Declaration.terms(of: configuration, authority: authority)
         )
     }
 

@@ -21,7 +21,9 @@ struct PresentNode {
         var stated = given.configuration.texts
         for (name, value) in stated.sorted(by: <) {
             let (key, flag) = (Draft.key(name), ConfigurationKey.flag(of: name))
-            if ConfigurationKey.isManaged(name) || name == "cluster.managed" {
+            if ConfigurationKey.isManaged(name)
+                || ["cluster.managed", "cluster.declared"].contains(name)
+            {
                 throw SetUpError("\(flag): this command sets up the members and TLS itself")
             }
             if key?.isSecret == true {
@@ -29,7 +31,19 @@ struct PresentNode {
             }
             if key?.isPath == true { stated[name] = absolutePath(value) }
         }
+        if dir == nil, try Declaration(Volume.draft()) != nil {
+            throw SetUpError(
+                "this node has cluster.declared, so it founds or joins its ensemble by itself")
+        }
         try self.init(NodeHome(dir: dir), stated: stated)
+    }
+
+    /// A declared member, which has no file that a set-up may change.
+    init(_ declaration: Declaration) throws {
+        home = try NodeHome(dir: declaration.files.directory)
+        stated = [:]
+        lines = []
+        draft = declaration.draft
     }
 
     private init(_ home: NodeHome, stated: [String: String]) throws {

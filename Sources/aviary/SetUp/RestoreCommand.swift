@@ -26,6 +26,10 @@ struct RestoreCommand: AsyncParsableCommand {
               sudo aviary restore /var/backups/aviary
               sudo aviary restore backups --ca aviary-ca --address d.example.org
 
+            In a pod of the Helm chart, stop nothing. The other pods join by themselves.
+
+              kubectl exec -it aviary-1 -- aviary restore
+
             A drill restores a copy beside the running ensemble: with a new CA, on loopback, in a new folder.
 
               aviary restore backups --new-ca --address 127.0.0.1:2889:3889 --http-port 7182 --dir drill
@@ -69,6 +73,18 @@ struct RestoreCommand: AsyncParsableCommand {
         await settingUp {
             // These paths start at the user's working directory, which `PresentNode` leaves.
             let path = source.map(absolutePath)
+            if dir == nil, let declaration = try Declaration(Volume.draft()) {
+                guard address == nil, ca == nil, !newCa, settings.isEmpty else {
+                    throw SetUpError(
+                        "a declared node keeps its address, CA and settings; leave these options out"
+                    )
+                }
+                return try await DeclaredRestore(declaration: declaration, source: path).run(
+                    isDryRun: dryRun
+                ) {
+                    try confirm("the writes after this state may be lost")
+                }
+            }
             let given = try ca.map { try AuthorityFolder($0).pair() }
             var record = SetUpRecord(command: .restore)
             record.request["source"] = path
@@ -141,12 +157,7 @@ struct RestoreCommand: AsyncParsableCommand {
             present, own: own, among: members, shared: state.settings(for: present),
             authority: authority.certificate)
         var content = try plan.content(signedBy: authority)
-        content.generation = Int(state.restoration.epoch)
-        content.family = state.family
-        content.state = (
-            state.restoration,
-            state.newValues(replacingSecret: newCa || !plan.trust.retired.isEmpty)
-        )
+        state.add(to: &content, replacingSecret: newCa || !plan.trust.retired.isEmpty)
         var record = asked
         record.restoredZxid = "\(state.restoration.zxid)"
         record.isDrill = try isDrill(present, own)
@@ -248,9 +259,10 @@ struct RestoreCommand: AsyncParsableCommand {
         return "stays the same."
     }
 
-    private func confirm() throws {
+    private func confirm(
+        _ claim: String = "all old members are stopped, and that only this node is restored"
+    ) throws {
         if yes { return }
-        let claim = "all old members are stopped, and that only this node is restored"
         guard isatty(STDIN_FILENO) == 1 else {
             throw SetUpError("nothing was changed; add --yes to confirm that \(claim)")
         }

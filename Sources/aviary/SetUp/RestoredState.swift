@@ -73,7 +73,11 @@ struct RestoredState {
         present.configuration.ensemble.isManaged ? [:] : access?.settings ?? [:]
     }
 
-    var family: Set<String> { Set(Lineage(in: tree)?.family ?? []) }
+    func add(to content: inout SetUpContent, replacingSecret: Bool) {
+        content.generation = Int(restoration.epoch)
+        content.family = Set(Lineage(in: tree)?.family ?? [])
+        content.state = (restoration, newValues(replacingSecret: replacingSecret))
+    }
 
     /// The access list without invitations and old members, and perhaps a new secret.
     func newValues(replacingSecret: Bool) -> [(ZnodePath, [UInt8])] {
@@ -104,10 +108,20 @@ struct RestoredState {
     }
 
     func preview(_ plan: NodePlan, authority: String, isDrill: Bool) throws -> [String] {
-        let file = try plan.configuration.http.tokensFile.flatMap(PosixDisk().content)
+        let others = oldMembers.filter { $0.addresses != plan.own.addresses }.map(\.addresses)
+        let unaffected =
+            "are not affected. This is a drill, with its own CA and its own folder of backups."
+        return try preview(
+            plan.configuration, others: isDrill ? unaffected : Self.fate(of: others),
+            authority: authority)
+    }
+
+    func preview(_ configuration: Configuration, others: String, authority: String) throws
+        -> [String]
+    {
+        let file = try configuration.http.tokensFile.flatMap(PosixDisk().content)
         let names = (access?.clients ?? ClientRoll()).names(
             at: Node.wallClock, beside: Principals(parsing: file ?? []))
-        let others = oldMembers.filter { $0.addresses != plan.own.addresses }.map(\.addresses)
         let published = (access?.publicSubtrees.paths ?? []).map {
             "\nPublic:    anybody can read \($0)"
         }.joined()
@@ -115,11 +129,8 @@ struct RestoredState {
             "Source:    \(origin)",
             "State:     \(tree.nodeCount) znodes, at the zxid \(restoration.zxid).",
             "Written:   \(LastWrite(in: tree).timeText). Later writes are lost.",
-            "This node: the only member, at \(plan.configuration.memberURL), with TLS and tokens.\(published)",
-            "Others:    "
-                + (isDrill
-                    ? "are not affected. This is a drill, with its own CA and its own folder of backups."
-                    : Self.fate(of: others)),
+            "This node: the only member, at \(configuration.memberURL), with TLS and tokens.\(published)",
+            "Others:    " + others,
             "Sessions:  all end, with their locks and ephemerals. So do open invitations.",
             "History:   " + (isOwn ? "is kept." : "begins anew."),
             "CA:        "

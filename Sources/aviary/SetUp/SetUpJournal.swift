@@ -79,6 +79,8 @@ struct SetUpJournal {
         }
     }
 
+    func isLocked() throws -> Bool { try disk.isLocked(path("set-up.lock")) }
+
     /// Writes all new files beside the old ones. The last step decides the set-up.
     func stage(_ content: SetUpContent, for record: SetUpRecord) throws {
         guard try pending() == nil else {

@@ -62,6 +62,7 @@ CHANGE_THE_ENSEMBLE = {
 # These need an ensemble of `aviary init`, or a real name. operations/test_managed.py has them.
 NEED_A_SET_UP = {
     "GET /v1/cluster/ca",
+    "GET /v1/cluster/standing",
     "POST /v1/cluster/invitations",
     "DELETE /v1/cluster/invitations/{name}",
     "POST /v1/cluster/join",

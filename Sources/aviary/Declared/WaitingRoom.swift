@@ -1,0 +1,52 @@
+import Gateway
+import HTTPServer
+import Jute
+import Synchronization
+
+/// Answers on the HTTP port of a declared node that is no member at present.
+final class WaitingRoom: HTTPHandler {
+    private let present: Mutex<(standing: DeclaredStanding, reason: String)>
+
+    init(_ standing: DeclaredStanding) { present = Mutex((standing, "this node is starting")) }
+
+    func publish(_ standing: DeclaredStanding) { present.withLock { $0.standing = standing } }
+
+    /// - Returns: Whether the reason is a new one.
+    func explain(_ reason: String) -> Bool {
+        present.withLock { exchange(&$0.reason, with: reason) } != reason
+    }
+
+    func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {
+        switch String(decoding: request.head.rawPath, as: UTF8.self) {
+        case "/livez":
+            return HTTPResponse(status: 200)
+        case DeclaredStanding.route:
+            var response = HTTPResponse(status: 200, body: present.withLock { $0.standing }.body)
+            response.headers.add("Content-Type", "application/json" as String)
+            return response
+        default:
+            return refusal(of: request.head)
+        }
+    }
+
+    /// The reason names hosts and files, so only the node's own machine gets it.
+    private func refusal(of head: HTTPRequestHead) -> HTTPResponse {
+        let isLocal = HostPort(host: head.peerAddress, port: 0).isLoopback
+        let detail =
+            isLocal
+            ? present.withLock { $0.reason }
+            : "This node is no member at present. Its log says why."
+        return Problem(.noQuorum, detail).response()
+    }
+
+    func bodyPolicy(for head: HTTPRequestHead) -> BodyPolicy {
+        head.contentLength == 0 ? .accept(limit: 0) : .refuse(refusal(of: head))
+    }
+
+    func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {
+        Problem(refusal).response()
+    }
+    func isEssential(_ head: HTTPRequestHead) -> Bool { false }
+    func onlyReads(_ head: HTTPRequestHead) -> Bool { true }
+    func certificateRefused(from address: String, reason: String) {}
+}

@@ -1,0 +1,47 @@
+import ArgumentParser
+import Commands
+import TLS
+
+/// The health check of a container.
+struct HealthCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "health",
+        abstract: "Check that this container's node is ready, or say why it is not.",
+        discussion: """
+            It finds the node with the same settings as `aviary serve`, and needs no token. The exit status is 0 \
+            if the node is synchronized with a leader, and otherwise 1.
+
+              aviary health
+              aviary health --config /etc/aviary/aviary.cfg
+            """)
+
+    @Option(help: "The configuration, as for `aviary serve`.") var config: String?
+
+    func run() async {
+        let configuration = Preflight.draft(file: config, arguments: []).configuration
+        do {
+            // The certificate need not be valid for a local address, and the request has no secret.
+            let call = NodeCall(tls: try Self.context(configuration), checksServer: false)
+            _ = try await call.get("/readyz", at: InstalledService.url(of: configuration))
+            say("ready")
+        } catch {
+            guard configuration.ensemble.declared.isEmpty, let lack = configuration.lackOfData
+            else {
+                fail(error)
+            }
+            fail(SetUpError(lack))
+        }
+    }
+
+    /// A node that demands a certificate gets its own.
+    private static func context(_ configuration: Configuration) throws -> TLSContext? {
+        var http = configuration.http
+        guard http.clientAuth == .need else {
+            return try TLSContext(TLSContext.Settings())
+        }
+        if configuration.ensemble.isManaged {
+            http.certificate = MemberFiles(in: configuration.dataDirectory).certificate
+        }
+        return try Security.httpsProfile(http)?.context
+    }
+}
