@@ -54,9 +54,10 @@ release: ## Build the executable for use: .build/release/aviary.
 	$(BUILD_RELEASE) --product aviary
 
 .PHONY: package
-package: release ## Make the Debian package and the archive, in .build/package.
+package: release ## Make the Debian package and the two archives, in .build/package.
 	@scripts/install-dependencies package
 	scripts/package $(PACKAGE_OPTIONS) $(RELEASE) .build/package
+	scripts/portable $(PACKAGE_OPTIONS) $(RELEASE) .build/package
 
 .PHONY: install
 install: release ## Install aviary, its man page and completions in /usr/local, or `PREFIX=…`.
