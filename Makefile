@@ -59,6 +59,11 @@ package: release ## Make the Debian package and the two archives, in .build/pack
 	scripts/package $(PACKAGE_OPTIONS) $(RELEASE) .build/package
 	scripts/portable $(PACKAGE_OPTIONS) $(RELEASE) .build/package
 
+.PHONY: dist
+dist: package ## Write all files of a release to .build/dist. `TAG=…` must be the version.
+	@scripts/install-dependencies dist
+	scripts/dist .build/package .build/dist "$${TAG:-}"
+
 .PHONY: install
 install: release ## Install aviary, its man page and completions in /usr/local, or `PREFIX=…`.
 	@scripts/install-dependencies package
