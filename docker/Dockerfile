@@ -18,16 +18,21 @@ COPY clients clients
 COPY docs docs
 COPY packaging packaging
 RUN make package
+RUN tar -xf .build/package/aviary-*-portable-*.tar.gz -C /opt
 
 FROM debian:bookworm-slim
 COPY --from=build /source/.build/package/*.deb /package/
 # The user gets a fixed number, so that volumes work with every version of the image.
+# aviary-healthcheck is the name that probes for earlier versions use.
 RUN groupadd --gid 7181 aviary \
     && useradd --uid 7181 --gid 7181 --home-dir /var/lib/aviary --shell /usr/sbin/nologin aviary \
     && apt-get update -qq \
     && apt-get install -y -qq --no-install-recommends ca-certificates curl /package/aviary_*.deb \
-    && rm -rf /var/lib/apt/lists/* /package
-COPY docker/healthcheck /usr/local/bin/aviary-healthcheck
+    && rm -rf /var/lib/apt/lists/* /package \
+    && printf '#!/bin/sh\nexec aviary health\n' >/usr/local/bin/aviary-healthcheck \
+    && chmod 755 /usr/local/bin/aviary-healthcheck
+# For other images: COPY --from=aviary /opt/aviary /opt/aviary
+COPY --from=build /opt/aviary /opt/aviary
 # A number, because Kubernetes cannot tell from a name that the user is not root.
 USER 7181:7181
 WORKDIR /var/lib/aviary
@@ -36,6 +41,6 @@ ENV AVIARY_DATA_DIR=/var/lib/aviary
 EXPOSE 7181 2888 3888
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=3s --start-period=30s --retries=3 \
-    CMD ["aviary-healthcheck"]
+    CMD ["aviary", "health"]
 ENTRYPOINT ["aviary"]
 CMD ["serve"]
