@@ -1,0 +1,36 @@
+{{- define "aviary.labels" -}}
+{ app.kubernetes.io/name: aviary, app.kubernetes.io/instance: {{ quote .Release.Name }} }
+{{- end }}
+
+{{- define "aviary.declared" -}}
+{{- range until (int .Values.members) -}}
+{{ if . }},{{ end }}{{ $.Release.Name }}-{{ add1 . }}.{{ $.Release.Name }}-members.{{ $.Release.Namespace }}.svc
+{{- end -}}
+{{- end }}
+
+{{/* The usual names of the clients' Service and of the pod. Kubernetes replaces $(AVIARY_MYID). */}}
+{{- define "aviary.hosts" -}}
+{{- $hosts := .Values.aliases | default list -}}
+{{- if kindIs "string" $hosts }}{{ $hosts = list $hosts }}{{ end -}}
+{{- range list .Release.Name (printf "%s-$(AVIARY_MYID).%s-members" .Release.Name .Release.Name) -}}
+{{- $name := printf "%s.%s" . $.Release.Namespace -}}
+{{- $hosts = concat $hosts (list . $name (print $name ".svc") (print $name ".svc." $.Values.clusterDomain)) -}}
+{{- end -}}
+{{ join "," $hosts }}
+{{- end }}
+
+{{/* Refuses values that would be ignored, or would stop members. */}}
+{{- define "aviary.check" -}}
+{{- if or (not .Values.image) (not (kindIs "string" .Values.image)) -}}
+{{ fail "Name the image that you have pushed: --set image=REGISTRY/aviary:VERSION. For an upgrade, add --reset-then-reuse-values." }}
+{{- end -}}
+{{- if or (hasKey .Values "replicas") (hasKey .Values "replicaCount") (not (has (toString .Values.members) (list "3" "5"))) -}}
+{{ fail "Set the size with --set members=3 or --set members=5." }}
+{{- end -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name -}}
+{{- $running := min .spec.replicas (dig "annotations" "aviary/members" "0" .metadata) -}}
+{{- if gt (int $running) (int $.Values.members) -}}
+{{ fail "The ensemble has 5 members, and this would stop two of them. Add --set members=5, or see \"Shrinking\" in docs/operations/kubernetes.md." }}
+{{- end -}}
+{{- end -}}
+{{- end }}

@@ -1,0 +1,30 @@
+# The image of docker/Dockerfile, where the cluster can pull it. Required.
+image: ""
+imagePullSecrets: []
+
+# 3 or 5.
+members: 3
+
+# The name of a secret with your own CA, in tls.crt and tls.key. By default, the chart makes one.
+caSecret: ""
+
+# Further names in the certificates, such as a load balancer's.
+aliases: []
+clusterDomain: cluster.local
+
+# Further settings as variables, such as AVIARY_BACKUP_INTERVAL: 10m.
+env: {}
+
+# Kubernetes cannot change these after the installation. Choose a class for the backups that does not
+# fail together with the data.
+storage:
+  data: { size: 16Gi, class: "" }
+  backups: { size: 16Gi, class: "" }
+
+# The tree may use a quarter of the memory limit. A CPU limit would let a throttled leader delay all writes.
+resources:
+  requests: { cpu: 250m, memory: 2Gi }
+  limits: { memory: 2Gi }
+
+nodeSelector: {}
+tolerations: []
