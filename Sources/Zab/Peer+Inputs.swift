@@ -151,9 +151,12 @@ extension Peer {
         if belongs, hasGivenUp(sender, notification) {
             // The connection to a leader that has given up may never be answered. Meanwhile, the
             // next leader would wait for this server.
+            let isSameRound = notification.electionEpoch == logicalClock
             withLearner { learner, _ throws(RoleEnded) in
                 guard learner.leader == sender, learner.epoch == nil else { return }
-                throw RoleEnded("server \(sender) looks for a leader again")
+                var ending = RoleEnded("server \(sender) looks for a leader again")
+                ending.isPartOfElection = isSameRound
+                throw ending
             }
         }
         guard isLooking else {

@@ -284,6 +284,8 @@ package struct RoleEnded: Error, Equatable, Sendable {
     package var successor: PeerID?
     /// The leader, if this server has given it up because heartbeats were lost.
     package var silentLeader: PeerID?
+    /// Whether the chosen leader has only met a better candidate, as in many elections.
+    package var isPartOfElection: Bool = false
 
     init(_ reason: String, successor: PeerID? = nil) {
         self.reason = reason

@@ -488,6 +488,18 @@ import Testing
         #expect(server.status.leader == 3)
     }
 
+    @Test func `a chosen leader that meets a better candidate is no failure`() {
+        var server = PeerHarness()
+        server.hear(.looking, for: 2, at: zxid(1, 9), epoch: 1, from: 2)
+        server.pass(200)
+        #expect(server.status.leader == 2)
+        let effects = server.hear(.looking, for: 3, at: zxid(1, 9), epoch: 1, from: 2)
+        let endings = effects.compactMap { effect in
+            if case .notice(.roleEnded(let ending)) = effect { ending } else { nil }
+        }
+        #expect(endings.map(\.isPartOfElection) == [true])
+    }
+
     @Test func `a server that hears only the leader follows it after some seconds`() {
         var server = PeerHarness(of: [1, 2, 3, 4, 5])
         server.pass(4_000)

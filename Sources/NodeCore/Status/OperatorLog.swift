@@ -30,6 +30,8 @@ struct OperatorLog {
     /// `address` is that of an outsider.
     mutating func report(_ notice: Notice, address: String?, now: Milliseconds) {
         switch notice {
+        case .roleEnded(let ending) where ending.isPartOfElection:
+            logger.info("\(ending.reason)")
         case .roleEnded(let ending):
             logger.log(level: ending.successor == nil ? .warning : .notice, "\(ending.reason)")
         case .metStranger(let server, let ensemble):
