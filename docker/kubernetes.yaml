@@ -1,5 +1,5 @@
 # Three nodes with TLS, for Kubernetes 1.31 or later. They need the secret aviary-tls and an image
-# that the cluster can pull. docs/operations/install.md shows how to make both.
+# that the cluster can pull. docs/operations/manifest.md shows how to make both.
 
 # Gives each pod a name: aviary-1.aviary.NAMESPACE.svc, and so on.
 apiVersion: v1
@@ -35,7 +35,7 @@ metadata:
   labels: { app.kubernetes.io/name: aviary }
 spec:
   serviceName: aviary
-  # Do not scale this. Each member also needs a server line: see docs/operations/members.md.
+  # Do not scale this. Only the Helm chart can grow: see docs/operations/kubernetes.md.
   replicas: 3
   # The number in a pod's name is its myid.
   ordinals: { start: 1 }
