@@ -23,7 +23,7 @@ INTEGRATION = AVIARY_REQUIRE_ALL=1 AVIARY_BINARY="$(CURDIR)/$(RELEASE)" $(PYTEST
 WORKERS := --dist loadfile --numprocesses
 # The workers divide a range of ports among them, so their number has a limit.
 CORES = $$(($$(nproc) < 6 ? $$(nproc) : 6))
-QUICK := -m 'not long and not timing and not old_binary and not applications and not image and not clean'
+QUICK := -m 'not long and not timing and not old_binary and not applications and not image and not clean and not kubernetes'
 FIRST_LEVEL := contract/ compatibility/ \
 	ensembles/test_three_nodes.py::test_kill_9_of_the_leader_under_load_loses_nothing
 # A job that only computes runs at a low priority, beside one that mostly waits.
@@ -118,7 +118,7 @@ more-processes: more-builds more-libraries
 
 .PHONY: test-all
 test-all: lint test test-more test-long test-timing test-fresh mutations test-upgrade ## Level 3: all.
-test-all: test-applications test-sanitizers test-image test-clean
+test-all: test-applications test-sanitizers test-image test-kubernetes test-clean
 
 .PHONY: test-long
 test-long: build release ## Long faults, real timeouts and floods. `TESTS='-k …'` selects some.
@@ -173,6 +173,12 @@ test-image: ## Build docker/Dockerfile with buildah, and run three nodes from it
 	@scripts/install-dependencies image
 	swift package resolve
 	"$$(scripts/python basic)" -m pytest -s -m image -o faulthandler_timeout=0 Tests/Integration/image
+
+.PHONY: test-kubernetes
+test-kubernetes: release ## The Helm chart on a real API server, and the workflows. Needs root and micromamba.
+	@scripts/install-dependencies test
+	scripts/install-applications kubernetes
+	$(INTEGRATION) -m kubernetes -o faulthandler_timeout=900 Tests/Integration/pods
 
 .PHONY: test-clean
 test-clean: ## Run the README's commands with the last commit, on minimal Debian 12 and 13. Needs root.

@@ -62,7 +62,8 @@ extension Draft {
             "http.tls.certificate", "http.tls.clientCA", "ssl.quorum.keyStore.location",
             "ssl.quorum.trustStore.location", "ssl.keyStore.location", "ssl.trustStore.location",
         ] {
-            origins[name] = origins[name] ?? origins["cluster.managed"]
+            origins[name] =
+                origins[name] ?? origins["cluster.managed"] ?? origins["cluster.declared"]
         }
     }
 }

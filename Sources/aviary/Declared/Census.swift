@@ -45,6 +45,9 @@ struct Census {
         return highest == .zero ? nil : known.first { $0.standing.zxid == highest }?.host
     }
 
+    /// Whether further answers could change what a restore does.
+    var isUndecided: Bool { !silences.isEmpty && hosts(that: .serving).isEmpty }
+
     /// What a node without usable data does next.
     var step: Step {
         let serving = hosts(that: .serving)

@@ -13,6 +13,7 @@ struct DeclaredRestore {
 
     func run(isDryRun: Bool, confirm: () throws -> Void) async throws {
         let present = try PresentNode(declaration)
+        try await waitForOthers()
         let isInterrupted = try present.journal.pending()?.command == .restore
         var own = declaration.standing(.waiting)
         if case .standing(let told) = try await declaration.ask(
@@ -40,6 +41,20 @@ struct DeclaredRestore {
         let place = try state.map { try install($0, present) } ?? present.journal.finish()
         if let place { say("The earlier data of this node are now in \(place).") }
         say("Restored. This node starts now, and the others join it. `aviary status` shows them.")
+    }
+
+    /// Pods with new volumes need some time to start, and one of them may have the newest backup.
+    private func waitForOthers() async throws {
+        let end = ContinuousClock.now + .seconds(60)
+        var hasSaid = false
+        while try await declaration.census(own: declaration.standing(.waiting)).isUndecided,
+            .now < end
+        {
+            if !exchange(&hasSaid, with: true) {
+                say("Waiting up to a minute for nodes that do not answer.")
+            }
+            try await Task.sleep(for: .seconds(1))
+        }
     }
 
     private func check(_ own: DeclaredStanding, hasNamedSource: Bool) async throws -> Census {

@@ -1,12 +1,15 @@
 """Builds docker/Dockerfile, and runs the services of docker/compose.yaml from the image."""
 
 import json
+import re
 import shutil
 import subprocess
 
 import pytest
 import yaml
 from harness.aviary import ROOT
+from harness.debian import output
+from harness.documents import blocks
 from harness.faults.networks import Network
 from harness.processes import Process
 from harness.waiting import eventually
@@ -34,8 +37,7 @@ def buildah(tmp_path_factory):
 class Container:
     """A service, with its own network namespace, volume and copy of the image."""
 
-    def __init__(self, buildah, name, namespace, folder):
-        service = SERVICES[name]
+    def __init__(self, buildah, name, service, namespace, folder):
         config = json.loads(buildah("inspect", service["image"]))["Docker"]["config"]
         container = buildah("from", "--pull-never", service["image"])
         volume, target = service["volumes"][0].split(":")
@@ -53,6 +55,7 @@ class Container:
             *(f"--env={key}={value}" for key, value in service["environment"].items()),
             *(container, "--"),
         ]
+        self.namespace = namespace
         self._check = config["Healthcheck"]["Test"][1:]
         command = self._run + config["Entrypoint"] + config["Cmd"]
         self.process = Process(name, command, folder / f"{name}.log")
@@ -65,16 +68,16 @@ class Container:
 
 
 @pytest.fixture
-def containers(buildah, tmp_path):
+def containers(buildah, tmp_path, request):
+    """Not started. A test's parameter replaces entries of each service."""
     network, made, hosts = Network(), [], "127.0.0.1 localhost\n"
     try:
         for number, name in enumerate(SERVICES, 1):
             network.add(number)
             hosts += f"{network.address(number)} {name}\n"
-            made.append(Container(buildah, name, network.namespace(number), tmp_path))
+            service = SERVICES[name] | getattr(request, "param", {})
+            made.append(Container(buildah, name, service, network.namespace(number), tmp_path))
         (tmp_path / "hosts").write_text(hosts)
-        for container in made:
-            container.process.start()
         yield made
     finally:
         for container in made:
@@ -85,6 +88,8 @@ def containers(buildah, tmp_path):
 
 def test_three_containers_form_an_ensemble(containers):
     first, *others = containers
+    for container in containers:
+        container.process.start()
     for container in containers:
         eventually(container.is_healthy, f"{container.process.name} is healthy")
     assert first.run("stat", "-c", "%u", "admin-token") == "7181"
@@ -98,3 +103,40 @@ def test_three_containers_form_an_ensemble(containers):
         container.process.start()
         eventually(container.is_healthy, f"{container.process.name} is back")
         assert container.run("aviary", "get", "/greeting") == "hello"
+
+
+@pytest.mark.parametrize("containers", [{"environment": {}}], indirect=True)
+def test_managed_members_and_an_application_without_glibc(buildah, containers, tmp_path):
+    first, *others = containers
+    first.run("aviary", "init", "--address", "node1")
+    first.process.start()
+    eventually(first.is_healthy, "the founder is healthy")
+    first.run("aviary", "set", "/app/COLOR", "blue")
+    token = first.run("aviary", "access", "add", "web", "read:/app")
+    for container in others:
+        code = re.search(r"avyjoin_\S+", first.run("aviary", "invite"))[0]
+        container.run("aviary", "join", code, "--address", container.process.name)
+        container.process.start()
+    eventually(lambda: "1 node may fail" in others[0].run("aviary", "status"), "all vote", 120)
+
+    for container in containers:
+        container.process.kill()
+    first.run("aviary", "restore", "--yes")
+    first.process.start()
+    eventually(first.is_healthy, "the restored node is healthy")
+
+    for file in (shutil.which("busybox"), tmp_path / "node1/ca.pem"):
+        shutil.copy(file, buildah.folder / "context")
+    (recipe,) = blocks("docs/operations/install.md", "The portable folder", "dockerfile")
+    buildah.build_lines("application", "FROM scratch", "COPY busybox ca.pem /", "USER 1000", recipe.text)
+    entrypoint = json.loads(buildah("inspect", "application"))["Docker"]["config"]["Entrypoint"]
+    application = buildah("from", "--pull-never", "application")
+    variables = output(
+        *("nsenter", f"--net=/run/netns/{others[0].namespace}", *buildah.command, "run"),
+        *("--isolation", "chroot", "--no-hosts", f"--volume={tmp_path}/hosts:/etc/hosts"),
+        *("--env=AVIARY_ENDPOINTS=node1", "--env=AVIARY_CACERT=/ca.pem"),
+        *(f"--env=AVIARY_TOKEN={token}", application, "--", *entrypoint, "/busybox", "env"),
+    )
+    assert "COLOR=blue" in variables.splitlines()
+    assert "/opt/aviary" not in variables
+    assert first.run("ls", "/opt/aviary/licenses/libgnutls30.copyright")

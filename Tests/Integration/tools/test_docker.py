@@ -82,8 +82,6 @@ def image(package, tmp_path_factory):
     with booted(tmp_path_factory.mktemp("image"), package) as machine:
         machine.run("ln -s /shared /package")
         machine.run(last["RUN"])
-        source, destination = last["COPY"].split()
-        shutil.copy(ROOT / source, machine.path(destination))
         yield machine
 
 
@@ -104,7 +102,8 @@ def test_the_image_starts_a_healthy_node(image, tmp_path):
     image.run(f"! ({check})")
     node = Process("container", image.entering("sh", "-c", command), tmp_path / "log").start()
     try:
-        eventually(lambda: image.run(check) == "", "the node is healthy")
+        eventually(lambda: image.run(check) == "ready", "the node is healthy")
+        image.run(as_container(["aviary-healthcheck"]))
         assert image.run("stat -c %u /var/lib/aviary/version-2") == "7181"
     finally:
         # This ends only nsenter. The node ends with the machine.
@@ -122,7 +121,7 @@ def test_every_file_that_is_copied_is_there():
 def test_the_image_runs_as_nobody_special_and_knows_its_health():
     last = instructions("last")
     assert ["USER", "7181:7181"] in last
-    assert any(name == "HEALTHCHECK" and "aviary-healthcheck" in rest for name, rest in last)
+    assert any(name == "HEALTHCHECK" and '["aviary", "health"]' in rest for name, rest in last)
     position = [name for name, _ in last].index
     assert position("USER") < position("ENTRYPOINT")
 
@@ -130,7 +129,7 @@ def test_the_image_runs_as_nobody_special_and_knows_its_health():
 @pytest.mark.parametrize("client_auth", [None, "none", "need"], ids=["plain", "tls", "mutual tls"])
 def test_the_health_check_asks_whether_the_node_is_ready(tmp_path, client_auth):
     port = free_port()
-    check = [ROOT / "docker/healthcheck"]
+    check = [aviary.binary(), "health"]
     environment = {**aviary.environment(), "AVIARY_HTTP_PORT": str(port)}
     if client_auth:
         made = aviary.run("certificates", tmp_path / "tls", "--nodes", "a.example.org")
@@ -240,7 +239,7 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
     hosts = {n: f"{name}-{n}.{spec['serviceName']}.aviary.svc" for n in ordinals}
 
     # Run the commands of the page. In the place of kubectl, a function fills the secret's volume.
-    commands = blocks("docs/operations/install.md", "Kubernetes", "sh")[0].text
+    commands = blocks("docs/operations/manifest.md", "Installing", "sh")[0].text
     image.run(f"""
         kubectl() {{
             [[ $* == *"secret generic {secret["secretName"]} "* ]] || return 0
@@ -320,6 +319,10 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
         eventually(is_healthy, "the members see each other")
         assert json.loads(image.run(f"{curl} {urls[1]}/cluster"))["notices"] == []
         eventually(lambda: image.run("ls /tmp/backups1/*.sha256"), "there is a backup")
+        inside = as_container(["aviary", "status"], pod_environment(container, 1))
+        assert "1 node may fail" in image.run(
+            f"nsenter -t $(cat /run/pod1.pid) -m -n sh -c {shlex.quote(inside)} || [ $? = 1 ]"
+        )
         assert not any("not used" in pod.output() for pod in pods.values())
 
         # The page's restore, after the loss of two volumes. Pod 1 is newer than its backup.
@@ -328,7 +331,7 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
             image.run(f"kill $(cat /run/pod{n}.pid)")
             pods[n].wait(POD["spec"]["terminationGracePeriodSeconds"])
         heading = "Restoring pods that have lost their quorum"
-        _, restore, copy, _ = blocks("docs/operations/install.md", heading, "sh")
+        _, restore, copy, _ = blocks("docs/operations/manifest.md", heading, "sh")
         inside = f'mount --bind /tmp/data$0 {mounts["data"]}; {as_container([])} "$@"'
         image.run(f"""
             kubectl() {{
@@ -351,3 +354,12 @@ def test_three_pods_form_an_ensemble(image, tmp_path):
         for pod in pods.values():
             pod.kill()
             print(pod.tail())
+
+
+def test_a_release_has_all_files_with_one_version(package, tmp_path):
+    command = [ROOT / "scripts/dist", package, tmp_path]
+    wrong = subprocess.run([*command, "9.9.9"], capture_output=True, check=False, text=True)
+    assert (wrong.returncode, list(tmp_path.iterdir())) == (1, [])
+    subprocess.run(command, check=True)
+    checked = subprocess.check_output(["sha256sum", "-c", "SHA256SUMS"], cwd=tmp_path, text=True)
+    assert sorted(re.findall(r"(\w+): OK", checked)) == ["deb", "gz", "gz", "tgz", "tgz", "whl"]

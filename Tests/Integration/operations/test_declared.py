@@ -1,0 +1,137 @@
+"""Members with cluster.declared, as processes on loopback."""
+
+import json
+import shutil
+import subprocess
+
+import pytest
+from harness import aviary
+from harness.ports import free_port
+from harness.processes import Process
+from harness.waiting import eventually
+
+from .managed import refused, succeeded
+
+
+class Container:
+    """A node and its commands, which all get the same variables."""
+
+    def __init__(self, folder, **settings):
+        self.data = folder / "data"
+        self.backups = folder / "backups"
+        self.backups.mkdir(parents=True)
+        settings |= {"data_dir": self.data, "backup_directory": self.backups}
+        self._variables = aviary.environment()
+        self._variables |= {f"AVIARY_{name.upper()}": str(value) for name, value in settings.items()}
+        self.process = Process(folder.name, [aviary.binary(), "serve"], folder / "log", self._variables)
+
+    def attempt(self, *words):
+        command = [aviary.binary(), *map(str, words)]
+        return subprocess.run(command, env=self._variables, capture_output=True, text=True, timeout=120)
+
+    def run(self, *words):
+        return succeeded(self.attempt(*words))
+
+    def wait_for_reason(self, text):
+        eventually(lambda: text in refused(self.attempt("health")), text, pause=0.2)
+
+
+@pytest.fixture
+def containers():
+    made = []
+    yield made
+    for each in made:
+        each.process.kill()
+        print(each.process.tail(25))
+
+
+@pytest.fixture
+def declare(containers, tmp_path):
+    def declare(count):
+        succeeded(aviary.run("certificates", tmp_path / "ca", "--nodes", "localhost"))
+        hosts = [f"127.0.0.{number}" for number in range(1, count + 1)]
+        shared = {"cluster_id": "test", "cluster_ca": tmp_path / "ca", "http_port": free_port()}
+        shared["cluster_declared"] = ",".join(f"{host}:{free_port()}:{free_port()}" for host in hosts)
+        for number, host in enumerate(hosts, 1):
+            containers.append(Container(tmp_path / host, myid=number, http_address=host, **shared))
+        return containers
+
+    return declare
+
+
+def wait_until_whole(nodes):
+    def tolerance():
+        return json.loads(nodes[0].attempt("status", "--json").stdout)["failureTolerance"]
+
+    for node in nodes:
+        eventually(lambda node=node: node.run("health"), "the node is ready", 60, 0.2)
+    eventually(lambda: tolerance() == len(nodes) // 2, "all vote", 60, 0.2)
+
+
+def lose_data(nodes):
+    for node in nodes:
+        node.process.kill()
+        shutil.rmtree(node.data)
+    for node in nodes:
+        node.process.start()
+
+
+def test_nodes_found_only_together_and_only_once(declare):
+    first, second, third = nodes = declare(3)
+    first.process.start()
+    second.process.start()
+    first.wait_for_reason("waits for the other declared nodes")
+    third.backups.rmdir()
+    third.process.start()
+    first.wait_for_reason("127.0.0.3 may have data or backups")
+    third.backups.mkdir()
+    wait_until_whole(nodes)
+    assert "by itself" in refused(first.attempt("init", "--address", "127.0.0.1"))
+
+    first.run("set", "/kept", "one")
+    lose_data([second])
+    wait_until_whole(nodes)
+    assert second.run("get", "/kept") == "one"
+
+    first.run("snapshot", "save", first.backups / "saved")
+    eventually(lambda: list(first.backups.glob("*.sha256")), "there is a backup")
+    lose_data(nodes)
+    third.wait_for_reason("run `aviary restore` on")
+    assert "--yes" in refused(first.attempt("restore", first.backups / "saved"))
+    first.run("restore", first.backups / "saved", "--yes")
+    wait_until_whole(nodes)
+    assert third.run("get", "/kept") == "one"
+
+
+def test_a_second_survivor_joins_the_restored_one(declare):
+    nodes = declare(5)
+    for node in nodes:
+        node.process.start()
+    wait_until_whole(nodes)
+    token = nodes[0].run("access", "add", "web", "read")
+    nodes[1].process.terminate()
+    nodes[0].run("set", "/late", "one")
+    lose_data(nodes[2:])
+    nodes[2].wait_for_reason("run `aviary restore` on 127.0.0.1")
+    nodes[1].process.start()
+    assert "127.0.0.1 has a newer state" in refused(nodes[1].attempt("restore", "--yes"))
+    nodes[0].run("restore", "--yes")
+    wait_until_whole(nodes)
+    assert nodes[1].run("get", "/late", "--token", token) == "one"
+    assert list(nodes[1].data.glob("set-aside/*/version-2"))
+
+
+@pytest.mark.parametrize("below", [False, True], ids=["today", "as 0.4 did with --dir"])
+def test_the_default_command_serves_what_the_volume_holds(containers, tmp_path, below):
+    node = Container(tmp_path / "node")
+    containers.append(node)
+    words = ["init", "--address", f"127.0.0.1:{free_port()}:{free_port()}", f"--http-port={free_port()}"]
+    succeeded(aviary.run(*words, "--dir", node.data) if below else node.attempt(*words))
+    node.process.start()
+    eventually(lambda: node.run("health"), "the node is ready")
+    node.run("set", "/kept", "one", "--token", node.run("access", "add", "web", "write"))
+    node.process.terminate()
+    assert node.attempt("health").returncode == 1
+    node.run("restore", "--yes")
+    node.process.start()
+    eventually(lambda: node.run("get", "/kept") == "one", "the value is back")

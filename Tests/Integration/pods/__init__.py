@@ -1,0 +1,1 @@
+"""The Helm chart, on Kubernetes' real API server and controllers."""

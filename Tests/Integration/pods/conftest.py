@@ -1,0 +1,66 @@
+import contextlib
+import shutil
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from harness import aviary
+from harness.faults.networks import Network
+
+from .cluster import Cluster, Writer
+from .control_plane import ControlPlane
+from .kubelet import Kubelet
+
+
+@contextlib.contextmanager
+def running(worker):
+    with ThreadPoolExecutor(1) as pool:
+        work = pool.submit(worker.run)
+        try:
+            yield worker
+        finally:
+            worker.stopping.set()
+            work.result()
+
+
+@pytest.fixture(scope="session")
+def root(tmp_path_factory):
+    """The pods' files: the portable folder and BusyBox."""
+    root = tmp_path_factory.mktemp("root")
+    root.chmod(0o755)
+    for name in ("bin", "dev", "etc", "opt", "proc"):
+        (root / name).mkdir()
+    command = [aviary.ROOT / "scripts/portable", "--fast", aviary.binary(), root]
+    archive = subprocess.check_output(command, text=True).strip()
+    subprocess.run(["tar", "-xf", archive, "-C", root / "opt"], check=True)
+    shutil.copy(shutil.which("busybox"), root / "bin")
+    subprocess.run([root / "bin/busybox", "--install", root / "bin"], check=True)
+    return root
+
+
+@pytest.fixture
+def cluster(root, tmp_path):
+    with contextlib.ExitStack() as stack:
+        network = Network()
+        stack.callback(network.remove)
+        network.add(1)
+        plane = ControlPlane(network, tmp_path)
+        stack.callback(plane.stop)
+        plane.start()
+        yield Cluster(plane, stack.enter_context(running(Kubelet(plane, root))))
+
+
+@pytest.fixture
+def installed(cluster):
+    cluster.follow("Installing", lines=slice(2))
+    cluster.wait_for_members(3)
+    cluster.follow("Connecting a program")
+    cluster.aviary("set /app kept")
+    return cluster
+
+
+@pytest.fixture
+def writer(installed):
+    with running(Writer(installed)) as writer:
+        writer.check()
+        yield writer
