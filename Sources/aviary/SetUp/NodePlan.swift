@@ -67,6 +67,18 @@ struct NodePlan {
         edit = ConfigurationEdit(present.lines, setting: values, dropping: trust.dropped)
         var draft = Draft()
         draft.read(PropertiesFile(lines: edit.lines), named: home.file)
+        if home.isVolume {
+            // The node will get the same variables as this command.
+            draft.read(environment: Volume.otherVariables())
+            if !draft.lines.isEmpty {
+                throw SetUpError(
+                    "a managed node keeps its members itself; remove the variables AVIARY_SERVER_N")
+            }
+            if let role = Volume.otherVariables()["AVIARY_HTTP_ANONYMOUS"], role != "none" {
+                warnings.append(
+                    "AVIARY_HTTP_ANONYMOUS gives the role \(role) to every client without a token")
+            }
+        }
         configuration = try draft.finished(joining: members, as: own.id)
         guard configuration.http.address.port != 0 else {
             throw SetUpError("--http-port: a member needs a fixed port")
@@ -124,13 +136,7 @@ struct NodePlan {
             throw SetUpError(
                 "\(error) (a CA needs an EC key, or an RSA key of at least 2,048 bits)")
         }
-        if let end = Certificate(pem: authority.certificate).map({ 1_000 * Int64($0.expiry) }),
-            end < Node.wallClock + 365 * 86_400_000
-        {
-            warn(
-                "this CA certificate ends at \(TimeText.local(end)), and replacing it takes an outage"
-            )
-        }
+        if let warning = authority.warningOfEnd { warn(warning) }
         var content = SetUpContent(
             members: members, own: own, authority: authority, hosts: configuration.certifiedHosts)
         for (name, bundle) in trust.bundles { content.bundles[name + ".pem"] = bundle }
@@ -167,4 +173,15 @@ extension Server {
 extension CertificateAuthority {
     /// Nodes cannot renew the CA certificate, because clients keep it. So it lasts for thirty years.
     static func forEnsemble() throws -> Pair { try create(days: 10_950) }
+}
+
+extension CertificateAuthority.Pair {
+    /// Nil if the certificate lasts for another year.
+    var warningOfEnd: String? {
+        guard let end = Certificate(pem: certificate).map({ 1_000 * Int64($0.expiry) }),
+            end < Node.wallClock + 365 * 86_400_000
+        else { return nil }
+        return
+            "this CA certificate ends at \(TimeText.local(end)), and replacing it takes an outage"
+    }
 }

@@ -12,6 +12,12 @@ struct Volume {
         folder = absolutePath(path)
     }
 
+    static func otherVariables(
+        in environment: [String: String] = ProcessInfo.processInfo.environment
+    ) -> [String: String] {
+        environment.filter { $0.key != variable }
+    }
+
     /// The settings of the node that `aviary serve` would run with these arguments.
     static func draft(
         file: String? = nil, arguments: [String] = [],
@@ -23,7 +29,7 @@ struct Volume {
         else { return try Draft(file: file, environment: environment, arguments: arguments) }
         // The file's `dataDir` may be a folder below the volume.
         return try Draft(
-            file: saved, environment: environment.filter { $0.key != variable },
+            file: saved, environment: otherVariables(in: environment),
             arguments: arguments)
     }
 }
