@@ -36,6 +36,14 @@ import Testing
         }
     }
 
+    @Test func `a node with another CA stops a founding and a restore`() throws {
+        let own = try census("empty").own
+        let mixed = Census(
+            ownHost: "n1", own: own, others: ["n2": .standing(own), "n3": .otherAuthority])
+        let objection = try #require(mixed.objectionToRestore(hasNamedSource: true))
+        #expect(mixed.step == .wait(objection))
+    }
+
     @Test func `a node with backups joins the serving nodes`() throws {
         #expect(try census("waiting:9 silent serving:5").step == .join(through: ["n3"]))
     }

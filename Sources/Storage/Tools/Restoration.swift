@@ -53,13 +53,15 @@ package struct Restoration: Sendable {
     ///     leaders differ, so a later transaction may have an earlier time.
     ///   - source: Where to read the state from.
     ///   - now: The time, in seconds since 1970.
+    ///   - mayBeInUse: True for a preview, whose state may be outdated a moment later.
     /// - Throws: `.refused` if the source is in use, or does not have this state. The message tells
     ///   which states the source has. `.disk`, and errors for damaged files.
     package init(
-        to point: Point?, from source: DataSource, now: Int64 = Int64(time(nil))
+        to point: Point?, from source: DataSource, now: Int64 = Int64(time(nil)),
+        mayBeInUse: Bool = false
     ) throws(StorageError) {
         self.source = source
-        if try source.isInUse() {
+        if !mayBeInUse, try source.isInUse() {
             throw .refused(
                 """
                 \(source.path) is in use by a running process: stop it, or take a snapshot with \

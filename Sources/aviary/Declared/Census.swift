@@ -8,6 +8,7 @@ struct Census {
     enum Answer: Equatable, Sendable {
         case standing(DeclaredStanding)
         case silence(String)
+        case otherAuthority
     }
 
     enum Step: Equatable {
@@ -35,6 +36,13 @@ struct Census {
             .joined(separator: "; ")
     }
 
+    /// A node with another CA may have the newest data, or a quorum.
+    private var conflict: String? {
+        others.filter { $0.value == .otherAuthority }.keys.min().map {
+            "\($0) has no certificate of this node's CA. If the secret has changed, put the members' CA back into it, and restart the nodes that wait"
+        }
+    }
+
     private func hosts(that state: DeclaredStanding.State) -> [String] {
         known.filter { $0.standing.state == state }.map(\.host)
     }
@@ -55,6 +63,7 @@ struct Census {
         if let host = hosts(that: .restoring).first {
             return .wait("`aviary restore` runs on \(host)")
         }
+        if let conflict { return .wait(conflict) }
         if let newest {
             return .wait(
                 "this node joins when the ensemble has a leader. If most members have lost their data, run `aviary restore` on \(newest), which has the newest state"
@@ -84,6 +93,7 @@ struct Census {
                 "\(host) has a leader, so the other nodes join it by themselves. To go back in a running ensemble, use `aviary rollback` or `aviary import`"
         }
         if let host = hosts(that: .restoring).first { return "`aviary restore` runs on \(host)" }
+        if let conflict { return conflict }
         guard 2 * known.count > others.count + 1 else {
             return
                 "most declared nodes do not answer, and may still have a quorum. Start them, with empty volumes if theirs are lost: \(silences)"

@@ -78,10 +78,7 @@ struct Declaration {
             return DeclaredStanding(parsing: body).map { .standing($0) }
                 ?? .silence("\(url) is no declared node")
         } catch {
-            return .silence(
-                error.kind == .denied
-                    ? "\(url) has no certificate of this node's CA. If the secret has changed, put the members' CA back into it"
-                    : "\(error)")
+            return error.kind == .denied ? .otherAuthority : .silence("\(error)")
         }
     }
 

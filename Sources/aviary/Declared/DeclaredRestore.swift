@@ -69,11 +69,14 @@ struct DeclaredRestore {
     private func chosenState(_ present: PresentNode) throws -> RestoredState? {
         if let source { return try RestoredState(from: source, for: present) }
         if try present.data() != nil {
-            let own = try RestoredState(from: nil, for: present)
+            let own = try RestoredState(from: nil, for: present, mayBeInUse: true)
             if own.restoration.zxid > .zero { return own }
         }
-        let folder = BackupFolder(declaration.configuration.backup.directory ?? "", on: PosixDisk())
-        return try folder.latestFile().map { try RestoredState(from: $0, for: present) }
+        // Declared nodes with backups found no empty ensemble, so the newest backup is the right one.
+        let folder = declaration.configuration.backup.directory ?? ""
+        return try BackupFolder(folder, on: PosixDisk()).list().first.map {
+            try RestoredState(from: folder + "/" + SnapshotName($0).fileName, for: present)
+        }
     }
 
     /// Takes the lock that makes the node close its data, and waits until the node has done so.
@@ -95,14 +98,15 @@ struct DeclaredRestore {
     }
 
     private func install(_ shown: RestoredState, _ present: PresentNode) throws -> String? {
-        guard try chosenState(present)?.restoration.zxid == shown.restoration.zxid else {
+        guard let state = try chosenState(present), state.restoration.zxid == shown.restoration.zxid
+        else {
             throw SetUpError(
                 "nothing was changed, because the source has changed since the preview")
         }
         var members = try Membership(alone: declaration.own())
-        members.version = shown.restoration.base
+        members.version = state.restoration.base
         var content = try declaration.content(among: members)
-        shown.add(to: &content, replacingSecret: false)
+        state.add(to: &content, replacingSecret: false)
         return try present.home.asOwner(of: present.directory) {
             try declaration.install(content, for: SetUpRecord(command: .restore))
         }

@@ -3,9 +3,11 @@ import Gateway
 import HTTPServer
 import Jute
 import Logging
+import NodeCore
 import Storage
 import TLS
 import Zab
+import ZnodeTree
 
 /// Makes a declared node a member: it founds the ensemble, joins it, or waits for a restore.
 ///
@@ -40,9 +42,11 @@ struct Enrolment {
         if try isMember() { return warnOfOtherAuthority() }
         let server = try listen()
         defer { server.stop() }
+        // Reading the data can take long, and only a set-up changes them.
+        let saved = Result { try savedZxid() }
         while try !isMember() {
             do {
-                return try await attempt()
+                return try await attempt(saved)
             } catch {
                 try Task.checkCancellation()
                 if room.explain("\(error)") { logger.warning("\(error)") }
@@ -71,6 +75,7 @@ struct Enrolment {
     private func listen() throws -> HTTPServer {
         let authority = try declaration.authority()
         try authority.rehearse(for: configuration.certifiedHosts)
+        if let warning = authority.warningOfEnd { logger.warning("\(warning)") }
         // This subject is no member's, so it opens no port and dismisses no member.
         let own = try CertificateAuthority(authority).issue(
             "Aviary applicant", for: .member(hosts: configuration.certifiedHosts), days: 365)
@@ -86,12 +91,12 @@ struct Enrolment {
     }
 
     /// - Throws: What the node waits for.
-    private func attempt() async throws {
+    private func attempt(_ saved: Result<Zxid?, any Error>) async throws {
         if try declaration.journal.isLocked() {
             room.publish(declaration.standing(.restoring))
             throw SetUpError("`aviary restore` runs on this node")
         }
-        let (standing, remark) = ownStanding()
+        let (standing, remark) = ownStanding(saved)
         room.publish(standing)
         if try files.dismissal() == .removed {
             throw SetUpError(
@@ -114,13 +119,23 @@ struct Enrolment {
         }
     }
 
-    private func ownStanding() -> (DeclaredStanding, remark: String) {
+    /// The state in the data directory of a former member; nil if there is none, or a restore reads it.
+    private func savedZxid() throws -> Zxid? {
+        guard hasData, try !declaration.journal.isLocked() else { return nil }
+        let data = try DataDirectory(configuration.folders, on: files.disk, readOnly: true)
+        return try data.readableTree(skippingDamage: true)?.lastApplied
+    }
+
+    private func ownStanding(_ saved: Result<Zxid?, any Error>) -> (
+        DeclaredStanding, remark: String
+    ) {
         do {
             let folder = configuration.backup.directory ?? ""
             let hasBackups = try files.disk.names(in: folder).contains {
                 $0.hasPrefix("snapshot.") || $0.hasPrefix("ensemble-")
             }
-            let newest = try BackupFolder(folder, on: files.disk).list().first ?? .zero
+            let newest =
+                try saved.get() ?? BackupFolder(folder, on: files.disk).list().first ?? .zero
             let isInterrupted = try declaration.journal.pending()?.command == .restore
             return (
                 declaration.standing(

@@ -20,7 +20,7 @@ struct RestoredState {
     private var tree: DataTree { restoration.tree }
 
     /// `path` is nil for the node's own data.
-    init(from path: String?, for present: PresentNode) throws {
+    init(from path: String?, for present: PresentNode, mayBeInUse: Bool = false) throws {
         let (disk, path) = (PosixDisk(), path ?? present.directory)
         isOwn = path == present.directory
         if isOwn, try present.data() == nil {
@@ -39,7 +39,7 @@ struct RestoredState {
         let source = try DataSource(
             backup ?? path, logDirectory: logs,
             on: disk)
-        restoration = try Restoration(to: nil, from: source)
+        restoration = try Restoration(to: nil, from: source, mayBeInUse: mayBeInUse)
         access = AccessList(in: restoration.tree)
         oldMembers = (present.servers + (Membership(in: restoration.tree)?.servers ?? [])).reduce(
             into: []) { all, server in

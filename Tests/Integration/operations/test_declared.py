@@ -42,7 +42,8 @@ def containers():
     yield made
     for each in made:
         each.process.kill()
-        print(each.process.tail(25))
+        if each.process.log.exists():
+            print(each.process.tail(25))
 
 
 @pytest.fixture
@@ -93,7 +94,7 @@ def test_nodes_found_only_together_and_only_once(declare):
     wait_until_whole(nodes)
     assert second.run("get", "/kept") == "one"
 
-    first.run("snapshot", "save", first.backups / "saved")
+    first.run("snapshot", first.backups / "saved")
     eventually(lambda: list(first.backups.glob("*.sha256")), "there is a backup")
     lose_data(nodes)
     third.wait_for_reason("run `aviary restore` on")
@@ -135,3 +136,9 @@ def test_the_default_command_serves_what_the_volume_holds(containers, tmp_path, 
     node.run("restore", "--yes")
     node.process.start()
     eventually(lambda: node.run("get", "/kept") == "one", "the value is back")
+
+
+def test_a_set_up_refuses_variables_that_would_stop_the_node(tmp_path):
+    node = Container(tmp_path, http_insecure="true")
+    assert "AVIARY_HTTP_INSECURE" in refused(node.attempt("init", "--address", "127.0.0.1"))
+    assert not (node.data / "aviary.cfg").exists()
