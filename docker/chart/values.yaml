@@ -6,6 +6,7 @@ imagePullSecrets: []
 members: 3
 
 # The name of a secret with your own CA, in tls.crt and tls.key. By default, the chart makes one.
+# It must last for many years: the members keep their first copy, and ignore a renewal.
 caSecret: ""
 
 # Further names in the certificates, such as a load balancer's.

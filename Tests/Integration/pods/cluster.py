@@ -22,9 +22,7 @@ KUBECTL = """
 kubectl() {
     [[ $1 != -n ]] || shift 2
     case "$1 $2" in
-    "exec -it")
-        command kubectl wait --for=create --for=jsonpath='{.status.phase}'=Running pod/$3 --timeout=1m
-        echo y | script -qec "sh enter-$3 ${*:5}" /dev/null ;;
+    "exec -it") echo y | script -qec "sh enter-$3 ${*:5}" /dev/null ;;
     exec*) sh enter-$2 "${@:4}" ;;
     cp*:*) mkdir $3; sh enter-${2%:*} tar -C ${2#*:} --exclude lost+found -c . | tar -C $3 -x ;;
     cp*) tar -C $2 -c . | sh enter-${3%:*} sh -c "mkdir ${3#*:} && tar -C ${3#*:} -x" ;;

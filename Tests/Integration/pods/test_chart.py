@@ -60,6 +60,7 @@ def restore(cluster, writer):
     eventually(lambda: "aviary" not in cluster.kubelet.hosts, "no pod is ready")
     count = len(writer.acknowledged)
     cluster.wait_for_reason(3, "run `aviary restore` on")
+    cluster.follow("Restoring", lines=slice(1, 2))
     rehearsal = cluster.attempt("kubectl exec -it aviary-1 -- aviary restore --dry-run")
     if better := re.search(r"because (aviary-\d)\S* has a newer", rehearsal.stdout):
         shown = cluster.run(f"kubectl exec -it {better[1]} -- aviary restore; {ROLLOUT}")

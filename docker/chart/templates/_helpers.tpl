@@ -27,6 +27,9 @@
 {{- if or (hasKey .Values "replicas") (hasKey .Values "replicaCount") (not (has (toString .Values.members) (list "3" "5"))) -}}
 {{ fail "Set the size with --set members=3 or --set members=5." }}
 {{- end -}}
+{{- if and .Release.IsInstall (eq (int .Values.members) 3) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-4" .Release.Name)) -}}
+{{ fail "There are volumes of 5 members. Add --set members=5. If pods 4 and 5 were no members, delete their claims instead." }}
+{{- end -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name -}}
 {{- $running := min .spec.replicas (dig "annotations" "aviary/members" "0" .metadata) -}}
 {{- if gt (int $running) (int $.Values.members) -}}
