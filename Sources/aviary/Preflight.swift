@@ -57,6 +57,13 @@ struct Preflight {
         problems += location.problems
         warnings += location.warnings
         isEmpty = location.isEmpty
+        if isEmpty, configuration.members.servers.isEmpty, let volume = Volume(),
+            volume.awaitsRestore
+        {
+            problems.append(
+                "\(volume.folder) has a CA and backups, but no data. Run `aviary restore \(volume.folder)/backups --address HOST`, or move the backups away"
+            )
+        }
         if isEmpty || !location.problems.isEmpty { return }
         do throws(StorageError) {
             try checkOwner(of: folder, on: disk)

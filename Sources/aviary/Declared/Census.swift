@@ -61,7 +61,8 @@ struct Census {
         let serving = hosts(that: .serving)
         if !serving.isEmpty { return .join(through: serving) }
         if let host = hosts(that: .restoring).first {
-            return .wait("`aviary restore` runs on \(host)")
+            return .wait(
+                "`aviary restore` runs on \(host), or was interrupted and must be run there again")
         }
         if let conflict { return .wait(conflict) }
         if let newest {
@@ -92,7 +93,10 @@ struct Census {
             return
                 "\(host) has a leader, so the other nodes join it by themselves. To go back in a running ensemble, use `aviary rollback` or `aviary import`"
         }
-        if let host = hosts(that: .restoring).first { return "`aviary restore` runs on \(host)" }
+        if let host = hosts(that: .restoring).first {
+            return
+                "`aviary restore` runs on \(host), or was interrupted and must be run there again"
+        }
         if let conflict { return conflict }
         guard 2 * known.count > others.count + 1 else {
             return

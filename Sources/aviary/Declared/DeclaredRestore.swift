@@ -21,6 +21,7 @@ struct DeclaredRestore {
         {
             own = told
         }
+        if isInterrupted { own.state = .waiting }
         let state = isInterrupted || own.state == .serving ? nil : try chosenState(present)
         own.zxid = state?.restoration.zxid ?? .zero
         let census = try await check(own, hasNamedSource: source != nil || isInterrupted)

@@ -130,18 +130,18 @@ struct Enrolment {
         DeclaredStanding, remark: String
     ) {
         do {
+            // The newest state may be among the files that are half moved.
+            if try declaration.journal.pending()?.command == .restore {
+                return (declaration.standing(.restoring), "")
+            }
             let folder = configuration.backup.directory ?? ""
             let hasBackups = try files.disk.names(in: folder).contains {
                 $0.hasPrefix("snapshot.") || $0.hasPrefix("ensemble-")
             }
             let newest =
                 try saved.get() ?? BackupFolder(folder, on: files.disk).list().first ?? .zero
-            let isInterrupted = try declaration.journal.pending()?.command == .restore
             return (
-                declaration.standing(
-                    hasBackups || hasData || isInterrupted ? .waiting : .empty, zxid: newest),
-                isInterrupted
-                    ? "`aviary restore` was interrupted on this node, so run it here again; " : ""
+                declaration.standing(hasBackups || hasData ? .waiting : .empty, zxid: newest), ""
             )
         } catch {
             return (declaration.standing(.waiting), "\(error); ")

@@ -12,6 +12,11 @@ struct Volume {
         folder = absolutePath(path)
     }
 
+    /// Whether the volume has what an operator copies back for a restore.
+    var awaitsRestore: Bool {
+        ["/ca/ca.key", "/backups"].allSatisfy { access(folder + $0, F_OK) == 0 }
+    }
+
     static func otherVariables(
         in environment: [String: String] = ProcessInfo.processInfo.environment
     ) -> [String: String] {

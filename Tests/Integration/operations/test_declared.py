@@ -142,3 +142,21 @@ def test_a_set_up_refuses_variables_that_would_stop_the_node(tmp_path):
     node = Container(tmp_path, http_insecure="true")
     assert "AVIARY_HTTP_INSECURE" in refused(node.attempt("init", "--address", "127.0.0.1"))
     assert not (node.data / "aviary.cfg").exists()
+
+
+def test_an_interrupted_restore_keeps_other_restores_away(declare):
+    first, second, _ = nodes = declare(3)
+    record = {"command": "restore", "request": {}, "oldMembers": [], "id": 1, "time": 1}
+    first.data.mkdir()
+    (first.data / "set-up.pending").write_text(json.dumps(record | {"isDrill": False, "hasSetAside": True}))
+    for node in nodes:
+        node.process.start()
+    second.wait_for_reason("127.0.0.1, or was interrupted")
+    assert "127.0.0.1, or was interrupted" in refused(second.attempt("restore", "--yes"))
+
+
+def test_a_volume_with_only_backups_serves_no_empty_tree(tmp_path):
+    node = Container(tmp_path, http_port=free_port())
+    (node.data / "backups").mkdir(parents=True)
+    succeeded(aviary.run("certificates", node.data / "ca", "--nodes", "localhost"))
+    assert "aviary restore" in refused(node.attempt("serve"))
