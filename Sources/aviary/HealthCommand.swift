@@ -25,11 +25,11 @@ struct HealthCommand: AsyncParsableCommand {
             _ = try await call.get("/readyz", at: InstalledService.url(of: configuration))
             say("ready")
         } catch {
-            guard configuration.ensemble.declared.isEmpty, let lack = configuration.lackOfData
-            else {
-                fail(error)
-            }
-            fail(SetUpError(lack))
+            let lack = configuration.lackOfData
+            if configuration.ensemble.declared.isEmpty { fail(SetUpError(lack ?? "\(error)")) }
+            let hint =
+                "\nIf other members have lost their data, `aviary restore --dry-run` shows what to do."
+            fail(SetUpError("\(error)" + (lack == nil ? hint : "")))
         }
     }
 

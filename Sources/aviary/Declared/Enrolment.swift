@@ -73,8 +73,15 @@ struct Enrolment {
     }
 
     private func listen() throws -> HTTPServer {
-        let authority = try declaration.authority()
-        try authority.rehearse(for: configuration.certifiedHosts)
+        let authority: CertificateAuthority.Pair
+        do {
+            authority = try declaration.authority()
+            try authority.rehearse(for: configuration.certifiedHosts)
+        } catch {
+            throw SetUpError(
+                "cluster.ca needs a CA with an EC or RSA key. With the Helm chart, that is a secret with tls.crt and tls.key. (\(error))"
+            )
+        }
         if let warning = authority.warningOfEnd { logger.warning("\(warning)") }
         // This subject is no member's, so it opens no port and dismisses no member.
         let own = try CertificateAuthority(authority).issue(

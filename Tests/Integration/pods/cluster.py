@@ -24,7 +24,7 @@ kubectl() {
     case "$1 $2" in
     "exec -it") echo y | script -qec "sh enter-$3 ${*:5}" /dev/null ;;
     exec*) sh enter-$2 "${@:4}" ;;
-    cp*:*) mkdir $3; sh enter-${2%:*} tar -C ${2#*:} --exclude lost+found -c . | tar -C $3 -x ;;
+    cp*:*) mkdir $3; sh enter-${2%:*} sh -c "cd ${2#*:}; tar -c [!l]*" | tar -C $3 -x ;;
     cp*) tar -C $2 -c . | sh enter-${3%:*} sh -c "mkdir ${3#*:} && tar -C ${3#*:} -x" ;;
     rollout*) command kubectl "$@" --timeout=3m ;;
     *) command kubectl "$@" ;;
@@ -65,6 +65,8 @@ class Cluster:
 
     def wait_for_members(self, count):
         def is_whole():
+            for number in range(1, count + 1):
+                assert self.kubelet.pods[f"aviary-{number}"].passes("readinessProbe")
             status = json.loads(self.attempt("kubectl exec aviary-1 -- aviary status --json").stdout)
             assert len(status["members"]) == count
             assert status["failureTolerance"] == count // 2

@@ -125,6 +125,7 @@ def test_moving_to_an_installation_with_an_own_ca(installed):
     cluster.run("helm uninstall aviary; kubectl delete pvc --all")
     cluster.follow("The CA")
     cluster.follow("Installing", image="aviary:first,caSecret=my-ca", lines=slice(2))
+    assert "caSecret" in refused(cluster.attempt("helm upgrade aviary docker/chart --set image=x"))
     cluster.follow("Moving from another ensemble")
     cluster.wait_for_members(3)
     assert cluster.request("GET", "/v1/znodes/app")[1]["data"] == "kept"

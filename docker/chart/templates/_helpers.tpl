@@ -27,10 +27,16 @@
 {{- if or (hasKey .Values "replicas") (hasKey .Values "replicaCount") (not (has (toString .Values.members) (list "3" "5"))) -}}
 {{ fail "Set the size with --set members=3 or --set members=5." }}
 {{- end -}}
+{{- if gt (len .Release.Name) 52 -}}
+{{ fail "The name of a StatefulSet, and so of this release, can have at most 52 characters." }}
+{{- end -}}
 {{- if and .Release.IsInstall (eq (int .Values.members) 3) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-4" .Release.Name)) -}}
 {{ fail "There are volumes of 5 members. Add --set members=5. If pods 4 and 5 were no members, delete their claims instead." }}
 {{- end -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name -}}
+{{- if and (not $.Values.caSecret) (dig "status" "readyReplicas" 0 .) (dig "annotations" "aviary/ca-secret" "" .metadata) -}}
+{{ fail "The ensemble uses your own caSecret, and this would make another CA. Add --reset-then-reuse-values." }}
+{{- end -}}
 {{- $running := min .spec.replicas (dig "annotations" "aviary/members" "0" .metadata) -}}
 {{- if gt (int $running) (int $.Values.members) -}}
 {{ fail "The ensemble has 5 members, and this would stop two of them. Add --set members=5, or see \"Shrinking\" in docs/operations/kubernetes.md." }}

@@ -4,7 +4,10 @@ kind: StatefulSet
 metadata:
   name: {{ quote .Release.Name }}
   labels: {{ include "aviary.labels" . }}
-  annotations: { aviary/members: {{ quote .Values.members }} }
+  # The next upgrade compares these with its values.
+  annotations:
+    aviary/members: {{ quote .Values.members }}
+    aviary/ca-secret: {{ .Values.caSecret | default "" | quote }}
 spec:
   serviceName: {{ .Release.Name }}-members
   replicas: {{ .Values.members }}
