@@ -86,6 +86,7 @@ let package = Package(
         // Certificates and encrypted streams; the only target that touches GnuTLS.
         .target(name: "TLS", dependencies: ["CGnuTLS", "Text"], swiftSettings: strict),
         // GnuTLS, from Debian's libgnutls28-dev.
+        .target(name: "JWT", dependencies: ["JSON", "TLS"], swiftSettings: strict),
         .systemLibrary(
             name: "CGnuTLS", pkgConfig: "gnutls", providers: [.apt(["libgnutls28-dev"])]),
         // SASL with Kerberos, for ZooKeeper's clients; the only target that touches GSSAPI.
@@ -176,7 +177,7 @@ let package = Package(
             dependencies: [
                 "CDashboard", "CDeflate", "COpenAPI", "JSON", "Jute", "Zab", "ZnodeTree", "Replica",
                 "Storage",
-                "Node", "NodeCore", "PeerTransport", "HTTPServer", "TLS", "Text", logging,
+                "Node", "NodeCore", "PeerTransport", "HTTPServer", "JWT", "TLS", "Text", logging,
             ],
             swiftSettings: strict),
         // The sockets of ZooKeeper's clients, and the four-letter words.
@@ -235,7 +236,7 @@ let package = Package(
                 "ClientProtocol", "ClientTesting", "Gateway", "GatewayTesting", "HTTPServer",
                 "JSON", "Jute", "Node", "NodeCore", "PeerTransport", "Replica", "Simulation",
                 "Storage", "TLS",
-                "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
+                "JWT", "TLSTesting", "Zab", "ZnodeTree", arguments, logging, nioCore,
             ],
             path: "Tests/Fuzz", swiftSettings: strict),
 
@@ -269,6 +270,8 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
         .testTarget(name: "AviaryKitTests", dependencies: ["AviaryKit"], swiftSettings: strict),
+        .testTarget(
+            name: "JWTTests", dependencies: ["JSON", "JWT", "TLSTesting"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
         .testTarget(
             name: "CommandsTests", dependencies: ["AviaryKit", "Commands", "JSON"],
@@ -288,7 +291,7 @@ let package = Package(
             name: "GatewayTests",
             dependencies: [
                 "COpenAPI", "Gateway", "GatewayTesting", "HTTPServer", "JSON", "Jute", "Node",
-                "NodeCore",
+                "JWT", "NodeCore", "TLSTesting",
                 "PeerTransport", "Replica", "Simulation", "Storage", "Zab", "ZnodeTree", logging,
             ],
             swiftSettings: strict),

@@ -3,6 +3,7 @@
 #define AVIARY_CGNUTLS_SHIM_H
 
 #include <gnutls/gnutls.h>
+#include <gnutls/abstract.h>
 #include <gnutls/pkcs12.h>
 #include <gnutls/crypto.h>
 #include <gnutls/x509.h>

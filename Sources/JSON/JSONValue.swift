@@ -103,3 +103,24 @@ extension JSONValue {
         }
     }
 }
+
+extension JSONValue: JSONWritable {
+    /// The recursion is safe, because the parser limits the depth.
+    package func write(to json: inout JSONWriter) {
+        switch self {
+        case .null: json.null()
+        case .bool(let value): value.write(to: &json)
+        case .integer(let value): value.write(to: &json)
+        case .number(let text): json.verbatim(Array(text.utf8))
+        case .string(let utf8): json.string(utf8: utf8)
+        case .array(let values): json.array { for value in values { value.write(to: &$0) } }
+        case .object(let object):
+            json.object { json in
+                for member in object.members {
+                    json.key(text: String(decoding: member.key, as: UTF8.self))
+                    member.value.write(to: &json)
+                }
+            }
+        }
+    }
+}

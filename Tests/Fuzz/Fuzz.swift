@@ -59,7 +59,7 @@ struct Fuzz: AsyncParsableCommand {
                 return try DamagedDisks(copyOf: lone.folder)
             }
             var parsers = Parsers()
-            for _ in 0..<2_000 {
+            for _ in 0..<2_400 {
                 let input = parsers.next(using: &random)
                 try journal.add(input)
                 parsers.take(input)

@@ -19,7 +19,7 @@ struct Parsers {
     private static let names = [
         "operation", "transaction", "from a leader", "from a learner", "notification", "hello",
         "touches", "learner", "forwarded", "ackepoch", "epoch ends", "report", "announcement",
-        "members", "client", "snapshot", "gz", "snappy",
+        "members", "client", "snapshot", "gz", "snappy", "token", "opened token", "keys",
     ]
 
     private static let operations: [Operation] = [
@@ -67,6 +67,9 @@ struct Parsers {
         let operation = Parsers.operations.randomElement(using: &random) ?? .closeSession
         var writer = JuteWriter()
         switch name {
+        case "token": return Tokens.signed.randomElement(using: &random) ?? []
+        case "opened token": return Tokens.opened(sample("token", using: &random))
+        case "keys": return Tokens.keys
         case "operation":
             // Its type comes first, as it does in what learners forward.
             writer.write(int: operation.code.rawValue)
@@ -136,6 +139,9 @@ struct Parsers {
                 var reader = JuteReader(bytes)
                 let code = OperationCode(rawValue: try reader.readInt())
                 perform(Operation.decode(code: code, body: reader.rest()))
+            case "token": try Tokens.take(bytes)
+            case "opened token": try Tokens.take(opened: bytes)
+            case "keys": for token in Tokens.signed { try Tokens.take(token, keys: bytes) }
             case "client": ClientPackets.take(bytes)
             case "transaction": _ = try TxnRecord(payload: bytes)
             case "from a leader": try decode(bytes, from: .leader)
