@@ -1645,6 +1645,9 @@ paths:
                     description: The owner of the token or certificate.
                     type: [string, 'null']
                   role: {enum: [none, read, write, owner, admin]}
+                  issuer: {type: string, description: The name of a JWT's issuer.}
+                  rules: {type: array, items: {type: string}, description: The rules that a JWT matches.}
+                  claims: {type: object, description: The verified claims of a JWT.}
                   subtree:
                     description: The first of `subtrees`; null for the whole tree.
                     type: [string, 'null']
@@ -1915,6 +1918,8 @@ paths:
                 required: [replicated, entries]
                 properties:
                   replicated: {type: boolean, description: Whether the ensemble keeps the tokens.}
+                  issuers: {type: array, items: {$ref: '#/components/schemas/Issuer'}}
+                  rules: {type: array, items: {$ref: '#/components/schemas/Rule'}}
                   public:
                     description: The subtrees that anybody may read.
                     type: array
@@ -2074,6 +2079,182 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ClientReport'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/issuers/{name}:
+    parameters:
+      - {name: name, in: path, required: true, description: A short name for the issuer., schema: {type: string}}
+      - $ref: '#/components/parameters/requestID'
+    put:
+      tags: [access]
+      operationId: trustIssuer
+      summary: Trust an issuer of JWTs; for administrators.
+      description: |
+        The node fetches the issuer's keys, or answers 409 `bad-issuer`. A second request replaces the settings
+        and keeps the rules. Needs replicated access, and Aviary 0.5 on all members.
+      security: [{}, {admin: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [audience]
+              properties:
+                url: {type: string, description: The claim `iss` of its tokens.}
+                audience: {type: string, description: What the claim `aud` must contain.}
+                nameClaim: {type: string, default: sub, description: The claim that names a token's owner.}
+                signIn: {type: boolean, default: false, description: Whether the dashboard offers this issuer.}
+                kubernetes: {type: boolean, default: false, description: Trusts the cluster of the node's pod instead of `url`.}
+                ca: {type: string, description: The CA certificates for its HTTPS as PEM. By default those of the system.}
+                keys: {type: array, items: {type: object}, description: Its JSON Web Keys. No node then calls the issuer.}
+      responses:
+        '200':
+          description: The issuer is trusted.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Issuer'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+    delete:
+      tags: [access]
+      operationId: distrustIssuer
+      summary: Refuse an issuer's tokens, and remove its rules; for administrators.
+      security: [{}, {admin: []}]
+      responses:
+        '200':
+          description: The issuer is removed.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [rules, unconfirmed]
+                properties:
+                  rules: {type: array, items: {type: string}, description: The names of the removed rules.}
+                  unconfirmed: {type: array, items: {type: integer}, description: 'After a change: the members that have not confirmed it within three seconds.'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/rules:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    post:
+      tags: [access]
+      operationId: addRule
+      summary: Give rights to an issuer's tokens with certain claims; for administrators.
+      description: |
+        Rules and tokens share their names, and `DELETE /v1/access/{name}` removes either.
+      security: [{}, {admin: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [name, issuer, claims, rights]
+              properties:
+                name: {type: string, description: As for a token.}
+                issuer: {type: string, description: The name of a trusted issuer.}
+                claims: {type: object, additionalProperties: {type: string}, description: At most 20 claims that must all match.}
+                rights: {type: array, items: {type: string}, description: As for a token.}
+                replace: {type: boolean, default: false, description: Replaces a rule of this name.}
+      responses:
+        '201':
+          description: The rule is in force.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Rule'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/Problem'}
+        '507': {$ref: '#/components/responses/Problem'}
+
+  /v1/sign-in:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [access]
+      operationId: getSignIn
+      summary: The issuer with which the dashboard signs in. Needs no role.
+      responses:
+        '200':
+          description: No issuer or one.
+          headers:
+            Aviary-Zxid: {$ref: '#/components/headers/zxid'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [issuers]
+                properties:
+                  issuers:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, url, clientId, authorizationEndpoint, tokenEndpoint, scope]
+                      properties:
+                        name: {type: string}
+                        url: {type: string}
+                        clientId: {type: string}
+                        authorizationEndpoint: {type: string}
+                        tokenEndpoint: {type: string}
+                        scope: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Busy'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /signed-in:
+    parameters:
+      - $ref: '#/components/parameters/requestID'
+    get:
+      tags: [access]
+      operationId: getSignedIn
+      summary: The page to which an issuer sends the browser back. Needs no role.
+      description: |
+        The node ignores the query, which the page hands to the dashboard.
+      responses:
+        '200':
+          description: The page.
+          content:
+            text/html:
+              schema: {type: string}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -4452,6 +4633,33 @@ components:
           properties:
             end: {enum: [caught-up, wait, expired, stopping, busy, revoked]}
             next: {$ref: '#/components/schemas/Cursor'}
+    Issuer:
+      description: A trusted issuer of JWTs.
+      type: object
+      required: [name, url, audience, nameClaim, signIn, keys, source]
+      properties:
+        name: {type: string}
+        url: {type: string}
+        audience: {type: string}
+        nameClaim: {type: string}
+        signIn: {type: boolean}
+        keys: {type: array, items: {type: object}, description: The stored JSON Web Keys.}
+        source: {type: string, enum: [discovery, kubernetes, given], description: Where the keys come from.}
+        ca: {type: string}
+        authorizationEndpoint: {type: string}
+        tokenEndpoint: {type: string}
+        scope: {type: string}
+        unconfirmed: {type: array, items: {type: integer}, description: 'After a change: the members that have not confirmed it within three seconds.'}
+    Rule:
+      description: The rights of an issuer's tokens with certain claims.
+      type: object
+      required: [name, issuer, claims, rights]
+      properties:
+        name: {type: string}
+        issuer: {type: string}
+        claims: {type: object, additionalProperties: {type: string}}
+        rights: {type: array, items: {type: string}}
+        unconfirmed: {type: array, items: {type: integer}, description: 'After a change: the members that have not confirmed it within three seconds.'}
     PublicSubtrees:
       type: object
       required: [public, unconfirmed]
@@ -5041,6 +5249,7 @@ components:
         type: {type: string, description: The address that explains the code.}
         title: {type: string}
         status: {type: integer}
+        check: {type: string, description: 'The check that a JWT has failed, such as `expired` or `audience`.'}
         detail: {type: string}
         code: {$ref: '#/components/schemas/ProblemCode'}
         path: {$ref: '#/components/schemas/Path'}
@@ -5169,6 +5378,7 @@ components:
         - document-too-large
         - cannot-undo
         - forgotten
+        - bad-issuer
         - needs-upgrade
         - has-own-value
         - access-not-replicated

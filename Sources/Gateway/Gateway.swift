@@ -69,6 +69,7 @@ package final class Gateway: HTTPHandler {
         tasks.start(pause: Beat.period, of: self) {
             $0.handlers.cluster.watch.watchCluster()
             $0.site.access.review()
+            $0.site.issuedTokens.review()
         }
         if let duties = handlers.memberDuties {
             tasks.start(pause: .milliseconds(500), of: duties) { await $0.perform() }
@@ -85,6 +86,7 @@ package final class Gateway: HTTPHandler {
 
     package func stop() async {
         await tasks.stop()
+        await site.issuedTokens.keys.stop()
         auditor.audit.flush()
     }
 

@@ -47,6 +47,8 @@ package struct GatewayOptions: Sendable {
     package var allowsRemoteMembers = false
     /// Nil without `cluster.managed`.
     package var management: Management?
+    /// Only the executable has an HTTPS client.
+    package var fetchFromIssuer: IssuerFetch = { _ in throw Problem(.badIssuer) }
     /// `cluster.id`; nil if it is not configured.
     package var clusterID: String?
     /// Returns when each of this node's certificates expires, in seconds since 1970.

@@ -28,6 +28,7 @@ struct Handlers: Sendable {
     let memberChanges: MemberChanges
     let access: ClientAccess
     let publishing: Publishing
+    let trusting: Trusting
     let clients: ClientReport
     let invitations: Invitations
     let memberDuties: MemberDuties?
@@ -94,6 +95,8 @@ struct Handlers: Sendable {
         access = ClientAccess(
             site: site, members: members, editor: accessEditor, auditor: responder.auditor)
         publishing = Publishing(members: members, editor: accessEditor)
+        trusting = Trusting(
+            site: site, members: members, editor: accessEditor, auditor: responder.auditor)
         clients = ClientReport(site: site, members: members)
         invitations = Invitations(
             site: site, members: members, editor: accessEditor, auditor: responder.auditor)
@@ -105,7 +108,7 @@ struct Handlers: Sendable {
         commands = Commands(node: node, site: site, metrics: counts, authenticator: authenticator)
         snapshots = Snapshots(node: node, snapshots: catalog, downloads: downloads)
         recovery = Recovery(node: node, options: options)
-        pages = Pages(node: node, gate: keeper.gate)
+        pages = Pages(node: node, gate: keeper.gate, access: site.access)
         oldRecovery = OldRecovery(node: node)
         oldRestore = OldRestore(node: node, trees: trees)
     }

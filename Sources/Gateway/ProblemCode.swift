@@ -313,6 +313,9 @@ package final class ProblemCode: Equatable, Sendable {
         This needs an earlier value that an administrator has withdrawn. Later moments, and subtrees \
         without that value, can still be read and rolled back to.
         """)
+    package static let badIssuer = ProblemCode(
+        "bad-issuer", 409, "Issuer cannot be used",
+        "The node cannot fetch the issuer's discovery document or keys, or they do not fit.")
     package static let needsUpgrade = ProblemCode(
         "needs-upgrade", 409, "A member is too old",
         "A member runs ZooKeeper or an older Aviary, or has not been seen yet.")
@@ -361,7 +364,8 @@ extension ProblemCode: CaseIterable {
         transactionTooLarge, uriTooLong, unsupportedEncoding, expectationFailed, misdirected,
         preconditionRequired, busy, throttled, tooManyKeys, headersTooLarge, internalError,
         needsAviaryLeader, noQuorum, electing, nodeBehind, overloaded, stopping, outcomeUnknown,
-        httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, needsUpgrade,
+        httpVersion, quota, noSpace, documentTooLarge, cannotUndo, forgotten, badIssuer,
+        needsUpgrade,
         accessNotReplicated, nameExists, noName, nameInFile, tokensDiffer, notManaged,
         badInvitation, hasOwnValue,
     ]

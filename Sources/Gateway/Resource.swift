@@ -157,6 +157,8 @@ extension Resource {
         static let anyOrigin = Traits(rawValue: 1 << 18)
         /// Needs no role in a public subtree; see `Strangers`.
         static let publishable: Traits = Traits(rawValue: 1 << 19)
+        /// The query is meant for the page, and may have any parameters.
+        static let ignoresQuery = Traits(rawValue: 1 << 20)
     }
 }
 
@@ -211,7 +213,9 @@ package struct MatchedRequest: Sendable {
             throw problem
         }
         (self.operation, traits) = (operation, operation.traits)
-        query = try head.rawQuery.map(Query.init) ?? Query()
+        query =
+            operation.traits.contains(.ignoresQuery)
+            ? Query() : try head.rawQuery.map(Query.init) ?? Query()
         if !query.isEmpty {
             try query.check(
                 known: operation.allParameters,

@@ -176,6 +176,16 @@ extension Resource {
             "/v1/access/{name}", parameter: .text, metric: "access-name",
             .delete({ $0.access.revoke }, [], [.administrative, .unconditional])),
         Resource(
+            "/v1/issuers/{name}", parameter: .text, metric: "issuer",
+            .put({ $0.trusting.trust }, [], [.json, .administrative, .unconditional]),
+            .delete({ $0.trusting.distrust }, [], [.administrative, .unconditional])),
+        Resource(
+            "/v1/rules", metric: "rules",
+            .post({ $0.trusting.addRule }, [], [.json, .administrative, .unconditional])),
+        Resource(
+            "/v1/sign-in", metric: "sign-in",
+            .get({ $0.trusting.readSignIn }, [], [.open, .unconditional])),
+        Resource(
             "/v1/public/{path}", metric: "public",
             .put({ $0.publishing.change }, [], [.administrative, .unconditional]),
             .delete({ $0.publishing.change }, [], [.administrative, .unconditional])),
@@ -212,6 +222,9 @@ extension Resource {
             "/commands/{name}", metric: "commands",
             .get({ $0.commands.runCommand }, [], .unconditional)),
         Resource("/", metric: "dashboard", .get({ $0.pages.readDashboard }, [], .open)),
+        Resource(
+            "/signed-in", metric: "signed-in",
+            .get({ $0.pages.readSignedIn }, [], [.open, .ignoresQuery])),
         Resource("/dashboard/{name}", metric: "files", .get({ $0.pages.readDashboard }, [], .open)),
         Resource(
             "/client.js", metric: "client", .get({ $0.pages.readClient }, [], [.open, .anyOrigin])),

@@ -36,7 +36,7 @@ import Testing
             "GET /livez": .none, "GET /readyz": .none, "GET /v1/whoami": .none,
             "GET /client.js": .none, "GET /client/{name}": .none, "GET /": .none,
             "GET /dashboard/{name}": .none, "POST /v1/reads": .read,
-            "GET /v1/cluster/standing": .none,
+            "GET /v1/cluster/standing": .none, "GET /v1/sign-in": .none, "GET /signed-in": .none,
             "GET /v1/cluster/ca": .none, "POST /v1/cluster/join": .none,
         ]
         try await LoneGateway.run(options()) { lone in

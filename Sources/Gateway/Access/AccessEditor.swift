@@ -48,3 +48,13 @@ struct AccessEditor: Sendable {
         return (done.plan.value, done.last.zxid)
     }
 }
+
+extension NodeInterface {
+    /// Submits a write of this node itself, which may change the access list.
+    func submitAsKeeper(_ write: Write) async -> WriteOutcome {
+        let caller = Caller(identities: [Identity(scheme: "super", id: ""), AccessZnode.keeper])
+        return await awaiting(orIfDropped: .unavailable(.stopping)) {
+            submit(write, caller, timeout: .seconds(1), complete: $0)
+        }
+    }
+}

@@ -13,6 +13,7 @@ package struct AccessList: Equatable, Sendable {
     /// What a new or restored member writes into its configuration.
     package var settings: [String: String] = [:]
     package var publicSubtrees: PublicSubtrees = PublicSubtrees()
+    package var issuers: IssuerRoll = IssuerRoll()
 
     static let mostBytes: Int = 768 << 10
 
@@ -25,8 +26,35 @@ package struct AccessList: Equatable, Sendable {
             $0.principal.name == name && $0.principal.role == .admin
         }
         members.endInvitations(of: name, isAdministrator: isAdministrator)
+        if let rule = issuers.rules.first(where: { $0.name == name }), rule.isForAdministrators {
+            members.endInvitations(ofIssuer: rule.issuer)
+        }
         let left = Set(members.invitations.map(\.id))
         return before.map(\.id).filter { !left.contains($0) }
+    }
+
+    /// Rules and tokens share their names, so that one command revokes either.
+    mutating func add(_ rule: ClaimRule, replacing: Bool, beside file: Principals, now: Int64)
+        throws(Problem)
+    {
+        if rule.name == "admin-token" || clients.names(at: .min, beside: file).contains(rule.name) {
+            throw Problem(
+                .nameExists,
+                "A token has the name \(rule.name). Choose another name, or revoke that token.")
+        }
+        if replacing {
+            _ = endInvitations(of: rule.name, now: now)
+            _ = issuers.removeRule(rule.name)
+        }
+        try issuers.add(rule)
+    }
+
+    /// Removes a rule, or the credentials of a name. A tokens file can give a name both.
+    mutating func revoke(_ name: String, beside file: Principals) throws(Problem) {
+        if issuers.removeRule(name) != nil, !clients.names(at: .min, beside: file).contains(name) {
+            return
+        }
+        try clients.revoke(name, beside: file)
     }
 }
 
@@ -38,15 +66,17 @@ extension AccessList {
         let json = (try? JSONParser.parse((tree.data(of: SystemPath.access) ?? nil) ?? [])) ?? .null
         self.init(
             clients: ClientRoll(json), members: MemberRoll(json),
-            settings: json["settings"]?.strings ?? [:], publicSubtrees: PublicSubtrees(json))
+            settings: json["settings"]?.strings ?? [:], publicSubtrees: PublicSubtrees(json),
+            issuers: IssuerRoll(json))
     }
 
     package var data: [UInt8] {
         JSONWriter.object { json in
-            if !publicSubtrees.isEmpty {
+            if !publicSubtrees.isEmpty || !issuers.issuers.isEmpty {
                 // `hasExtendedAccessList` expects this member first.
                 json.member("extended", true)
                 publicSubtrees.write(to: &json)
+                issuers.write(to: &json)
             }
             clients.write(to: &json)
             members.write(to: &json)

@@ -26,6 +26,7 @@ struct ClientAccess: Sendable {
             return call.json(zxid: site.node.servedZxid) { json in
                 json.member("replicated", list != nil)
                 json.member("public", list?.publicSubtrees.paths ?? [])
+                (list?.issuers ?? IssuerRoll()).write(to: &json)
                 json.objects("entries", rows.sorted { $0.principal.name < $1.principal.name }) {
                     json, row in
                     let kind =
@@ -118,6 +119,7 @@ struct ClientAccess: Sendable {
         )
         return .task { () throws(Problem) in
             let (new, zxid) = try await editor.change(call) { list, _ throws(Problem) in
+                try list.issuers.requireNoRule(order.name)
                 // Without an overlap, the earlier token is revoked, perhaps because it was stolen.
                 if order.overlap == 0 {
                     _ = list.endInvitations(of: order.name, now: Node.wallClock)
@@ -172,7 +174,7 @@ struct ClientAccess: Sendable {
         return .task { () throws(Problem) in
             let (ended, zxid) = try await editor.change(call) { list, _ throws(Problem) in
                 let ended = list.endInvitations(of: name, now: Node.wallClock)
-                try list.clients.revoke(name, beside: file)
+                try list.revoke(name, beside: file)
                 return ended
             }
             let unconfirmed = await members.unconfirmed(zxid, call)

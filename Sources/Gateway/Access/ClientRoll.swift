@@ -32,6 +32,17 @@ package struct ClientRoll: Equatable, Sendable {
 
     package init() {}
 
+    static func check(name: String) throws(Problem) {
+        guard name.utf8.count <= 64, name.first.map({ $0.isLetter || $0.isNumber }) == true,
+            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-@+".contains($0)) })
+        else {
+            throw Problem(
+                .badRequest,
+                "A name has at most 64 ASCII letters, digits and ._-@+, and begins with a letter or a digit."
+            )
+        }
+    }
+
     /// The names that have a valid credential, or a line of `file` that counts, in order.
     package func names(at now: Int64, beside file: Principals = Principals()) -> [String] {
         let valid =
@@ -98,14 +109,7 @@ package struct ClientRoll: Equatable, Sendable {
             if earlier.isEmpty { throw Problem(.noName, "There is no name \(name) to replace.") }
             return
         }
-        guard name.utf8.count <= 64, name.first.map({ $0.isLetter || $0.isNumber }) == true,
-            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-@+".contains($0)) })
-        else {
-            throw Problem(
-                .badRequest,
-                "A name has at most 64 ASCII letters, digits and ._-@+, and begins with a letter or a digit."
-            )
-        }
+        try Self.check(name: name)
         if earlier.contains(where: { $0.isValid(at: now) }) {
             throw Problem(
                 .nameExists, "The name \(name) exists. Choose another name, or replace its token.")

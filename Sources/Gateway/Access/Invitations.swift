@@ -106,7 +106,8 @@ struct Invitations: Sendable {
                 if tree.hasExtendedAccessList, !call.headers.contains("Aviary-Extended") {
                     throw Problem(
                         .needsUpgrade,
-                        "A subtree is public, so a new member needs Aviary 0.5 or later.")
+                        "A subtree is public or an issuer is trusted, so a new member needs Aviary 0.5 or later."
+                    )
                 }
                 guard
                     present.servers.allSatisfy({

@@ -120,11 +120,7 @@ final class MemberDuties: Sendable {
     }
 
     private func submit(_ write: Write) async throws(Problem) {
-        let caller = Caller(identities: [Identity(scheme: "super", id: ""), AccessZnode.keeper])
-        let outcome = await awaiting(orIfDropped: .unavailable(.stopping)) {
-            site.node.submit(write, caller, timeout: .seconds(1), complete: $0)
-        }
-        switch outcome {
+        switch await site.node.submitAsKeeper(write) {
         case .committed:
             if case .changeMembers = write {
                 logger.notice("this node has joined as member \(site.node.id)")

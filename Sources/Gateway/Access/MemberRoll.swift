@@ -110,6 +110,10 @@ package struct MemberRoll: Equatable, Sendable {
         invitations.removeAll { $0.maker.map { $0 == name } ?? isAdministrator }
     }
 
+    mutating func endInvitations(ofIssuer name: String) {
+        invitations.removeAll { $0.maker?.utf8.starts(with: "\(name):".utf8) == true }
+    }
+
     /// Uses an invitation up, or recognizes the node that has used it.
     mutating func admit(_ node: Application, to members: Membership, now: Int64) throws(Problem)
         -> Record

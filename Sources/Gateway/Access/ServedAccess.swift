@@ -56,6 +56,8 @@ final class ServedAccess: Sendable {
 
     var publicSubtrees: PublicSubtrees { table.list?.publicSubtrees ?? PublicSubtrees() }
 
+    var issuers: IssuerRoll { table.list?.issuers ?? IssuerRoll() }
+
     /// Lets credentials expire, and ends the waits of clients whose rights have changed.
     func review() {
         if table.nextExpiry <= Node.wallClock { expiries.add(1, ordering: .releasing) }

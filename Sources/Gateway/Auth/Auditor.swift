@@ -58,6 +58,10 @@ package final class Auditor: Sendable {
         }
         audit.add(kind) { json in
             json.member("who", credentials.principal?.name)
+            if let issued = credentials.principal?.issued {
+                json.member("sub", Self.auditText(issued.subject.utf8))
+                json.member("rules", issued.rules)
+            }
             json.member("role", credentials.role.rawValue)
             json.member(
                 "identities",

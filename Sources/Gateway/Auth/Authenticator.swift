@@ -1,6 +1,7 @@
 package import HTTPServer
 import JSON
 import Jute
+import Node
 import Synchronization
 
 /// The settings that decide who a client is, and what it may do.
@@ -29,6 +30,7 @@ package final class Authenticator: Sendable {
     private let options: AccessOptions
     private let principals: Mutex<Principals>
     private let ensemble: ServedAccess?
+    private let issuedTokens: IssuedTokens?
     let guesses = GuessLimit()
     private let replacements = Atomic(0)
 
@@ -40,7 +42,8 @@ package final class Authenticator: Sendable {
 
     package convenience init(_ options: AccessOptions) { self.init(options, ensemble: nil) }
 
-    init(_ options: AccessOptions, ensemble: ServedAccess?) {
+    init(_ options: AccessOptions, ensemble: ServedAccess?, issuedTokens: IssuedTokens? = nil) {
+        self.issuedTokens = issuedTokens
         (self.options, self.ensemble) = (options, ensemble)
         principals = Mutex(options.principals)
     }
@@ -69,7 +72,9 @@ package final class Authenticator: Sendable {
         guard let principal = credentials.principal else {
             return Problem(.forbidden, "The subtree is no longer public.")
         }
-        return find(principal.proof) == nil
+        let present: Principal?
+        do { present = try current(principal) } catch { return error }
+        return present == nil
             ? Problem(.unauthenticated, "This node no longer knows the token.")
             : Problem(.overloaded, "Your rights have changed. Send the request again.")
     }
@@ -95,7 +100,7 @@ package final class Authenticator: Sendable {
                 credentials.principal = named
             }
         }
-        var owner = strongToken(in: head.headers)
+        var owner = try strongToken(in: head.headers)
         if owner == nil { owner = try passwordToken(in: head.headers, &credentials) }
         if let owner { credentials.principal = owner }
         if head.headers.contains("Aviary-Auth")
@@ -111,7 +116,9 @@ package final class Authenticator: Sendable {
                 throw Authenticator.unsynchronized
             }
             credentials.areOutdated = { [self] in
-                version != readAt && find(principal.proof) != principal
+                if let end = principal.issued?.end, end <= Node.wallClock { return true }
+                // `loss` reports why a JWT is refused now.
+                return version != readAt && (try? current(principal)) != principal
             }
         }
         if credentials.principal?.role == .admin || isSuperUser(credentials) {
@@ -125,11 +132,11 @@ package final class Authenticator: Sendable {
 
     /// The owner of a token that is too long to be guessed. Such a token does not count for
     /// the guesses of its address, so strangers behind the same proxy cannot lock its client out.
-    private func strongToken(in headers: HTTPHeaders) -> Principal? {
+    private func strongToken(in headers: HTTPHeaders) throws(Problem) -> Principal? {
         let values = headers.values("Authorization")
         guard values.count == 1, isSame(values[0].prefix(7), as: "bearer ") else { return nil }
         let token = trimmed(values[0].dropFirst(7))
-        return token.count >= 32 ? find(Principal.Proof(token: token)) : nil
+        return token.count >= 32 ? try self.owner(of: token) : nil
     }
 
     /// The owner of a long token that is the password of Basic. The pair stays a `digest` identity too.
@@ -142,7 +149,7 @@ package final class Authenticator: Sendable {
             case let token = pair.drop(while: { $0 != UInt8(ascii: ":") }).dropFirst(),
             token.count >= 32
         else { return nil }
-        guard let principal = find(Principal.Proof(token: token)) else {
+        guard let principal = try owner(of: token) else {
             if token.count == 68, token.starts(with: ClientRoll.tokenPrefix.utf8) {
                 throw refusal(of: token)
             }
@@ -187,7 +194,7 @@ package final class Authenticator: Sendable {
     ) throws(Problem) {
         if let (scheme, value) = try Authenticator.split(headers.values("Authorization")) {
             if isSame(scheme, as: "bearer") {
-                guard let principal = find(Principal.Proof(token: value)) else {
+                guard let principal = try owner(of: value) else {
                     throw refusal(of: value)
                 }
                 credentials.principal = principal
@@ -213,6 +220,22 @@ package final class Authenticator: Sendable {
         case .expired, .revoked: nil
         case nil: principals.withLock { $0[proof] }
         }
+    }
+
+    /// - Throws: Why a JWT is refused.
+    private func owner(of token: ArraySlice<UInt8>) throws(Problem) -> Principal? {
+        let proof = Principal.Proof(token: token)
+        if let known = find(proof) { return known }
+        do {
+            return try issuedTokens?.owner(of: token, proof: proof)
+        } catch {
+            if error.code == .unauthenticated { guesses.failures.add(1, ordering: .relaxed) }
+            throw error
+        }
+    }
+
+    private func current(_ principal: Principal) throws(Problem) -> Principal? {
+        principal.issued == nil ? find(principal.proof) : try issuedTokens?.current(principal)
     }
 
     private func refusal(of token: ArraySlice<UInt8>) -> Problem {

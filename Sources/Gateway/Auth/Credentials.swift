@@ -50,6 +50,12 @@ package struct Credentials: Sendable {
     /// - Throws: `unauthenticated` if the client has sent no credentials, otherwise `forbidden`.
     package func require(_ needed: Role) throws(Problem) {
         if role >= needed { return }
+        if principal?.issued?.rules.isEmpty == true {
+            throw Problem(
+                .forbidden,
+                "The token is valid, but no rule matches its claims. `aviary whoami` and /v1/whoami show them."
+            )
+        }
         let isUnlisted = principal == nil && identities.contains { $0.scheme == "x509" }
         let hint = isUnlisted ? "Your certificate has no line in http.tokens." : "See /v1/whoami."
         throw Problem(

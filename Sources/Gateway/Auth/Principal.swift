@@ -46,6 +46,8 @@ package final class Principal: Equatable, Sendable {
     package let proof: Proof
     /// The role at a znode is the highest one of the grants at or above it.
     package let grants: [Grant]
+    /// Nil unless the token is a JWT.
+    let issued: IssuedIdentity?
 
     package struct Grant: Equatable, Sendable {
         package let role: Role
@@ -53,7 +55,11 @@ package final class Principal: Equatable, Sendable {
         package let subtree: ZnodePath?
     }
 
-    init(name: String, role: Role, proof: Proof, subtree: ZnodePath? = nil, further: [Grant] = []) {
+    init(
+        name: String, role: Role, proof: Proof, subtree: ZnodePath? = nil, further: [Grant] = [],
+        issued: IssuedIdentity? = nil
+    ) {
+        self.issued = issued
         (self.name, self.proof) = (name, proof)
         grants =
             (role == .none && !further.isEmpty ? [] : [Grant(role: role, subtree: subtree)])

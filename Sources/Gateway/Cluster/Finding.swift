@@ -17,6 +17,7 @@ struct Finding: Equatable, Sendable {
         case certificateUnused = "certificate-unused"
         case tokensWrong = "tokens-wrong"
         case tokensUnreadable = "tokens-unreadable"
+        case issuerFails = "issuer-fails"
         case tokensDiffer = "tokens-differ"
         case noBackups = "no-backups"
 
@@ -83,6 +84,7 @@ extension ClusterView {
             case .certificateUnused: .certificateUnused
             case .tokensWrong: .tokensWrong
             case .tokensUnreadable: .tokensUnreadable
+            case .issuerFails: .issuerFails
             }
         }.map { Finding(kind: $0, member: member.id) }
         if let end = setUp.certificateEnd, case let days = (end - now) / 86_400_000, days < 30 {
@@ -157,6 +159,11 @@ extension Finding {
                 (
                     "\(node) cannot read http.tokens. Revoked tokens still work, and it would not start again.",
                     check
+                )
+            case .issuerFails:
+                (
+                    "\(node) cannot fetch the keys of an issuer. Tokens with the stored keys still work.",
+                    "Its log names the issuer and the cause."
                 )
             case .tokensDiffer:
                 (

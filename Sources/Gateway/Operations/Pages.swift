@@ -9,12 +9,16 @@ import Node
 struct Pages: Sendable {
     let node: any NodeInterface
     let gate: OriginCheck
+    let access: ServedAccess
 
     /// `GET /` and `GET /dashboard/{name}`. The files need no role, because they contain no data.
     func readDashboard(_ call: Call) throws(Problem) -> Reply {
         let name = if case .name(let name) = call.match.target { name } else { "index.html" }
         return try file(name, call)
     }
+
+    /// `GET /signed-in`, to which an issuer sends the browser back.
+    func readSignedIn(_ call: Call) throws(Problem) -> Reply { try file("signed-in.html", call) }
 
     /// `GET /client.js` and `GET /client/{name}`.
     func readClient(_ call: Call) throws(Problem) -> Reply {
@@ -49,7 +53,8 @@ struct Pages: Sendable {
     /// The page may load only its own files, and talk only to members. A policy cannot name an IPv6
     /// address, so the page does not continue with a member that has one.
     private var contentPolicy: String {
-        let members = gate.members.filter { !$0.contains("[") }.map { " " + $0 }.joined()
+        let issuer = access.issuers.forSignIn?.signIn.map { [$0.token.origin] } ?? []
+        let members = (gate.members + issuer).filter { !$0.contains("[") }.map { " " + $0 }.joined()
         return """
             default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
             connect-src 'self'\(members); base-uri 'none'; form-action 'none'; \
@@ -80,6 +85,7 @@ struct Pages: Sendable {
             call.json(zxid: node.servedZxid) { json in
                 json.member("name", credentials.principal?.name)
                 json.member("role", credentials.role.rawValue)
+                credentials.principal?.issued?.write(to: &json)
                 json.member("subtree", credentials.principal?.subtree)
                 json.objects("subtrees", credentials.principal?.grants ?? []) { json, grant in
                     json.member("path", grant.subtree ?? .root)

@@ -93,13 +93,16 @@ final class Gatekeeper: Sendable {
         let credentials: Credentials
         private let headers: HTTPHeaders
         private let premises: Premises
+        /// When the JWT expires.
+        private let end: Int64?
 
         init(_ credentials: Credentials, _ headers: HTTPHeaders, _ premises: Premises) {
             (self.credentials, self.headers, self.premises) = (credentials, headers, premises)
+            end = credentials.principal?.issued?.end
         }
 
         func holds(for context: RequestContext, _ premises: Premises) -> Bool {
-            self.premises == premises
+            self.premises == premises && end.map { Node.wallClock < $0 } != false
                 && (headers.isCopy(of: context.headers)
                     || headers.equals(context.headers, apartFromValuesOf: Self.varyingFields))
         }
@@ -125,7 +128,10 @@ final class Gatekeeper: Sendable {
         // preflight request has no credentials.
         if head.method == .options { return Credentials() }
         var credentials = try authenticator.identify(head)
-        if let name = credentials.principal?.name {
+        // A public issuer's other users must not fill the table of names.
+        if let name = credentials.principal?.name,
+            credentials.principal?.issued?.rules.isEmpty != true
+        {
             credentials.countingSlot = site.clientCounts.slot(of: name)
         }
         if head.headers.contains("Idempotency-Key") {

@@ -10,6 +10,7 @@ final class Site: Sendable {
     let node: any NodeInterface
     let options: GatewayOptions
     let access: ServedAccess
+    let issuedTokens: IssuedTokens
     let authenticator: Authenticator
     let clientCounts: ClientCounts = ClientCounts()
     let startedAt = ContinuousClock.now
@@ -24,7 +25,8 @@ final class Site: Sendable {
     init(_ node: any NodeInterface, _ options: GatewayOptions) {
         (self.node, self.options, nodeName) = (node, options, Array(String(node.id).utf8))
         access = ServedAccess(node)
-        authenticator = Authenticator(options.access, ensemble: access)
+        issuedTokens = IssuedTokens(node, access, fetch: options.fetchFromIssuer)
+        authenticator = Authenticator(options.access, ensemble: access, issuedTokens: issuedTokens)
     }
 
     func attach(_ server: HTTPServer) { self.server.withLock { $0.server = server } }
@@ -45,6 +47,7 @@ final class Site: Sendable {
         if let management = options.management {
             setUp.isJoining = table.list?.members.record(of: management.key)?.stage != .joined
         }
+        if issuedTokens.keys.isFailing { setUp.faults.insert(.issuerFails) }
         return setUp
     }
 

@@ -39,7 +39,9 @@ extension Credentials {
         let passwords = identities.filter { $0.scheme == "digest" }
             .map { Array($0.id.utf8) }.sorted { $0.precede($1) }
         var hash = SHA256()
-        for part in [Array((principal?.name ?? "").utf8)] + passwords { hash.update(part: part) }
+        for part in [Array((principal?.issued?.owner ?? principal?.name ?? "").utf8)] + passwords {
+            hash.update(part: part)
+        }
         return .sha256(Array(hash.finish().bytes.prefix(16)))
     }
 }

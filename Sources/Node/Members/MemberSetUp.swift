@@ -10,6 +10,7 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
         case certificateUnused = "certificate-unused"
         case tokensWrong = "tokens-wrong"
         case tokensUnreadable = "tokens-unreadable"
+        case issuerFails = "issuer-fails"
     }
 
     package var faults: Set<Fault> = []

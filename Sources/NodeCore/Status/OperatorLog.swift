@@ -21,7 +21,8 @@ struct OperatorLog {
         guard olderMembers.isDue(after: 60_000, now: now) else { return }
         let need =
             lacksOnlyExtension
-            ? "a public subtree needs Aviary 0.5" : "replicated access needs Aviary 0.4"
+            ? "an issuer or a public subtree needs Aviary 0.5"
+            : "replicated access needs Aviary 0.4"
         logger.error(
             "server \(server) is refused: \(need) or later on every member"
         )

@@ -67,6 +67,9 @@ NEED_A_SET_UP = {
     "DELETE /v1/cluster/invitations/{name}",
     "POST /v1/cluster/join",
     "POST /v1/access",
+    "PUT /v1/issuers/{name}",
+    "DELETE /v1/issuers/{name}",
+    "POST /v1/rules",
     "PUT /v1/public/{path}",
     "DELETE /v1/public/{path}",
     "DELETE /v1/access/{name}",
@@ -92,6 +95,8 @@ def run(make_ensemble, tmp_path):
                 *("--suppress-health-check", "all", "--continue-on-failure", "--no-color"),
                 # Random credentials are refused before the node looks at the request.
                 *("--generation-with-security-parameters", "false"),
+                # A random URL could make the node call another machine.
+                *("--exclude-operation-id", "trustIssuer"),
                 *("--seed", str(SEED)),
             ],
             env={
