@@ -21,7 +21,7 @@ struct HealthCommand: AsyncParsableCommand {
         let configuration = Preflight.draft(file: config, arguments: []).configuration
         do {
             // The certificate need not be valid for a local address, and the request has no secret.
-            let call = NodeCall(tls: try Self.context(configuration), checksServer: false)
+            let call = SingleCall(tls: try Self.context(configuration), checksServer: false)
             _ = try await call.get("/readyz", at: InstalledService.url(of: configuration))
             say("ready")
         } catch {

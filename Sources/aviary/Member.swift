@@ -67,6 +67,7 @@ struct Member {
         let clientPort =
             configuration.clients.isServed
             ? ClientPort(ClientPort.Settings(configuration, security), logger: logger) : nil
+        options.fetchFromIssuer = IssuerClient.fetch
         options.clientPortCounts = { clientPort?.counts }
         if let clientPort { options.clientPortReport = clientPort.report }
         let members = Members(node, options.cluster, backups: schedule)

@@ -18,12 +18,22 @@ struct WhoAmICommand: ClientCommand {
         if format.json { return output(json: me) }
         let rights = me[all: "subtrees"].map { "\($0[cell: "role"]):\($0[cell: "path"])" }
         let identities = me[all: "identities"].map { "\($0[cell: "scheme"]):\($0[cell: "id"])" }
-        output(table: [
-            ["ensemble", await client.ensembleText()],
-            ["name", me["name"]?.string == nil ? "(none)" : me[cell: "name"]],
-            ["rights", rights.isEmpty ? me[cell: "role"] : rights.joined(separator: " ")],
-            ["identities", identities.joined(separator: " ")],
-        ])
+        output(
+            table: [
+                ["ensemble", await client.ensembleText()],
+                ["name", me["name"]?.string == nil ? "(none)" : me[cell: "name"]],
+                ["rights", rights.isEmpty ? me[cell: "role"] : rights.joined(separator: " ")],
+                ["identities", identities.joined(separator: " ")],
+            ] + Self.rows(ofIssued: me))
+    }
+
+    private static func rows(ofIssued me: JSONValue) -> [[String]] {
+        guard case .object(let claims)? = me["claims"] else { return [] }
+        let rules = me[all: "rules"].compactMap(\.string)
+        return [["rules", rules.isEmpty ? "(none matches)" : rules.joined(separator: " ")]]
+            + claims.members.map { claim in
+                ["claim", oneLine(claim.key + "=".utf8 + claim.value.encoded)]
+            }
     }
 }
 

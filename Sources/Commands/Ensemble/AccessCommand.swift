@@ -16,7 +16,10 @@ struct AccessCommand: AsyncParsableCommand {
               sudo aviary access add deploy --replace --overlap 1d
               sudo aviary access revoke alice
             """,
-        subcommands: [List.self, Add.self, Revoke.self, PublicCommand.self, Enable.self],
+        subcommands: [
+            List.self, Add.self, Revoke.self, TrustCommand.self, DistrustCommand.self,
+            PublicCommand.self, Enable.self,
+        ],
         defaultSubcommand: List.self)
 
     struct List: AdministrativeCommand {
@@ -41,6 +44,7 @@ struct AccessCommand: AsyncParsableCommand {
                 ["(anybody)", "read:" + $0, "public", "ensemble", "never"]
             }
             output(table: [["NAME", "RIGHTS", "KIND", "SOURCE", "EXPIRES"]] + rows + published)
+            outputIssuers(in: list)
             let invitations = list[all: "invitations"].map {
                 [$0[cell: "id"], $0[cell: "maker"], TimeText.local($0["expires"]?.integer ?? 0)]
             }
@@ -58,7 +62,8 @@ struct AccessCommand: AsyncParsableCommand {
 
     struct Add: AdministrativeCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a token, and print it. It cannot be shown again.")
+            abstract:
+                "Make a token, and print it. It cannot be shown again. With --issuer, make a rule.")
         @Argument(help: "The name in the history and the audit log.") var name: String
         @Argument(help: "A role for the whole tree (read, write, owner or admin), or ROLE:SUBTREE.")
         var rights: [String] = []
@@ -78,11 +83,16 @@ struct AccessCommand: AsyncParsableCommand {
         @Flag(
             help: "Print a command `aviary login` with the nodes, the CA certificate and the token."
         ) var login: Bool = false
+        @OptionGroup var rule: RuleOptions
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
         func validate() throws {
-            if rights.isEmpty, !replace {
+            if rule.issuer != nil, login || expires != nil || overlap != nil {
+                throw ValidationError(
+                    "A rule has no token, so leave --login, --expires and --overlap out.")
+            }
+            if rights.isEmpty, !replace || rule.issuer != nil {
                 throw ValidationError("Give the rights, such as read or owner:/app.")
             }
             if overlap != nil, !replace { throw ValidationError("--overlap needs --replace.") }
@@ -93,6 +103,11 @@ struct AccessCommand: AsyncParsableCommand {
         }
 
         func run(_ client: EnsembleClient) async throws(AviaryError) {
+            if rule.issuer != nil {
+                let answer = try await rule.add(name, rights: rights, replaces: replace, client)
+                format.json ? output(json: answer) : output(line: "The rule \(name) is in force.")
+                return warnOfUnconfirmed(answer)
+            }
             // This comes first, so that its failure cannot lose a token.
             var code = login ? try await loginCode(client) : nil
             let request = Request(.POST, "/v1/access").with { json in
@@ -144,7 +159,7 @@ struct AccessCommand: AsyncParsableCommand {
 
     struct Revoke: AdministrativeCommand {
         static let configuration = CommandConfiguration(
-            abstract: "End all tokens, certificates and invitations of a name.")
+            abstract: "End all tokens, certificates and invitations of a name, or remove a rule.")
         @Argument(help: "The name, as `aviary access list` shows it.") var name: String
         @OptionGroup var format: FormatOptions
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
@@ -210,7 +225,7 @@ struct AccessCommand: AsyncParsableCommand {
     }
 }
 
-private func warnOfUnconfirmed(_ answer: JSONValue) {
+func warnOfUnconfirmed(_ answer: JSONValue) {
     for id in answer[all: "unconfirmed"].compactMap(\.integer) {
         note(
             """

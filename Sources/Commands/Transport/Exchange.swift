@@ -58,7 +58,9 @@ final class Exchange: ChannelInboundHandler, RemovableChannelHandler {
             version: .http1_1, method: HTTPMethod(rawValue: request.method.rawValue),
             uri: request.target,
             headers: HTTPHeaders(request.headers.sorted(by: <).map { ($0, $1) }))
-        head.headers.add(name: "Host", value: endpoint.authority)
+        if request.headers["Host"] == nil {
+            head.headers.add(name: "Host", value: endpoint.authority)
+        }
         switch request.file {
         case nil:
             let bytes = request.body
@@ -101,6 +103,9 @@ final class Exchange: ChannelInboundHandler, RemovableChannelHandler {
             isKeptAlive = head.isKeepAlive
             answer = Answer(
                 status: Int(head.status.code), headers: Array(head.headers))
+        case .body(let buffer)
+        where buffer.readableBytes > request.mostAnswerBytes - answer.body.count:
+            fail("the answer has more than \(request.mostAnswerBytes) bytes")
         case .body(let buffer):
             guard let sink = request.sink, answer.status == 200, answer.isFromNode else {
                 return answer.body += buffer.readableBytesView

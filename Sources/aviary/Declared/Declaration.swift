@@ -72,7 +72,7 @@ struct Declaration {
     /// Asks one declared node for its standing.
     func ask(at url: String) async throws -> Census.Answer {
         let trusted = KeyFile("the CA certificate", content: try authority().certificate)
-        let call = NodeCall(tls: try TLSContext(TLSContext.Settings(authorities: trusted)))
+        let call = SingleCall(tls: try TLSContext(TLSContext.Settings(authorities: trusted)))
         do {
             let body = try await call.get(DeclaredStanding.route, at: url)
             return DeclaredStanding(parsing: body).map { .standing($0) }

@@ -139,7 +139,7 @@ struct RestoredState {
                 + (names.isEmpty
                     ? "no tokens."
                     : "\(names.joined(separator: ", ")). Revoke again any of them that you revoked after this state."),
-        ] + restoration.doubts + warnings
+        ] + (access?.issuers.summary ?? []) + restoration.doubts + warnings
     }
 }
 
