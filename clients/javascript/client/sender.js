@@ -5,7 +5,7 @@ import { environment, loadCrypto } from './platform.js'
 import { allowance, isOfOneAddress, isTemporary, isWorthTrying, longestWrite, oldestKey, patienceIn, pauseAfter } from './retries.js'
 import { Slots } from './slots.js'
 import { abortAfter, following, sleep, stopwatch } from './time.js'
-import { longestTokenWait, readToken, tokenChanges, tokenIn } from './token.js'
+import { longestTokenWait, readToken, sharedCalls, tokenChanges, tokenIn } from './token.js'
 
 /** @typedef {import('./exchange.js').Request & import('./exchange.js').Internals} Request */
 /** @typedef {import('./exchange.js').Answer} Answer */
@@ -13,7 +13,7 @@ import { longestTokenWait, readToken, tokenChanges, tokenIn } from './token.js'
  * @typedef {object} Options
  * @property {string[] | string} [nodes] By default AVIARY_ENDPOINTS, or the node that has served this module.
  * @property {string[] | string} [endpoints] Another name for `nodes`.
- * @property {string | null} [token] By default AVIARY_TOKEN, which may be `@FILE`.
+ * @property {string | null | (() => string | Promise<string>)} [token] By default AVIARY_TOKEN, which may be `@FILE`. A function is called again after a refusal.
  * @property {string} [tokenFile] A file with the token. A change takes effect with the next request.
  * @property {number} [timeout] How many milliseconds a call may take; 10,000 by default.
  * @property {(error: AviaryError) => void} [onTrouble] Hears of outages that are waited out; `console.warn` by default.
@@ -76,7 +76,12 @@ export class Sender {
     /** @private @type {string | null | undefined} */
     this.reportedToken = null
     this.tokenFile = tokenFile ?? variable?.match(/^@(.+)/)?.[1]
-    this.token = this.tokenFile ? null : tokenIn(token ?? variable)
+    /** @private */
+    this.tokenFunction = typeof token === 'function' && !this.tokenFile ? sharedCalls(token) : null
+    /** @private @type {unknown} */
+    this.reportedFailure = null
+    this.canGetToken = Boolean(this.tokenFile || this.tokenFunction)
+    this.token = this.tokenFile || typeof token === 'function' ? null : tokenIn(token ?? variable)
     this.values = /** @type {Options['values']} */ (values ?? (environment.AVIARY_VALUES?.trim().toLowerCase() || undefined))
     if (![undefined, 'text', 'json', 'exact'].includes(this.values)) throw new TypeError('values and AVIARY_VALUES are text, json or exact.')
     this.timeout = timeout
@@ -226,7 +231,7 @@ export class Sender {
   }
 
   /**
-   * After a 401, repeats a round if the token file has changed. `persist` waits a while for that.
+   * After a 401, repeats a round if there is a new token. `persist` waits a while for that.
    * @private
    * @param {() => Promise<Answer | null>} round
    * @param {Request} request
@@ -235,17 +240,30 @@ export class Sender {
    */
   withNewTokens(round, request, progress) {
     return round().catch(async error => {
-      if (error?.status !== 401 || !this.tokenFile || error.outcome === 'applied') throw error
+      if (error?.status !== 401 || !this.canGetToken || error.outcome === 'applied') throw error
       progress.isDoubtful = error.outcome !== 'not-applied'
       const limit = request.onOutage && this.hasTokenWorked ? longestTokenWait : 0
       request.onRefusedToken?.()
       if (limit && this.reportedToken !== progress.token) {
         this.reportedToken = progress.token
-        this.onTrouble(new AviaryError(error.code, `The token in ${this.tokenFile} is refused. Waiting ${limit / 1000} s for a new one.`))
+        this.onTrouble(new AviaryError(error.code, `The token in ${this.tokenFile ?? 'the function'} is refused. Waiting ${limit / 1000} s for a new one.`))
       }
-      if (!await tokenChanges(this.tokenFile, progress.token ?? null, limit, request.signal)) throw error
+      const refused = progress.token ?? null
+      if (!await tokenChanges(() => this.tokenAfter(refused), refused, limit, request.signal)) throw error
       return this.withNewTokens(round, request, progress)
     })
+  }
+
+  /** @private @param {string | null} refused */
+  async tokenAfter(refused) {
+    if (this.tokenFile) return readToken(this.tokenFile, refused)
+    try {
+      if (this.tokenFunction && this.token === refused) this.token = await this.tokenFunction()
+    } catch (error) {
+      if (this.reportedFailure !== error) this.onTrouble(/** @type {AviaryError} */ (error))
+      this.reportedFailure = error
+    }
+    return this.token
   }
 
   /**
@@ -260,6 +278,7 @@ export class Sender {
     const nodes = this.orderFor(request)
     for (const node of nodes) {
       if (this.tokenFile) this.token = await readToken(this.tokenFile, this.token)
+      if (this.tokenFunction) this.token ??= await this.tokenFunction()
       progress.token = this.token
       signal?.throwIfAborted()
       const wasDoubtful = progress.isDoubtful

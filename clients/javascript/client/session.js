@@ -93,7 +93,7 @@ export class Session {
   judge(error, node) {
     const { sender } = this
     if (this.signal.aborted || sender.closed.aborted) return
-    if (!this.plan.isFinal(error.code, node, this.age(), Boolean(sender.tokenFile))) return
+    if (!this.plan.isFinal(error.code, node, this.age(), sender.canGetToken)) return
     this.closing = Promise.resolve()
     sender.resources.delete(this)
     this.end.abort(error)

@@ -24,15 +24,45 @@ export async function readToken(file, last) {
   }
 }
 
+const longestCall = 10_000
+
 /**
- * Waits for another token in the file. False if none comes in time.
- * @param {string} file
+ * Lets all requests share one call of a program's token function. The result serves for a second.
+ * @param {() => string | Promise<string>} getToken
+ */
+export function sharedCalls(getToken) {
+  /** @type {Promise<string> | undefined} */
+  let call
+  let age = () => 0
+  async function run() {
+    const end = new AbortController()
+    age = () => 0
+    try {
+      const token = tokenIn(await Promise.race([getToken(), sleep(longestCall, end.signal).then(() => null)]))
+      if (!token) throw new Error(`it has returned no token within ${longestCall / 1000} s`)
+      return token
+    } catch (error) {
+      throw new AviaryError('unauthenticated', `The token function has failed: ${error}`)
+    } finally {
+      end.abort()
+      age = stopwatch()
+    }
+  }
+  return () => {
+    if (!call || age() >= 1000) call = run()
+    return call
+  }
+}
+
+/**
+ * Waits for another token. False if none comes in time.
+ * @param {() => Promise<string | null>} read
  * @param {string | null} refused
- * @param {number} limit With 0, the file is read once.
+ * @param {number} limit With 0, the token is read once.
  * @param {AbortSignal} [signal]
  */
-export async function tokenChanges(file, refused, limit, signal) {
-  for (const elapsed = stopwatch(); await readToken(file, refused) === refused;) {
+export async function tokenChanges(read, refused, limit, signal) {
+  for (const elapsed = stopwatch(); await read() === refused;) {
     if (elapsed() >= limit) return false
     await sleep(250, signal)
     signal?.throwIfAborted()

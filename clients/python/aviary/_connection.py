@@ -18,6 +18,7 @@ from ._oversize import is_too_large
 from ._pools import Pools
 from ._time import Stopwatch
 from ._token import Token
+from ._token_function import GetToken
 from ._values import AviaryError
 
 # Nodes keep an idempotency key for 600 s.
@@ -30,8 +31,8 @@ Values = Literal["text", "json", "exact"]
 
 
 class Options(TypedDict, total=False):
-    token: str | None
-    """A token, or @FILE; by default AVIARY_TOKEN."""
+    token: str | GetToken | None
+    """A token, @FILE, or a function that returns a token; by default AVIARY_TOKEN."""
     token_file: str | os.PathLike[str] | None
     """Replaces `token`. Like @FILE, it is read again for each request."""
     cacert: str | os.PathLike[str] | None

@@ -206,7 +206,8 @@ class Sender:
     async def _round_with_new_tokens(
         self, call: _Call, turn: int, is_patient: bool
     ) -> httpx.Response | None:
-        """After a 401, repeats the round if the token file has changed."""
+        """After a 401, repeats the round if there is a new token."""
+        await self.token.prepare()
         while True:
             sent = self.token.headers()
             try:
