@@ -201,6 +201,18 @@ static const unsigned char clients_js[] = {
 static const unsigned char login_code_js[] = {
 #embed "files/login-code.js"
 };
+static const unsigned char code_flow_js[] = {
+#embed "files/code-flow.js"
+};
+static const unsigned char issuers_js[] = {
+#embed "files/issuers.js"
+};
+static const unsigned char signed_in_js[] = {
+#embed "files/signed-in.js"
+};
+static const unsigned char signed_in_html[] = {
+#embed "files/signed-in.html"
+};
 static const unsigned char menu_js[] = {
 #embed "files/menu.js"
 };
@@ -272,6 +284,10 @@ static const struct {
     {"message.js", message_js, sizeof message_js},
     {"clients.js", clients_js, sizeof clients_js},
     {"login-code.js", login_code_js, sizeof login_code_js},
+    {"code-flow.js", code_flow_js, sizeof code_flow_js},
+    {"issuers.js", issuers_js, sizeof issuers_js},
+    {"signed-in.js", signed_in_js, sizeof signed_in_js},
+    {"signed-in.html", signed_in_html, sizeof signed_in_html},
     {"menu.js", menu_js, sizeof menu_js},
     {"rebase.js", rebase_js, sizeof rebase_js},
     {"keys.js", keys_js, sizeof keys_js},

@@ -6,6 +6,7 @@ import { curlButton } from './curl.js'
 import { button, empty, failure, h, render, row, table } from './dom.js'
 import { time } from './format.js'
 import { clientsCard } from './clients.js'
+import { issuersView } from './issuers.js'
 
 /**
  * @typedef {object} Credential
@@ -56,7 +57,8 @@ export function showAccess(main, signal) {
   main.append(h('h1.hidden', 'Access'))
   if (!hasRole('admin')) return main.append(empty('Sign in as an administrator to see who has access.'))
   const [errors, card] = [h('div'), h('section.card', empty('Loading…'))]
-  main.append(errors, card, clientsCard(signal))
+  const issuers = h('section.card', { hidden: true })
+  main.append(errors, card, issuers, clientsCard(signal))
   const onError = (/** @type {Error} */ error) => render(errors, failure(error))
   let shown = ''
 
@@ -65,7 +67,11 @@ export function showAccess(main, signal) {
     if (!state.isConnected) return
     const { json, text } = await request('access', { signal })
     render(errors)
-    if (text !== shown) render(card, accessView(json, () => load().catch(onError)))
+    if (text === shown) return
+    const reload = () => load().catch(onError)
+    render(card, accessView(json, reload))
+    render(issuers, issuersView(json, reload))
+    issuers.hidden = !json.issuers?.length
     shown = text
   }
 

@@ -61,6 +61,7 @@ export function hasRole(role, path = '') {
   return grants.some(grant => roles.indexOf(grant.role) >= roles.indexOf(role))
 }
 export const may = (role, path = '') => state.isSignedIn && hasRole(role, path)
+export const ownToken = () => sender.token ?? ''
 export const hasToken = () => Boolean(sender.token)
 /** @returns {string | null} */
 export const ownPassword = () => password
@@ -144,7 +145,9 @@ export const follow = (path, signal, work, onError) => repeat(signal, 1000, asyn
 /** Uses a token and a `user:password` from now on; each may be null. Throws if the node refuses them. */
 export async function signIn(token, pair, isKept) {
   const node = !state.isConnected && [...refusals.keys()].at(-1) || state.node
-  const { json: user } = await request('whoami', { node, bearer: token, pair })
+  // The node may first have to fetch the key of a JWT.
+  const { json: user } = await request('whoami', { node, bearer: token, pair, timeout: token?.includes('.') ? 8000 : 0 })
+  if (user.claims && user.role === 'none') throw new Error(`You are ${user.name}, but no rule gives you rights. Your claims are: ${JSON.stringify(user.claims, null, 1)}`)
   if (user.role === 'none') throw new Error('This node needs a token.')
   reconnect(token, pair, { user, node, isSignedIn: true }, isKept)
 }

@@ -1,4 +1,18 @@
-// Reads the codes of `aviary access add --login`.
+// Reads and writes the codes for `aviary login`.
+
+/** @param {number[]} bytes */
+export const base64URL = bytes => btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+
+/** @param {number[]} bytes */
+export const digest = async bytes => [...new Uint8Array(await crypto.subtle.digest('SHA-256', new Uint8Array(bytes)))]
+
+/** @param {string} ensemble @param {string[]} nodes @param {string} token @param {string} authorities As PEM. */
+export async function loginCode(ensemble, nodes, token, authorities) {
+  const certificates = [...authorities.matchAll(/BEGIN CERTIFICATE-----([^-]+)/g)].map(match => atob(match[1]))
+  const body = [ensemble, nodes.join(','), token, ...certificates]
+    .flatMap(field => [field.length >> 8, field.length & 255, ...Array.from(field, byte => byte.charCodeAt(0))])
+  return 'avylogin_' + base64URL([...body, ...(await digest(body)).slice(0, 3)])
+}
 
 /**
  * The token of a login code, which may stand in a whole command. Any other text is a token itself.

@@ -5,6 +5,7 @@ import { connect, hasRole, news, signIn, signOut, state } from './api.js'
 import { ask, empty, field, h } from './dom.js'
 import { showEnsemble } from './ensemble.js'
 import { showHelp } from './help.js'
+import { offerIssuer, showIdentity } from './issuers.js'
 import { showLive } from './live.js'
 import { showRecovery } from './recovery.js'
 import { showReference } from './reference.js'
@@ -19,6 +20,8 @@ const waitingForNode = 'Connecting… A node that has had no leader since its st
 
 const main = document.querySelector('main')
 const account = document.getElementById('account')
+const identity = h('button', { type: 'button', hidden: true, onclick: showIdentity }, 'Identity')
+account.before(identity)
 let page = new AbortController()
 /** What the page was made for. It is made again when this changes. */
 let shown = null
@@ -61,6 +64,7 @@ function showBar() {
   document.title = level === 'good' ? title : `${title}: ${text}`
   document.body.classList.toggle('stale', !isConnected && !!cluster)
   document.getElementById('access').hidden = !hasRole('admin')
+  identity.hidden = !user.issuer
   account.textContent = isSignedIn ? `Sign out ${user.name ?? ''}` : 'Sign in'
 }
 
@@ -68,7 +72,8 @@ function showBar() {
 let refusalDialog = null
 
 function askForToken(refusal) {
-  if (document.querySelector('dialog[open]')) return
+  // A JWT expires at any moment, also while the user fills in another dialog.
+  if (document.querySelector(state.user.issuer ? 'dialog[open][aria-label="Sign in"]' : 'dialog[open]')) return
   const isOpen = !refusal && !state.isSignedIn && hasRole('write')
   const hint = isOpen
     ? 'This node lets you make changes without a token, so you can leave this empty.'
@@ -91,6 +96,7 @@ function askForToken(refusal) {
       return signIn(tokenIn(token.value.trim()) || null, user.value ? `${user.value}:${password.value}` : null, keep.checked)
     },
   })
+  offerIssuer(dialog, () => dialog.querySelector('[name=keep]').checked)
   if (refusal) refusalDialog = dialog
 }
 
