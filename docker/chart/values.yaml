@@ -9,6 +9,10 @@ members: 3
 # It must last for many years: the members keep their first copy, and ignore a renewal.
 caSecret: ""
 
+# Gives the pods a service account without roles, whose token `aviary access trust --kubernetes` needs
+# to read the cluster's public keys.
+mountServiceAccountToken: false
+
 # Further names in the certificates, such as a load balancer's.
 aliases: []
 clusterDomain: cluster.local

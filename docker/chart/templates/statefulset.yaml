@@ -21,7 +21,8 @@ spec:
     metadata:
       labels: {{ include "aviary.labels" . }}
     spec:
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ .Values.mountServiceAccountToken }}
+      serviceAccountName: {{ .Release.Name }}-members
       # The variables that describe services would begin with AVIARY_, like settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
