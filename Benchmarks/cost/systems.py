@@ -7,24 +7,34 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, suppress
+from functools import partial
 from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
 
 from .callgrind import Counts
 from .deployment import HOST, TOKEN, document, make_certificates, secure_settings
+from .issuer import RULE, issued
 from .lockstep import PATIENCE, Servers
 from .traffic import connect, measure, send
 from .workloads import DOCUMENT, KEYS, WORKS
 
 
-def ask(servers: Servers, port: int, target: str, put: str | None = None) -> bytes:
+def ask(
+    servers: Servers,
+    port: int,
+    target: str,
+    put: str | None = None,
+    *,
+    method: str = "PUT",
+    token: str = TOKEN,
+) -> bytes:
     """The body of a successful answer; otherwise nothing."""
     connection, fields = HTTPConnection(HOST, port, timeout=PATIENCE), {}
     if servers.tls:
         connection = HTTPSConnection(HOST, port, timeout=PATIENCE, context=servers.tls)
-        fields = {"Authorization": f"Bearer {TOKEN}"}
+        fields = {"Authorization": f"Bearer {token}"}
     with suppress(OSError), closing(connection):
-        connection.request("GET" if put is None else "PUT", target, put, fields)
+        connection.request("GET" if put is None else method, target, put, fields)
         answer = connection.getresponse()
         return answer.read() if answer.status < 300 else b""
     return b""
@@ -44,6 +54,19 @@ def start_bare(servers: Servers, port: int) -> None:
     servers.order(b"f")
 
 
+def trust_issuer(servers: Servers, port: int) -> None:
+    token = (servers.folder / "issuer-1/admin-token").read_text().strip()
+    steps = [
+        ("PUT", "/v1/access", ""),
+        ("PUT", "/v1/issuers/bench", issued().issuer),
+        ("POST", "/v1/rules", json.dumps(RULE)),
+    ]
+    for method, target, body in steps:
+        servers.wait_until(
+            target, partial(ask, servers, port, target, body, method=method, token=token)
+        )
+
+
 def start_ensemble(servers: Servers, binary: Path, first_port: int, setup: str) -> None:
     # Valgrind 3.19 cannot read Swift's debug information. The symbols stay.
     program = servers.folder / "aviary"
@@ -59,6 +82,11 @@ def start_ensemble(servers: Servers, binary: Path, first_port: int, setup: str) 
         certificates = servers.folder / f"{setup}-certificates"
         make_certificates(binary, certificates)
         shared += secure_settings(certificates)
+        if setup == "issuer":
+            with (certificates / "tokens").open("a") as lines:
+                lines.write(
+                    f"long write {hashlib.sha256(issued().ordinary.encode()).hexdigest()} /bench\n"
+                )
         servers.tls = ssl.create_default_context(cafile=certificates / "ca.pem")
     for number, port in ports.items():
         own = [f"myid={number}", f"dataDir={servers.folder}/{setup}-{number}"]
@@ -73,6 +101,8 @@ def start_ensemble(servers: Servers, binary: Path, first_port: int, setup: str) 
     if setup == "document":
         values = json.dumps(document(10_000))
         servers.wait_until("the document", lambda: ask(servers, ports[1], DOCUMENT, values))
+    if setup == "issuer":
+        trust_issuer(servers, ports[1])
     # The leader comes last.
     servers.processes.sort(
         key=lambda p: json.loads(ask(servers, servers.ports[p.pid], "/v1/node"))["role"]
@@ -88,7 +118,7 @@ def measure_rows(binary: Path, names: list[str], port: int) -> Iterator[tuple[st
     with tempfile.TemporaryDirectory(prefix="cost-") as temporary:
         folder = Path(temporary)
         compile_c("turns.c", folder / "turns.so", "-shared", "-fPIC", "-ftls-model=initial-exec")
-        for setup in ("bare", "plain", "tls", "document"):
+        for setup in ("bare", "plain", "tls", "document", "issuer"):
             chosen = [name for name in WORKS if name in names and WORKS[name].setup == setup]
             if not chosen:
                 continue

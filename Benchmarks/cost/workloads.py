@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from .deployment import CLIENT_FIELDS, GET_QUERY, HOST, PUT_QUERY, TOKEN, message
+from .issuer import issued
 
 VALUE = b"x" * 100
 KEYS = 256
@@ -78,8 +79,8 @@ class Work:
     batches: int = 16
     writes: bool = False
     zookeeper: bool = False
-    # Rows with the same setup share their servers. "document" has TLS too.
-    setup: Literal["bare", "plain", "tls", "document"] = "plain"
+    # Rows with the same setup share their servers. "document" and "issuer" have TLS too.
+    setup: Literal["bare", "plain", "tls", "document", "issuer"] = "plain"
     # Precedes each request, and is not counted. Its ETag replaces `{tag}` in the request.
     after: Callable[[int], bytes] | None = None
     # Whether each connection asks for one znode again and again, with the tag that it has got.
@@ -88,6 +89,19 @@ class Work:
 
 def on_document(title: str, request: Callable[[int], bytes], after: Callable[[int], bytes]) -> Work:
     return Work(f"10,000 values: {title}", request, 1, 4, setup="document", after=after)
+
+
+def with_long_token(*, is_jwt: bool, varies: bool) -> Work:
+    """If the header fields vary, a node looks the token up for each request."""
+
+    def request(key: int) -> bytes:
+        token = issued().token if is_jwt else issued().ordinary
+        fields = CLIENT_FIELDS | {"Authorization": f"Bearer {token}"}
+        fields |= {"Request-Id": CHANCE.randbytes(8).hex()} if varies else {}
+        return message("GET", ZNODE % key + GET_QUERY, fields)
+
+    title = f"the client's GET with a {'JWT' if is_jwt else 'token as long as the JWT'}"
+    return Work(title + (", varying fields" if varies else ""), request, setup="issuer")
 
 
 WORKS = {
@@ -106,6 +120,10 @@ WORKS = {
     "setdata": Work("setData, 64 connections", set_data, writes=True, zookeeper=True),
     "client-get": Work("the client's GET with TLS, 64", client_get, setup="tls"),
     "client-put": Work("the client's PUT with TLS, 64", client_put, writes=True, setup="tls"),
+    "long-token": with_long_token(is_jwt=False, varies=False),
+    "jwt": with_long_token(is_jwt=True, varies=False),
+    "long-token-varying": with_long_token(is_jwt=False, varies=True),
+    "jwt-varying": with_long_token(is_jwt=True, varies=True),
     "document-patch": on_document("PATCH of two", patch(2), after=patch(1)),
     "document-match": on_document(
         "PATCH of one with If-Match, after a read", patch(1, if_match=True), after=read_document
@@ -113,4 +131,4 @@ WORKS = {
     "document-read": on_document("read with gzip, after a change", read_document, after=patch(1)),
 }
 # The others run only if they are named, and need no baseline.
-USUAL = [name for name, work in WORKS.items() if work.setup != "document"]
+USUAL = [name for name, work in WORKS.items() if work.setup not in ("document", "issuer")]
