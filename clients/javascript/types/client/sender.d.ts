@@ -14,6 +14,11 @@ export class Sender {
     /** @private @type {string | null | undefined} */
     private reportedToken;
     tokenFile: string | undefined;
+    /** @private */
+    private tokenFunction;
+    /** @private @type {unknown} */
+    private reportedFailure;
+    canGetToken: boolean;
     token: string | null;
     values: "text" | "json" | "exact" | undefined;
     timeout: number;
@@ -69,7 +74,7 @@ export class Sender {
      */
     private amongSubscriptions;
     /**
-     * After a 401, repeats a round if the token file has changed. `persist` waits a while for that.
+     * After a 401, repeats a round if there is a new token. `persist` waits a while for that.
      * @private
      * @param {() => Promise<Answer | null>} round
      * @param {Request} request
@@ -77,6 +82,8 @@ export class Sender {
      * @returns {Promise<Answer | null>}
      */
     private withNewTokens;
+    /** @private @param {string | null} refused */
+    private tokenAfter;
     /**
      * Asks each address once. Null if none can serve the request now.
      * @private
@@ -125,9 +132,9 @@ export type Options = {
      */
     endpoints?: string | string[] | undefined;
     /**
-     * By default AVIARY_TOKEN, which may be `@FILE`.
+     * By default AVIARY_TOKEN, which may be `@FILE`. A function is called again after a refusal.
      */
-    token?: string | null | undefined;
+    token?: string | (() => string | Promise<string>) | null | undefined;
     /**
      * A file with the token. A change takes effect with the next request.
      */
