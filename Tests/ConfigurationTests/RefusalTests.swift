@@ -62,7 +62,7 @@ import Zab
         ),
         (
             "cluster.name=a",
-            "there is no such key; known keys: cluster.id, cluster.managed, cluster.silenceLimit, cluster.alarmTime, cluster.maxbufferConfirmed"
+            "there is no such key; known keys: cluster.id, cluster.managed, cluster.declared, cluster.ca, cluster.silenceLimit, cluster.alarmTime, cluster.maxbufferConfirmed"
         ),
         (
             "ssl.quorum.clientAuth=none",

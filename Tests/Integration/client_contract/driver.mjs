@@ -1,10 +1,12 @@
 // Makes one call of test_contract.py with the JavaScript client.
 
+import { readFile } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 import { Aviary } from '../../../clients/javascript/client.js'
 
 const [call, path, seconds] = process.argv.slice(2)
-const aviary = new Aviary(seconds ? { timeout: 1000 * seconds } : {})
+const file = process.env.TEST_TOKEN_FUNCTION
+const aviary = new Aviary({ timeout: seconds && 1000 * seconds, token: file && (() => readFile(file, 'utf8')) })
 
 const calls = {
   async get() {

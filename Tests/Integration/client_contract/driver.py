@@ -1,6 +1,8 @@
 """Makes one call with the Python client. test_contract.py describes the arguments."""
 
+import os
 import sys
+from pathlib import Path
 
 from aviary import Aviary, AviaryError
 
@@ -34,6 +36,8 @@ def make(aviary: Aviary, call: str, path: str) -> None:
 
 if __name__ == "__main__":
     options = {"timeout": float(sys.argv[3])} if sys.argv[3:] else {}
+    if file := os.environ.get("TEST_TOKEN_FUNCTION"):
+        options["token"] = Path(file).read_text
     try:
         with Aviary(**options) as client:
             make(client, *sys.argv[1:3])

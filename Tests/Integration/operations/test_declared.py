@@ -22,12 +22,18 @@ class Container:
         self.backups.mkdir(parents=True)
         settings |= {"data_dir": self.data, "backup_directory": self.backups}
         self._variables = aviary.environment()
-        self._variables |= {f"AVIARY_{name.upper()}": str(value) for name, value in settings.items()}
-        self.process = Process(folder.name, [aviary.binary(), "serve"], folder / "log", self._variables)
+        self._variables |= {
+            f"AVIARY_{name.upper()}": str(value) for name, value in settings.items()
+        }
+        self.process = Process(
+            folder.name, [aviary.binary(), "serve"], folder / "log", self._variables
+        )
 
     def attempt(self, *words):
         command = [aviary.binary(), *map(str, words)]
-        return subprocess.run(command, env=self._variables, capture_output=True, text=True, timeout=120)
+        return subprocess.run(
+            command, env=self._variables, capture_output=True, text=True, timeout=120
+        )
 
     def run(self, *words):
         return succeeded(self.attempt(*words))
@@ -52,7 +58,9 @@ def declare(containers, tmp_path):
         succeeded(aviary.run("certificates", tmp_path / "ca", "--nodes", "localhost"))
         hosts = [f"127.0.0.{number}" for number in range(1, count + 1)]
         shared = {"cluster_id": "test", "cluster_ca": tmp_path / "ca", "http_port": free_port()}
-        shared["cluster_declared"] = ",".join(f"{host}:{free_port()}:{free_port()}" for host in hosts)
+        shared["cluster_declared"] = ",".join(
+            f"{host}:{free_port()}:{free_port()}" for host in hosts
+        )
         for number, host in enumerate(hosts, 1):
             containers.append(Container(tmp_path / host, myid=number, http_address=host, **shared))
         return containers
@@ -126,7 +134,12 @@ def test_a_second_survivor_joins_the_restored_one(declare):
 def test_the_default_command_serves_what_the_volume_holds(containers, tmp_path, below):
     node = Container(tmp_path / "node")
     containers.append(node)
-    words = ["init", "--address", f"127.0.0.1:{free_port()}:{free_port()}", f"--http-port={free_port()}"]
+    words = [
+        "init",
+        "--address",
+        f"127.0.0.1:{free_port()}:{free_port()}",
+        f"--http-port={free_port()}",
+    ]
     succeeded(aviary.run(*words, "--dir", node.data) if below else node.attempt(*words))
     node.process.start()
     eventually(lambda: node.run("health"), "the node is ready")
@@ -148,7 +161,9 @@ def test_an_interrupted_restore_keeps_other_restores_away(declare):
     first, second, _ = nodes = declare(3)
     record = {"command": "restore", "request": {}, "oldMembers": [], "id": 1, "time": 1}
     first.data.mkdir()
-    (first.data / "set-up.pending").write_text(json.dumps(record | {"isDrill": False, "hasSetAside": True}))
+    (first.data / "set-up.pending").write_text(
+        json.dumps(record | {"isDrill": False, "hasSetAside": True})
+    )
     for node in nodes:
         node.process.start()
     second.wait_for_reason("127.0.0.1, or was interrupted")

@@ -46,7 +46,11 @@ class Cluster:
         inside = ["ip", "netns", "exec", self.plane.network.namespace(place)]
         ended = subprocess.run(
             [*inside, "bash", "-eo", "pipefail", "-c", KUBECTL + script],
-            env=variables, cwd=self.folder, capture_output=True, text=True, timeout=400,
+            env=variables,
+            cwd=self.folder,
+            capture_output=True,
+            text=True,
+            timeout=400,
         )
         print(f"$ {script}\n{ended.stdout}{ended.stderr}")
         return ended
@@ -67,7 +71,9 @@ class Cluster:
         def is_whole():
             for number in range(1, count + 1):
                 assert self.kubelet.pods[f"aviary-{number}"].passes("readinessProbe")
-            status = json.loads(self.attempt("kubectl exec aviary-1 -- aviary status --json").stdout)
+            status = json.loads(
+                self.attempt("kubectl exec aviary-1 -- aviary status --json").stdout
+            )
             assert len(status["members"]) == count
             assert status["failureTolerance"] == count // 2
             return "aviary" in self.kubelet.hosts

@@ -30,7 +30,10 @@ class ControlPlane:
     def start(self):
         tls.tool("openssl", "genrsa", "-out", self.folder / "sa.key", 2048)
         (self.folder / "tokens.csv").write_text(f"{self._token},admin,1,system:masters\n")
-        server = {"server": f"https://{HOST}:{PORT}", "certificate-authority": str(self.certificate)}
+        server = {
+            "server": f"https://{HOST}:{PORT}",
+            "certificate-authority": str(self.certificate),
+        }
         config = {
             "clusters": [{"name": "test", "cluster": server}],
             "users": [{"name": "test", "user": {"token": self._token}}],
@@ -49,11 +52,14 @@ class ControlPlane:
             --service-account-key-file sa.key --service-account-signing-key-file sa.key""",
         )
         restricted = {"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
-        eventually(lambda: self.call("PATCH", "/api/v1/namespaces/default", restricted), "API", 120, 0.5)
+        eventually(
+            lambda: self.call("PATCH", "/api/v1/namespaces/default", restricted), "API", 120, 0.5
+        )
         self.call("POST", "/api/v1/nodes", {"metadata": {"name": "machine"}})
         self._run(
             "kube-controller-manager",
-            f"--kubeconfig kubeconfig --secure-port 0 --leader-elect=false --controllers {CONTROLLERS}",
+            "--kubeconfig kubeconfig --secure-port 0 --leader-elect=false "
+            f"--controllers {CONTROLLERS}",
         )
         eventually(lambda: self.call("GET", "serviceaccounts/default"), "the controllers", 120, 0.5)
 
@@ -84,4 +90,6 @@ class ControlPlane:
         inside = ["ip", "netns", "exec", self.network.namespace("switch")]
         command = [*inside, TOOLS / name, *options.split()]
         log = self.folder / f"{name}.log"
-        self._processes.append(Process(name, command, log, {"PATH": os.environ["PATH"]}, self.folder).start())
+        self._processes.append(
+            Process(name, command, log, {"PATH": os.environ["PATH"]}, self.folder).start()
+        )

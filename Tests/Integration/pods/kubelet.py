@@ -45,7 +45,9 @@ class Kubelet:
                 self.pods[name] = Pod(self._plane, self._root, bound, next(self._numbers))
 
     def _has_claims(self, manifest):
-        claims = [each["metadata"] for each in self._plane.call("GET", "persistentvolumeclaims")["items"]]
+        claims = [
+            each["metadata"] for each in self._plane.call("GET", "persistentvolumeclaims")["items"]
+        ]
         usable = {claim["name"] for claim in claims if "deletionTimestamp" not in claim}
         wanted = [volume.get("persistentVolumeClaim") for volume in manifest["spec"]["volumes"]]
         return all(claim["claimName"] in usable for claim in wanted if claim)

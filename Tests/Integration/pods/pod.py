@@ -33,7 +33,9 @@ class Pod:
         context.verify_mode = ssl.CERT_NONE
         request = self._container[probe]["httpGet"]
         ports = {each["name"]: each["containerPort"] for each in self._container["ports"]}
-        connection = http.client.HTTPSConnection(self.address, ports[request["port"]], context=context, timeout=5)
+        connection = http.client.HTTPSConnection(
+            self.address, ports[request["port"]], context=context, timeout=5
+        )
         try:
             with self._plane.network.at():
                 connection.request("GET", request["path"])
@@ -55,7 +57,9 @@ class Pod:
             lines.append(f"mount --bind -o {mode} {folders[mount['name']]} {target}")
         user = "-S {runAsUser} -G {runAsGroup}".format_map(spec["securityContext"])
         variables = shlex.join(f"{name}={value}" for name, value in self._variables().items())
-        lines.append(f'exec unshare -R {root} -w /var/lib/aviary {user} /bin/env -i {variables} "$@"')
+        lines.append(
+            f'exec unshare -R {root} -w /var/lib/aviary {user} /bin/env -i {variables} "$@"'
+        )
         return "\n".join(lines)
 
     def _variables(self):
@@ -73,7 +77,11 @@ class Pod:
     def _folder(self, volume):
         """The folder of a claim lasts as long as the claim."""
         claim = volume.get("persistentVolumeClaim")
-        owner = self._plane.call("GET", f"persistentvolumeclaims/{claim['claimName']}") if claim else self._manifest
+        owner = (
+            self._plane.call("GET", f"persistentvolumeclaims/{claim['claimName']}")
+            if claim
+            else self._manifest
+        )
         folder = self._plane.folder / "volumes" / owner["metadata"]["uid"] / volume["name"]
         (folder / "lost+found").mkdir(0o700, parents=True, exist_ok=True)
         shutil.chown(folder, group=self._manifest["spec"]["securityContext"]["fsGroup"])

@@ -18,7 +18,9 @@ ROLLOUT = "kubectl rollout status statefulset aviary"
 
 def test_the_workflows_and_the_chart_pass_their_linters():
     subprocess.run([TOOLS / "actionlint", *ROOT.glob(".github/workflows/*")], cwd=ROOT, check=True)
-    subprocess.run([TOOLS / "helm", "lint", "--strict", "--set", "image=x", ROOT / "docker/chart"], check=True)
+    subprocess.run(
+        [TOOLS / "helm", "lint", "--strict", "--set", "image=x", ROOT / "docker/chart"], check=True
+    )
 
 
 def test_logging_in_upgrading_growing_and_shrinking(cluster, writer):
@@ -128,4 +130,4 @@ def test_moving_to_an_installation_with_an_own_ca(installed):
     assert "caSecret" in refused(cluster.attempt("helm upgrade aviary docker/chart --set image=x"))
     cluster.follow("Moving from another ensemble")
     cluster.wait_for_members(3)
-    assert cluster.request("GET", "/v1/znodes/app")[1]["data"] == "kept"
+    assert cluster.request("GET", "/v1/znodes/app")[1]["text"] == "kept"

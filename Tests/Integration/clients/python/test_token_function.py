@@ -1,0 +1,44 @@
+"""A function as the source of the token."""
+
+import asyncio
+
+import jwt
+import pytest
+from aviary import AviaryError
+from aviary._token import Token
+
+
+def test_requests_share_the_calls_of_a_token_function():
+    results = ["first", OSError("down"), "second"]
+
+    async def get_token():
+        result = results.pop(0)
+        if isinstance(result, OSError):
+            raise result
+        return result
+
+    async def use():
+        token = Token(get_token)
+        await asyncio.gather(token.prepare(), token.prepare())
+        refused = token.headers()
+        assert refused == {"Authorization": "Bearer first"}
+        assert all(await asyncio.gather(token.changes(refused, 60), token.changes(refused, 60)))
+        assert token.headers() == {"Authorization": "Bearer second"}
+        with pytest.raises(AviaryError, match="returned no text"):
+            await Token(lambda: None).prepare()
+
+    asyncio.run(use())
+
+
+def test_an_expiring_token_is_replaced_before_a_refusal():
+    results = [jwt.encode({"exp": 1}, None, "none"), "second"]
+
+    async def use():
+        token = Token(lambda: results.pop(0))
+        async with asyncio.timeout(60):
+            while token.headers() != {"Authorization": "Bearer second"}:
+                await token.prepare()
+                await asyncio.sleep(0.01)
+
+    asyncio.run(use())
+    assert results == []

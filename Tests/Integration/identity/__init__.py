@@ -1,0 +1,1 @@
+"""JWTs of trusted issuers."""
