@@ -109,7 +109,7 @@ package func verify(
 private func checkAudience(of claims: Claims, by terms: TokenTerms) throws(TokenRefusal) {
     let own = JSONValue.text(terms.audience)
     let audiences = claims["aud"].map { $0.array ?? [$0] } ?? []
-    let isOfOtherClient = terms.isForSignIn && audiences.count > 1 && claims["azp"] ?? own != own
+    let isOfOtherClient = terms.isForSignIn && audiences.count > 1 && claims["azp"] != own
     guard audiences.contains(own), !isOfOtherClient else { throw TokenRefusal(.audience) }
 }
 

@@ -58,14 +58,30 @@ private func issuer(_ members: String = "'url':'https://id'", name: String = "co
     ])
     func `matching rules of the token's own issuer add up`(claims: String, rights: String) throws {
         #expect(try owner(claims).rights.joined(separator: " ") == rights)
+        #expect(try (owner(claims).knownName == nil) == (rights == "none"))
     }
 
     @Test(arguments: [
-        "", "'aud':'us'", "'iss':'https://id','email_verified':'true'", "'sub':''",
+        "", "'aud':'us'", "'azp':'us'", "'iss':'https://id','email_verified':'true'", "'sub':''",
         "'sub':'a','b':1",
     ])
     mutating func `a rule must tell tokens apart`(claims: String) {
         #expect(throws: Problem.self) { try add("new", claims, "'read'") }
+    }
+
+    @Test mutating func `a rule for GitHub names an owner`() throws {
+        try list.trust(
+            issuer("'url':'https://token.actions.githubusercontent.com'", name: "github"))
+        #expect(throws: Problem.self) {
+            try add("ci", "'ref':'refs/heads/main'", "'read'", of: "github")
+        }
+        try add("ci", "'ref':'refs/heads/main','repository_id':'1'", "'read'", of: "github")
+    }
+
+    @Test mutating func `invitations end when the issuer is trusted anew`() throws {
+        list.members.invite("secret", by: "corp:ann", until: 9, now: 0)
+        try list.trust(issuer())
+        #expect(list.members.invitations.isEmpty)
     }
 
     @Test mutating func `rules never pass to another issuer`() throws {

@@ -73,6 +73,7 @@ import Testing
     @Test mutating func `a person needs a verified address and the right client`() {
         terms.nameClaim = "email"
         terms.isForSignIn = true
+        #expect(verdict(token("'us'", "['x','us']")) == "audience")
         #expect(verdict(token("2000", "2000,'email':'a@b','email_verified':true")) == "a@b")
         #expect(verdict(token("2000", "2000,'email':'a@b','email_verified':false")) == "name")
         #expect(verdict(token("2000", "2000,'email':'a@b'")) == "name")

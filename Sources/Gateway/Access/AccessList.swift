@@ -33,6 +33,12 @@ package struct AccessList: Equatable, Sendable {
         return before.map(\.id).filter { !left.contains($0) }
     }
 
+    /// An administrator may do this because a key was stolen, so the issuer's invitations end.
+    mutating func trust(_ issuer: Issuer) throws(Problem) {
+        try issuers.trust(issuer)
+        members.endInvitations(ofIssuer: issuer.name)
+    }
+
     /// Rules and tokens share their names, so that one command revokes either.
     mutating func add(_ rule: ClaimRule, replacing: Bool, beside file: Principals, now: Int64)
         throws(Problem)

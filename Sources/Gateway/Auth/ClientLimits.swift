@@ -62,7 +62,7 @@ struct RecentClients<State: Sendable>: Sendable {
 extension Credentials {
     /// Who a request counts for in the limits: a name in `http.tokens`, or else an address.
     func client(of head: HTTPRequestHead) -> String {
-        principal.map { "name \($0.name)" } ?? head.peerNetwork
+        (principal?.knownName).map { "name \($0)" } ?? head.peerNetwork
     }
 }
 
@@ -117,7 +117,7 @@ final class GuessLimit: Sendable {
                 head.headers[name]?.withUnsafeBytes { hasher.combine(bytes: $0) }
             }
             hash = hasher.finalize()
-            client = proven.map { "\(head.peerNetwork) \($0.name)" } ?? head.peerNetwork
+            client = (proven?.knownName).map { "\(head.peerNetwork) \($0)" } ?? head.peerNetwork
             time = head.receivedAt
         }
     }

@@ -87,6 +87,9 @@ package final class Principal: Equatable, Sendable {
         }
     }
 
+    /// Nil for a JWT that matches no rule. Anybody can get such names, so they get no limits of their own.
+    var knownName: String? { issued?.rules.isEmpty == true ? nil : name }
+
     package static func == (one: Principal, other: Principal) -> Bool {
         (one.name, one.proof, one.grants) == (other.name, other.proof, other.grants)
     }

@@ -9,11 +9,6 @@ struct ClaimRule: Equatable, Sendable {
     let rights: [String]
     let grants: [Principal.Grant]
 
-    /// Anybody with an account at the issuer could fulfil a rule that has only such claims.
-    private static let commonClaims: Set<String> = [
-        "iss", "aud", "exp", "nbf", "iat", "email_verified",
-    ]
-
     /// Reads a request, or an entry of the access list.
     init(_ json: JSONValue) throws(Problem) {
         guard let name = json["name"]?.string, let issuer = json["issuer"]?.string,
@@ -35,16 +30,36 @@ struct ClaimRule: Equatable, Sendable {
             throw Problem(
                 .badRequest, "The name and the value of a claim are texts of 1 to 1,024 bytes.")
         }
-        guard !Self.commonClaims.isSuperset(of: claims.keys) else {
-            throw Problem(
-                .badRequest,
-                "A rule needs a claim that tells the issuer's tokens apart, such as sub or groups.")
-        }
         do {
             grants = try Principals.principal(name: name, proof: storedHash(of: ""), rights: rights)
                 .grants
         } catch {
             throw Problem(.badRequest, "The rights cannot be used: \(error.description).")
+        }
+    }
+
+    /// Refuses claims that anybody with an account at the issuer could have.
+    func requireSelective(by terms: TokenTerms) throws(Problem) {
+        let common: Set<String> = [
+            "iss", "aud", "exp", "nbf", "iat", "typ", "ver", "nonce", "email_verified",
+        ]
+        guard
+            claims.contains(where: { !common.contains($0) && ($0, $1) != ("azp", terms.audience) })
+        else {
+            throw Problem(
+                .badRequest,
+                "A rule needs a claim that tells the issuer's tokens apart, such as sub or groups.")
+        }
+        let owners: Set<String> = [
+            "sub", "repository", "repository_id", "repository_owner", "repository_owner_id",
+            "enterprise_id",
+        ]
+        if terms.url == "https://token.actions.githubusercontent.com",
+            owners.isDisjoint(with: claims.keys)
+        {
+            throw Problem(
+                .badRequest,
+                "Any repository on GitHub could match this rule. Add the claim repository_id.")
         }
     }
 
@@ -56,7 +71,7 @@ struct ClaimRule: Equatable, Sendable {
             "\(name) gives \(rights.joined(separator: " ")) to tokens of \(issuer) with \(conditions)"
     }
 
-    func matches(_ token: Claims) -> Bool { claims.allSatisfy(token.has) }
+    func matches(_ token: Claims) -> Bool { !claims.isEmpty && claims.allSatisfy(token.has) }
 
     func write(to json: inout JSONWriter) {
         json.member("name", name)

@@ -42,7 +42,7 @@ package struct IssuerRoll: Equatable, Sendable {
 
     /// - Returns: The names of the issuer's rules, which are removed too.
     mutating func distrust(_ name: String) throws(Problem) -> [String] {
-        try requireIssuer(name)
+        _ = try issuer(named: name)
         let removed = rules.filter { $0.issuer == name }.map(\.name)
         issuers.removeAll { $0.name == name }
         rules.removeAll { $0.issuer == name }
@@ -50,7 +50,7 @@ package struct IssuerRoll: Equatable, Sendable {
     }
 
     mutating func add(_ rule: ClaimRule) throws(Problem) {
-        try requireIssuer(rule.issuer)
+        try rule.requireSelective(by: issuer(named: rule.issuer).terms)
         try requireNoRule(rule.name)
         rules = (rules + [rule]).sorted { $0.name < $1.name }
     }
@@ -66,10 +66,13 @@ package struct IssuerRoll: Equatable, Sendable {
             "A rule has the name \(name). Choose another name, or replace or revoke that rule.")
     }
 
-    private func requireIssuer(_ name: String) throws(Problem) {
-        if self[name] == nil {
-            throw Problem(.noName, "There is no such issuer. `aviary access trust` adds one.")
+    private func issuer(named name: String) throws(Problem) -> Issuer {
+        guard let issuer = self[name] else {
+            throw Problem(
+                .noName,
+                "There is no such issuer. `aviary access list` shows the issuers and rules.")
         }
+        return issuer
     }
 
     /// The owner of a token that was verified by `terms`, with the rights of all matching rules.

@@ -20,7 +20,7 @@ struct Trusting: Sendable {
         return .task { () throws(Problem) in
             let issuer = try await Discovery(fetch: site.options.fetchFromIssuer).refreshed(stated)
             let (_, zxid) = try await editor.change(call) { list, tree throws(Problem) in
-                try list.issuers.trust(issuer)
+                try list.trust(issuer)
                 try tree.requireUpgraded(site.node.status.otherMembers, extended: true)
             }
             auditor.audit(

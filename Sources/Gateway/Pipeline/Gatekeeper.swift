@@ -128,10 +128,7 @@ final class Gatekeeper: Sendable {
         // preflight request has no credentials.
         if head.method == .options { return Credentials() }
         var credentials = try authenticator.identify(head)
-        // A public issuer's other users must not fill the table of names.
-        if let name = credentials.principal?.name,
-            credentials.principal?.issued?.rules.isEmpty != true
-        {
+        if let name = credentials.principal?.knownName {
             credentials.countingSlot = site.clientCounts.slot(of: name)
         }
         if head.headers.contains("Idempotency-Key") {

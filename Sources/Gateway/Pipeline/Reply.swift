@@ -126,8 +126,8 @@ extension NodeInterface {
         var description = WaitService.Description(
             kind: kind, interests: interests, address: call.request.head.peerAddress,
             network: call.request.head.peerNetwork, session: call.session)
-        description.name = call.credentials.principal?.name
-        description.isStranger = call.credentials.isStranger && call.credentials.principal == nil
+        description.name = call.credentials.principal?.knownName
+        description.isStranger = call.credentials.isStranger && description.name == nil
         guard let id = waits.begin(description, for: duration, signal: signal) else {
             throw Problem(.busy, "This node, or your address, has too many waiting requests.")
         }

@@ -29,7 +29,7 @@ final class Slots: Sendable {
     init(_ most: Int, else refusal: String) { (self.most, self.refusal) = (most, refusal) }
 
     func take(for credentials: Credentials) throws(Problem) -> Slot {
-        let name = credentials.principal?.name
+        let name = credentials.principal?.knownName
         try holders.withLock { holders throws(Problem) in
             guard holders.count < (holders.contains(name) ? most : 2 * most) else {
                 throw Problem(.busy, refusal)
