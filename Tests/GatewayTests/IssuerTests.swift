@@ -138,6 +138,13 @@ private func issuer(_ members: String = "'url':'https://id'", name: String = "co
         #expect(fetches(in: 2_900..<5_000) == [2_920])
     }
 
+    @Test mutating func `a refuted key is soon sought again`() {
+        _ = schedule.meet(key: 1)
+        #expect(fetches(in: 0..<1) == [0])
+        _ = schedule.meet(key: 1)
+        #expect(fetches(in: 1..<99) == [5])
+    }
+
     @Test mutating func `only a later and successful fetch refutes a key`() {
         var mayBeNew = [schedule.meet(key: 1)]
         _ = schedule.begin(isLeader: false, now: .zero)

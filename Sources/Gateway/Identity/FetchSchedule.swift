@@ -17,15 +17,12 @@ struct FetchSchedule {
     ///
     /// - Returns: Whether the key may be a new one of the issuer.
     mutating func meet(key: Int) -> Bool {
-        if refuted.contains(key) {
-            suspect()
-            return false
-        }
+        // A refuted key is sought again, because an issuer's cache may have been outdated.
         if wanted.count < Self.mostKeys, sought?.contains(key) != true { wanted.insert(key) }
-        return true
+        return !refuted.contains(key)
     }
 
-    /// Notes a refused token that an issuer's outdated cache, or a reused `kid`, could explain.
+    /// Notes a refused token that a reused `kid` could explain.
     mutating func suspect() { isSuspicious = true }
 
     /// - Returns: Whether the caller must fetch now, and then call `end`.

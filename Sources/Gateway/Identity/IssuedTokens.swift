@@ -1,5 +1,6 @@
 import JSON
 import JWT
+import Jute
 import Node
 import Synchronization
 
@@ -21,7 +22,9 @@ final class IssuedTokens: Sendable {
         if let known = cache.withLock({ $0[proof] }) { return try current(known) }
         guard looksLikeJWT(token) else { return nil }
         // A node with an empty disk does not know the issuers yet.
-        guard access.isTrusted else { throw Authenticator.unsynchronized }
+        if !access.isTrusted, access.table.list != nil || node.servedZxid == .zero {
+            throw Authenticator.unsynchronized
+        }
         if access.issuers.issuers.isEmpty { return nil }
         return try judge(proof) { terms throws(TokenRefusal) in
             try verify(Array(token), by: terms, now: Node.wallClock)
