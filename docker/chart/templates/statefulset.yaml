@@ -22,7 +22,9 @@ spec:
       labels: {{ include "aviary.labels" . }}
     spec:
       automountServiceAccountToken: {{ .Values.mountServiceAccountToken }}
+      {{- if .Values.mountServiceAccountToken }}
       serviceAccountName: {{ .Release.Name }}-members
+      {{- end }}
       # The variables that describe services would begin with AVIARY_, like settings.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
