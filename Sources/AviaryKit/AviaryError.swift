@@ -25,6 +25,8 @@ public struct AviaryError: Error, CustomStringConvertible {
     var isOfOldConnection: Bool = false
     /// The hash of the token of a file that has got 401.
     var refusedToken: Int?
+    /// A JWT also expires during its issuer's outage, so this is no revocation.
+    package private(set) var isOfExpiredToken: Bool = false
 
     var refusesCredentials: Bool { kind == .denied && code != "certificate" }
 
@@ -85,6 +87,7 @@ public struct AviaryError: Error, CustomStringConvertible {
             "\(path)\(wording?.explanation(of: problem) ?? problem.text) (\(problem.code))",
             outcome: problem.outcome.flatMap(Outcome.init) ?? .unknown)
         contact = .node
+        isOfExpiredToken = problem.check == "expired"
         // Every node would give these answers, and usually for longer than a call lasts.
         let isLasting = ["held", "too-many-keys"].contains(problem.code)
         isTemporary = outcome == .notApplied && problem.retryable == true && !isLasting
@@ -97,6 +100,8 @@ package struct ProblemDocument: Decodable {
     package let code: String
     package let stat: Stat?
     package let oldest: String?
+    /// The check that a JWT has failed.
+    package let check: String?
     let detail: String?
     let path: String?
     let outcome: String?

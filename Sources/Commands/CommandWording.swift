@@ -14,7 +14,7 @@ struct CommandWording: Wording {
             problem.text.replacing("replace its token", with: "add --replace for a new token")
         case ("history-gone", _):
             problem.text.replacing("the zxid in oldest", with: problem.oldest ?? "a later zxid")
-        case ("unauthenticated", _):
+        case ("unauthenticated", _) where problem.check == nil:
             """
             \(problem.text) Use `aviary login`, --cert, --token TOKEN or --token @FILE. The administrator's token is in \
             the file admin-token, in the node's data directory. For an ACL with passwords, use --user.

@@ -100,7 +100,7 @@ struct ConfigFollower<Value: Sendable>: Sendable {
         report("\(error)")
         // A new protected child also gives `forbidden`, and does not spoil the last good value.
         if error.refusesCredentials, error.code != "forbidden" || !isLoaded {
-            useCache("deleted") { try $0.discard() }
+            if !error.isOfExpiredToken { useCache("deleted") { try $0.discard() } }
             if !isLoaded, shown.take() != nil { publish(fallback, isCurrent: false) }
         }
         shared.state.withLock { $0.failure = error }

@@ -35,7 +35,9 @@ struct DocumentFeed: Sendable {
         do {
             return try await begin()
         } catch {
-            if ["unauthenticated", "forbidden"].contains(error.code) { cache?.discard() }
+            if ["unauthenticated", "forbidden"].contains(error.code), !error.isOfExpiredToken {
+                cache?.discard()
+            }
             throw error
         }
     }

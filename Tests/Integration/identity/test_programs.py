@@ -70,3 +70,15 @@ def test_locks_outlive_three_tokens_and_a_killed_leader(node, three, issuer, pro
     assert [programs[f"follower-{name}"].stdout.readline() for name in drivers] == ["ok\n"] * 5
     assert [members[0].run("ls", f"/app/{name}") for name in holders] == entries
     assert [name for name in holders if programs[name].poll() is not None] == []
+
+
+def test_an_expired_token_leaves_the_cache(node, issuer, tmp_path):
+    cache = tmp_path / "cache"
+
+    def status(token):
+        options = ("--dir", node.folder, "--cache", cache, "--token", token)
+        return aviary.run("exec", "/app", *options, "--once", "--", "true").returncode
+
+    assert status(issuer.token()) == 0
+    assert (status(issuer.token(seconds=-1)), cache.exists()) == (77, True)
+    assert (status(issuer.token(aud="other")), cache.exists()) == (77, False)

@@ -260,7 +260,8 @@ export class Config {
     this.isGood = false
     // A new protected child also gives 403, and does not spoil the last good value.
     if (error.status === 401 || error.status === 403 && this.phase === 'starting') {
-      this.cache?.discard()
+      // A JWT also expires during its issuer's outage.
+      if (error.problem.check !== 'expired') this.cache?.discard()
       if (this.phase === 'starting') this.show(this.source.fallback, '')
     }
     this.loading.abort(error)

@@ -183,8 +183,10 @@ class Follower:
         return True
 
     def _fail(self, error: AviaryError) -> None:
+        # An issuer's outage lets a JWT expire, or a token function fail. That is no revocation.
+        is_refused = error.problem.get("status") == 401 and error.problem.get("check") != "expired"
         # A new protected child also gives `forbidden`, and does not spoil the last good value.
-        if error.code == "unauthenticated" or error.code == "forbidden" and not self.is_loaded:
+        if is_refused or error.code == "forbidden" and not self.is_loaded:
             self._forget()
         self.failure = None if error.code == "unavailable" else error
         self._warn(error.detail, topic=error.code)
