@@ -5,7 +5,7 @@ import { environment, loadCrypto } from './platform.js'
 import { allowance, isOfOneAddress, isTemporary, isWorthTrying, longestWrite, oldestKey, patienceIn, pauseAfter } from './retries.js'
 import { Slots } from './slots.js'
 import { abortAfter, following, sleep, stopwatch } from './time.js'
-import { longestTokenWait, readToken, sharedCalls, tokenChanges, tokenIn } from './token.js'
+import { expiryOf, longestTokenWait, readToken, sharedCalls, tokenChanges, tokenIn } from './token.js'
 
 /** @typedef {import('./exchange.js').Request & import('./exchange.js').Internals} Request */
 /** @typedef {import('./exchange.js').Answer} Answer */
@@ -13,7 +13,7 @@ import { longestTokenWait, readToken, sharedCalls, tokenChanges, tokenIn } from 
  * @typedef {object} Options
  * @property {string[] | string} [nodes] By default AVIARY_ENDPOINTS, or the node that has served this module.
  * @property {string[] | string} [endpoints] Another name for `nodes`.
- * @property {string | null | (() => string | Promise<string>)} [token] By default AVIARY_TOKEN, which may be `@FILE`. A function is called again after a refusal.
+ * @property {string | null | (() => string | Promise<string>)} [token] By default AVIARY_TOKEN, which may be `@FILE`. A function is called again when its token expires or is refused.
  * @property {string} [tokenFile] A file with the token. A change takes effect with the next request.
  * @property {number} [timeout] How many milliseconds a call may take; 10,000 by default.
  * @property {(error: AviaryError) => void} [onTrouble] Hears of outages that are waited out; `console.warn` by default.
@@ -29,6 +29,7 @@ import { longestTokenWait, readToken, sharedCalls, tokenChanges, tokenIn } from 
  * @property {() => boolean} hasTime
  * @property {boolean} isDoubtful Whether a copy may have changed something.
  * @property {string | null} [token] That of the last attempt.
+ * @property {() => number} [refusedFor] The time since the first 401.
  * @property {Map<string, AviaryError>} failures The last one of each address.
  */
 
@@ -176,6 +177,11 @@ export class Sender {
    * @param {Request} request
    */
   async rounds(target, request) {
+    if (this.tokenFunction) {
+      this.token ??= await this.tokenFunction()
+      // Nodes accept the token for another minute, so no request waits for the next one.
+      if (Date.now() >= expiryOf(this.token)) void this.tokenAfter(this.token)
+    }
     const { timeout = this.timeout, patience, onLine, isCleanup } = request
     const [elapsed, limit] = [stopwatch(), timeout || longestWrite]
     const remaining = () => limit - elapsed()
@@ -242,13 +248,16 @@ export class Sender {
     return round().catch(async error => {
       if (error?.status !== 401 || !this.canGetToken || error.outcome === 'applied') throw error
       progress.isDoubtful = error.outcome !== 'not-applied'
-      const limit = request.onOutage && this.hasTokenWorked ? longestTokenWait : 0
+      // A function can return new tokens without end, and all may be refused.
+      progress.refusedFor ??= stopwatch()
+      const refused = progress.token ?? null
+      if (await this.tokenAfter(refused) !== refused) return this.withNewTokens(round, request, progress)
+      const limit = request.onOutage && this.hasTokenWorked ? Math.max(0, longestTokenWait - progress.refusedFor()) : 0
       request.onRefusedToken?.()
       if (limit && this.reportedToken !== progress.token) {
         this.reportedToken = progress.token
-        this.onTrouble(new AviaryError(error.code, `The token in ${this.tokenFile ?? 'the function'} is refused. Waiting ${limit / 1000} s for a new one.`))
+        this.onTrouble(new AviaryError(error.code, `The token in ${this.tokenFile ?? 'use'} is refused. Waiting ${Math.round(limit / 1000)} s for a new one.`))
       }
-      const refused = progress.token ?? null
       if (!await tokenChanges(() => this.tokenAfter(refused), refused, limit, request.signal)) throw error
       return this.withNewTokens(round, request, progress)
     })
@@ -278,7 +287,6 @@ export class Sender {
     const nodes = this.orderFor(request)
     for (const node of nodes) {
       if (this.tokenFile) this.token = await readToken(this.tokenFile, this.token)
-      if (this.tokenFunction) this.token ??= await this.tokenFunction()
       progress.token = this.token
       signal?.throwIfAborted()
       const wasDoubtful = progress.isDoubtful

@@ -7,6 +7,7 @@ export const longestTokenWait = 30_000
 
 /** @param {string | null | undefined} text */
 export function tokenIn(text) {
+  if (typeof (text ?? '') !== 'string') throw new TypeError('token is a string, or a function that returns one.')
   const token = text?.trim() || null
   if (/^@|[^ -~]/.test(token ?? '')) throw new AviaryError('unauthenticated', 'A token is one line of ASCII. For a file, use tokenFile.')
   return token
@@ -26,6 +27,15 @@ export async function readToken(file, last) {
 
 const longestCall = 10_000
 
+/** The claim `exp` of a JWT, in milliseconds since 1970. Any other token never expires. @param {string} token */
+export function expiryOf(token) {
+  try {
+    return 1000 * (JSON.parse(atob(token.split('.')[1].replaceAll('-', '+').replaceAll('_', '/'))).exp ?? Infinity)
+  } catch {
+    return Infinity
+  }
+}
+
 /**
  * Lets all requests share one call of a program's token function. The result serves for a second.
  * @param {() => string | Promise<string>} getToken
@@ -38,8 +48,10 @@ export function sharedCalls(getToken) {
     const end = new AbortController()
     age = () => 0
     try {
-      const token = tokenIn(await Promise.race([getToken(), sleep(longestCall, end.signal).then(() => null)]))
-      if (!token) throw new Error(`it has returned no token within ${longestCall / 1000} s`)
+      const late = sleep(longestCall, end.signal).then(() => new Error(`it takes more than ${longestCall / 1000} s`))
+      const result = await Promise.race([getToken(), late])
+      const token = typeof result === 'string' && tokenIn(result)
+      if (!token) throw result instanceof Error ? result : new Error('it returned no text')
       return token
     } catch (error) {
       throw new AviaryError('unauthenticated', `The token function has failed: ${error}`)

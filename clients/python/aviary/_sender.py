@@ -208,6 +208,7 @@ class Sender:
     ) -> httpx.Response | None:
         """After a 401, repeats the round if there is a new token."""
         await self.token.prepare()
+        refused_for: Stopwatch | None = None
         while True:
             sent = self.token.headers()
             try:
@@ -218,7 +219,9 @@ class Sender:
                 if error.code != "unauthenticated" or error.outcome != call.outcome:
                     raise
                 wait = LONGEST_TOKEN_WAIT if is_patient and self.token.has_worked else 0
-                if not await self.token.changes(sent, wait):
+                # A function can return new tokens without end, and all may be refused.
+                refused_for = refused_for or Stopwatch()
+                if not await self.token.changes(sent, wait - refused_for.elapsed):
                     raise
 
     async def _round(self, call: _Call, turn: int) -> httpx.Response | None:

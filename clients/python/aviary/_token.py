@@ -2,12 +2,14 @@
 
 import asyncio
 import logging
+import math
 import os
+import time
 from contextlib import suppress
 from pathlib import Path
 
 from ._time import Stopwatch
-from ._token_function import GetToken, TokenFunction
+from ._token_function import GetToken, TokenFunction, expiry_of
 from ._values import AviaryError
 
 # For how many seconds a running subscription or session waits for a new token in its file.
@@ -23,38 +25,47 @@ class Token:
         self._text = _read(self._file) if self._file else _checked(source)
         self.can_change = bool(self._function or (self._file and self._file.is_file()))
         self._reported: dict[str, str] = {}
+        self._expiry = math.inf
+        self._renewal: asyncio.Task[None] | None = None
+        self._failure: Exception | None = None
         self.has_worked = False
         """Whether a node has accepted a token. A wrong first token must fail at once."""
 
     async def prepare(self) -> None:
-        """Gets a function's first token."""
-        if self._function and not self._text and (failure := await self._call_function()):
-            raise failure
+        """Gets a function's first token, and begins to replace one that expires."""
+        if self._function and not self._text:
+            await self._call_function()
+            if not self._text:
+                text = f"The token function has failed: {self._failure!r}"
+                raise AviaryError("unauthenticated", text) from self._failure
+        # Nodes accept the token for another minute, so no request waits for the next one.
+        elif time.time() >= self._expiry and (not self._renewal or self._renewal.done()):
+            self._renewal = asyncio.create_task(self._call_function())
 
-    async def _call_function(self) -> AviaryError | None:
+    async def _call_function(self) -> None:
         if not self._function:
-            return None
+            return
         result = await self._function.result()
-        if isinstance(result, Exception):
-            return AviaryError("unauthenticated", f"The token function has failed: {result!r}")
-        self._text = _checked(result)
-        return None
+        if isinstance(result, str):
+            self._text = result
+            self._expiry = expiry_of(result)
+        elif self._text and not self._failure:
+            logging.getLogger("aviary").warning("The token function has failed: %r", result)
+        self._failure = None if isinstance(result, str) else result
 
     async def changes(self, refused: dict[str, str], within: float) -> bool:
         """Waits until `headers` gives another result."""
         watch = Stopwatch()
         while self.headers() == refused:
-            failure = await self._call_function()
+            await self._call_function()
             if self.headers() != refused:
                 break
             if not self.can_change or watch.elapsed >= within:
-                if failure:
-                    logging.getLogger("aviary").warning("%s", failure)
                 return False
             if self._reported != refused:
                 self._reported = refused
                 text = "The token in %s is refused. Waiting %s s for a new one."
-                logging.getLogger("aviary").warning(text, self._file or "the function", within)
+                logging.getLogger("aviary").warning(text, self._file or "use", round(within))
             await asyncio.sleep(0.25)
         return True
 

@@ -1,7 +1,10 @@
 """A function of the program that returns the token."""
 
 import asyncio
+import base64
 import inspect
+import json
+import math
 from collections.abc import Awaitable, Callable
 
 from ._time import Stopwatch
@@ -9,6 +12,14 @@ from ._time import Stopwatch
 GetToken = Callable[[], str | Awaitable[str]]
 
 _LONGEST_CALL = 10
+
+
+def expiry_of(token: str) -> float:
+    """The claim `exp` of a JWT, in seconds since 1970. Any other token never expires."""
+    try:
+        return float(json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))["exp"])
+    except (LookupError, TypeError, ValueError):
+        return math.inf
 
 
 class TokenFunction:
@@ -37,4 +48,7 @@ class TokenFunction:
             return error
         finally:
             self._age = Stopwatch()
-        return text if isinstance(text, str) and text.strip() else ValueError("it returned no text")
+        line = text.strip() if isinstance(text, str) else ""
+        if line and line.isascii() and line.isprintable():
+            return line
+        return ValueError("it returned no text of one line in ASCII")
