@@ -37,6 +37,9 @@ struct RuleOptions: ParsableArguments {
         if claims.values.contains(where: { $0.contains("*") }) {
             note("warning: claims have no patterns, so * matches only itself")
         }
+        if claims["email"] != nil {
+            note("this rule matches only tokens whose email_verified is true")
+        }
         let request = Request(.POST, "/v1/rules").with { json in
             json.member("name", name)
             json.member("issuer", issuer)

@@ -1,5 +1,6 @@
 package import HTTPServer
 import JSON
+import JWT
 import Jute
 import Node
 import Synchronization
@@ -249,6 +250,9 @@ package final class Authenticator: Sendable {
             }
             var problem = Problem(
                 .unauthenticated, "The ensemble does not know the token. It may have been revoked.")
+            if looksLikeJWT(token) {
+                problem.detail += " For a JWT, `aviary access trust` must name its issuer."
+            }
             problem.isOfNewToken = true
             return problem
         }
