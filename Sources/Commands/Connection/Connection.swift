@@ -106,6 +106,9 @@ extension Connection {
 
     private func headers(_ secret: String?) throws(AviaryError) -> [String: String] {
         var headers: [String: String] = [:]
+        if secret == "" {
+            throw AviaryError(.denied, code: "unauthenticated", "the token, or its file, is empty")
+        }
         if let secret { headers["Authorization"] = "Bearer " + secret }
         if let user { headers["Aviary-Auth"] = "digest " + user }
         guard headers.allSatisfy({ $0.value.utf8.allSatisfy { $0 >= 0x20 } }) else {

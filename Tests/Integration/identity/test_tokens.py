@@ -36,6 +36,7 @@ def test_a_token_has_the_rights_of_its_rules_and_a_name(node, issuer):
     (line,) = eventually(lambda: tls.audit_lines(node, "refusals"), "the refusal is logged")
     assert (line["who"], line["sub"], line["rules"]) == ("corp:ann", "ann", ["web"])
 
+    assert "is empty" in refused(node.attempt("whoami", "--token", "@/dev/null"))
     stranger = issuer.token(groups=["guests"])
     assert "no rule matches" in refused(node.attempt("get", "/app/color", "--token", stranger))
     assert 'groups=["guests"]' in node.run("whoami", "--token", stranger)
