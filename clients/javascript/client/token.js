@@ -27,7 +27,10 @@ export async function readToken(file, last) {
 
 const longestCall = 10_000
 
-/** The claim `exp` of a JWT, in milliseconds since 1970. Any other token never expires. @param {string} token */
+/**
+ * The claim `exp` of a JWT, in milliseconds since 1970. Any other token never expires.
+ * @param {string} token
+ */
 export function expiryOf(token) {
   try {
     return 1000 * (JSON.parse(atob(token.split('.')[1].replaceAll('-', '+').replaceAll('_', '/'))).exp ?? Infinity)

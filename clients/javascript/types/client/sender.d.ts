@@ -132,7 +132,7 @@ export type Options = {
      */
     endpoints?: string | string[] | undefined;
     /**
-     * By default AVIARY_TOKEN, which may be `@FILE`. A function is called again after a refusal.
+     * By default AVIARY_TOKEN, which may be `@FILE`. A function is called again when its token expires or is refused.
      */
     token?: string | (() => string | Promise<string>) | null | undefined;
     /**
@@ -175,6 +175,10 @@ export type Progress = {
      * That of the last attempt.
      */
     token?: string | null | undefined;
+    /**
+     * The time since the first 401.
+     */
+    refusedFor?: (() => number) | undefined;
     /**
      * The last one of each address.
      */

@@ -3,6 +3,11 @@ export function tokenIn(text: string | null | undefined): string | null;
 /** @param {string} file @param {string | null} last Stays in use while the file is being replaced. */
 export function readToken(file: string, last: string | null): Promise<string>;
 /**
+ * The claim `exp` of a JWT, in milliseconds since 1970. Any other token never expires.
+ * @param {string} token
+ */
+export function expiryOf(token: string): number;
+/**
  * Lets all requests share one call of a program's token function. The result serves for a second.
  * @param {() => string | Promise<string>} getToken
  */
