@@ -41,7 +41,8 @@ enum Roles {
         }
         let isAllowed =
             switch request.headers.first(where: { $0.name == "Authorization" })?.value {
-            case "Bearer nobody": isBelow("/livez", "/readyz", "/v1/whoami", "/client")
+            case "Bearer nobody":
+                isBelow("/livez", "/readyz", "/v1/whoami", "/client", "/v1/sign-in", "/signed-in")
             case "Bearer reader": ["GET", "HEAD"].contains(request.method) || isBelow("/v1/reads")
             // No request names the subtree of this client.
             case "Bearer tenant":
