@@ -53,8 +53,9 @@ def test_locks_outlive_three_tokens_and_a_killed_leader(node, three, issuer, pro
 
     issuer.add_key()
     del issuer.keys[0]
-    current = hand_out(issuer.token(seconds=10))
-    for turn, seconds in enumerate((10, 10, 3600)):
+    # Together, the three tokens last longer than a client waits for a new one.
+    current = hand_out(issuer.token(seconds=12))
+    for turn, seconds in enumerate((12, 12, 3600)):
         if turn == 1:
             (leader,) = (each for each in members if each.get("/v1/node").json["role"] == "leader")
             leader.process.kill()

@@ -248,8 +248,9 @@ export class Sender {
     return round().catch(async error => {
       if (error?.status !== 401 || !this.canGetToken || error.outcome === 'applied') throw error
       progress.isDoubtful = error.outcome !== 'not-applied'
-      // A function can return new tokens without end, and all may be refused.
-      progress.refusedFor ??= stopwatch()
+      // Several good tokens can expire during one long poll. But a function can also return new tokens
+      // without end, which are all refused. Only these share one wait.
+      if (!progress.refusedFor || !this.tokenFunction || error.problem.check === 'expired') progress.refusedFor = stopwatch()
       const refused = progress.token ?? null
       if (await this.tokenAfter(refused) !== refused) return this.withNewTokens(round, request, progress)
       const limit = request.onOutage && this.hasTokenWorked ? Math.max(0, longestTokenWait - progress.refusedFor()) : 0

@@ -219,8 +219,8 @@ class Sender:
                 if error.code != "unauthenticated" or error.outcome != call.outcome:
                     raise
                 wait = LONGEST_TOKEN_WAIT if is_patient and self.token.has_worked else 0
-                # A function can return new tokens without end, and all may be refused.
-                refused_for = refused_for or Stopwatch()
+                if not refused_for or self.token.restarts_wait(error):
+                    refused_for = Stopwatch()
                 if not await self.token.changes(sent, wait - refused_for.elapsed):
                     raise
 

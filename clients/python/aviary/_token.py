@@ -53,6 +53,14 @@ class Token:
             logging.getLogger("aviary").warning("The token function has failed: %r", result)
         self._failure = None if isinstance(result, str) else result
 
+    def restarts_wait(self, refusal: AviaryError) -> bool:
+        """Whether a further refusal of one request gets the whole wait for a new token again.
+
+        Several good tokens can expire during one long poll. But a function can also return
+        new tokens without end, which are all refused.
+        """
+        return not self._function or refusal.problem.get("check") == "expired"
+
     async def changes(self, refused: dict[str, str], within: float) -> bool:
         """Waits until `headers` gives another result."""
         watch = Stopwatch()

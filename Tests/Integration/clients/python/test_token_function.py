@@ -42,3 +42,11 @@ def test_an_expiring_token_is_replaced_before_a_refusal():
 
     asyncio.run(use())
     assert results == []
+
+
+@pytest.mark.parametrize(
+    ("source", "check", "restarts"),
+    [(str, "expired", True), (str, "issuer", False), (str, None, False), ("text", None, True)],
+)
+def test_only_useless_tokens_of_a_function_share_one_wait(source, check, restarts):
+    assert Token(source).restarts_wait(AviaryError("unauthenticated", "", check=check)) == restarts
