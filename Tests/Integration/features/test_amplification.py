@@ -506,7 +506,7 @@ def test_a_page_of_earlier_children_does_not_need_all_their_names(node):
         node.http.post("/v1/transactions", {"operations": [{"op": "delete", "path": path}]}).expect(200)
     node.stop()
     node.start().wait_ready()
-    eventually(lambda: node.process.reset_peak_memory() < 70 * MIB, "the start's memory is returned", 60)
+    eventually(lambda: node.process.allocated_memory_bytes() < 40 * MIB, "the start's memory is returned", 60)
     before = node.process.reset_peak_memory()
     page = node.http.get(children("/p", at=then, limit=1)).expect(200).json
     assert page["children"] == [paths[-1].removeprefix("/p/")] and page["next"]

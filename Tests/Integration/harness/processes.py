@@ -128,6 +128,11 @@ class Process:
         Path(f"/proc/{self.pid}/clear_refs").write_text("5")
         return self.peak_memory_bytes()
 
+    def allocated_memory_bytes(self):
+        """The current memory use, without the pages of the executable and its libraries."""
+        status = Path(f"/proc/{self.pid}/status").read_text()
+        return 1024 * int(status.partition("RssAnon:")[2].split()[0])
+
     def output(self):
         return self.log.read_text(errors="replace") if self.log.exists() else ""
 
