@@ -55,12 +55,12 @@ export class RenewalPlan {
    * @param {string} code
    * @param {string} node
    * @param {number} age
-   * @param {boolean} hasTokenFile
+   * @param {boolean} canGetToken
    */
-  isFinal(code, node, age, hasTokenFile) {
+  isFinal(code, node, age, canGetToken) {
     if (code === 'session-expired' || code === 'closed') return true
     if (code === 'unavailable' || code === 'certificate') return false
-    if (code === 'unauthenticated' && hasTokenFile && age < this.timeout / 6 + longestTokenWait) return false
+    if (code === 'unauthenticated' && canGetToken && age < this.timeout / 6 + longestTokenWait) return false
     return age > this.timeout || node === this.lastGood
   }
 }

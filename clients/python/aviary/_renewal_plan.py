@@ -48,13 +48,13 @@ class RenewalPlan:
         rounds, rest = divmod(self._failures, len(self._nodes))
         return 0 if rest else min(pause(rounds - 1), self._timeout / 12)
 
-    def is_final(self, code: str, node: str, age: float, has_token_file: bool) -> bool:
+    def is_final(self, code: str, node: str, age: float, can_get_token: bool) -> bool:
         """Whether an error ends the session. A token may be valid at only one node."""
         if code in ("session-expired", "closed"):
             return True
         if code in ("unavailable", "certificate"):
             return False
-        may_get_token = has_token_file and age < self._timeout / 6 + LONGEST_TOKEN_WAIT
+        may_get_token = can_get_token and age < self._timeout / 6 + LONGEST_TOKEN_WAIT
         if code == "unauthenticated" and may_get_token:
             return False
         return age > self._timeout or node == self._last_good

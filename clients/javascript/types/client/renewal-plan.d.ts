@@ -32,7 +32,7 @@ export class RenewalPlan {
      * @param {string} code
      * @param {string} node
      * @param {number} age
-     * @param {boolean} hasTokenFile
+     * @param {boolean} canGetToken
      */
-    isFinal(code: string, node: string, age: number, hasTokenFile: boolean): boolean;
+    isFinal(code: string, node: string, age: number, canGetToken: boolean): boolean;
 }
