@@ -6,6 +6,7 @@ import { newestFirst } from '../../../../clients/javascript/client/cache.js'
 import { LongNumber, parse, stringify } from '../../../../clients/javascript/client/json.js'
 import { RenewalPlan } from '../../../../clients/javascript/client/renewal-plan.js'
 import { isTemporary, pauseAfter } from '../../../../clients/javascript/client/retries.js'
+import { expiryOf, sharedCalls } from '../../../../clients/javascript/client/token.js'
 
 test('pauses grow, with jitter', () => {
   for (const [round, chance, pause] of [[0, 0, 100], [0, 1, 50], [3, 0, 800], [5, 0, 2000], [9999, 1, 1000]]) {
@@ -50,4 +51,34 @@ test('two nodes renew in turn, and attempts get hasty while the lease is in dang
     }
     assert.deepEqual([4, 6, 9, 11, 21].map(age => plan.next(1000 * age).headStart), [2500, 2500, 2500, 250, 2500])
   }
+})
+
+test('only a JWT with exp expires', () => {
+  const jwt = claims => `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.c2ln`
+  for (const [token, expiry] of [
+    [jwt({ exp: 7 }), 7000],
+    [jwt({ exp: 7.5, name: 'Zoë ???>>>' }), 7500],
+    [jwt({}), Infinity],
+    ['a.b.c', Infinity],
+    ['ordinary', Infinity],
+  ]) assert.equal(expiryOf(token), expiry, token)
+})
+
+test('requests share one call of a token function, until its result is old', async context => {
+  let calls = 0
+  const read = sharedCalls(async () => `token-${++calls}\n`)
+  assert.deepEqual(await Promise.all([read(), read()]), ['token-1', 'token-1'])
+  const later = Date.now() + 1000
+  context.mock.method(Date, 'now', () => later)
+  assert.equal(await read(), 'token-2')
+})
+
+test('a failed token function names its cause', async () => {
+  for (const [getToken, message] of [
+    [() => { throw new Error('no file') }, /no file/],
+    [() => Promise.reject(new Error('no issuer')), /no issuer/],
+    [() => '', /no text/],
+    [() => ({ token: 'a' }), /no text/],
+    [() => 'two\nlines', /one line/],
+  ]) await assert.rejects(sharedCalls(getToken)(), { code: 'unauthenticated', message })
 })
