@@ -41,7 +41,7 @@ package enum ClientCommands {
     package static let variables = [
         "AVIARY_ENDPOINTS", "AVIARY_TOKEN", "AVIARY_USER", "AVIARY_CACERT", "AVIARY_CERT",
         "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH", "AVIARY_FILE",
-        "AVIARY_KEEP_ORDER",
+        "AVIARY_KEEP_ORDER", "AVIARY_VALUES",
     ]
 
     /// Only the program can read a node's configuration.

@@ -168,6 +168,12 @@ import Zab
         #expect(warnings[2] == "environment variable AVIARY_TICKTIME is not used by Aviary")
     }
 
+    @Test(arguments: ["ENDPOINTS", "TOKEN", "USER", "CACERT", "CERT", "KEY", "VALUES"])
+    func `a variable for clients causes no warning`(name: String) throws {
+        let warnings = try load(environment: ["AVIARY_\(name)": "exact"]).warnings
+        #expect(warnings == (try load().warnings))
+    }
+
     @Test func `variables that Kubernetes sets for a service are ignored`() throws {
         let service = [
             "AVIARY_HTTP_SERVICE_HOST": "10.0.0.1", "AVIARY_HTTP_SERVICE_PORT": "7181",
