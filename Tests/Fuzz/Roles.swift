@@ -53,7 +53,7 @@ enum Roles {
             case "Bearer owner":
                 !isBelow(
                     "/v1/forget", "/v1/snapshots", "/v1/recovery", "/v1/watchers", "/v1/restore",
-                    "/v1/access", "/v1/public", "/v1/clients")
+                    "/v1/access", "/v1/public", "/v1/clients", "/v1/issuers", "/v1/rules")
                     && !["b", "e", "l", "q"].contains { other in
                         isBelow(
                             "/v1/znodes/" + other, "/v1/documents/" + other, "/v1/tree/" + other)
