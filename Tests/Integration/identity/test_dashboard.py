@@ -19,6 +19,27 @@ def button(page, name):
     return page.get_by_role("button", name=name, exact=True)
 
 
+def test_a_code_counts_only_from_the_chosen_issuer(node, page):
+    page.goto(f"https://127.0.0.1:{node.port}/")
+    decide = """async query => {
+        const { codeIn } = await import('/dashboard/code-flow.js')
+        try {
+            return codeIn(new URLSearchParams(query), { name: 'corp', url: 'https://id.test' })
+        } catch (error) {
+            return error.message
+        }
+    }"""
+    results = {
+        "code=c1": "c1",
+        "code=c1&iss=https://id.test": "c1",
+        "code=c1&iss=https://id.test/": "Another issuer has answered.",
+        "error=access_denied&iss=https://other.test": "Another issuer has answered.",
+        "error=access_denied": "corp refuses the sign-in: access_denied",
+        "error=invalid_scope&error_description=No+groups": "corp refuses the sign-in: No groups",
+    }
+    assert {query: page.evaluate(decide, query) for query in results} == results
+
+
 def test_refusals_are_explained_and_an_edit_outlasts_its_token(node, issuer, page):
     page.goto(f"https://127.0.0.1:{node.port}/#/tree/app/color")
     causes = {"nonce": "another sign-in", "aud": "another audience", "groups": "no rule gives"}
