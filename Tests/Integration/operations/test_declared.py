@@ -1,45 +1,14 @@
 """Members with cluster.declared, as processes on loopback."""
 
 import json
-import shutil
-import subprocess
 
 import pytest
 from harness import aviary
 from harness.ports import free_port
-from harness.processes import Process
 from harness.waiting import eventually
 
+from .declared import Container, lose_data, wait_until_whole
 from .managed import refused, succeeded
-
-
-class Container:
-    """A node and its commands, which all get the same variables."""
-
-    def __init__(self, folder, **settings):
-        self.data = folder / "data"
-        self.backups = folder / "backups"
-        self.backups.mkdir(parents=True)
-        settings |= {"data_dir": self.data, "backup_directory": self.backups}
-        self._variables = aviary.environment()
-        self._variables |= {
-            f"AVIARY_{name.upper()}": str(value) for name, value in settings.items()
-        }
-        self.process = Process(
-            folder.name, [aviary.binary(), "serve"], folder / "log", self._variables
-        )
-
-    def attempt(self, *words):
-        command = [aviary.binary(), *map(str, words)]
-        return subprocess.run(
-            command, env=self._variables, capture_output=True, text=True, timeout=120
-        )
-
-    def run(self, *words):
-        return succeeded(self.attempt(*words))
-
-    def wait_for_reason(self, text):
-        eventually(lambda: text in refused(self.attempt("health")), text, pause=0.2)
 
 
 @pytest.fixture
@@ -66,23 +35,6 @@ def declare(containers, tmp_path):
         return containers
 
     return declare
-
-
-def wait_until_whole(nodes):
-    def tolerance():
-        return json.loads(nodes[0].attempt("status", "--json").stdout)["failureTolerance"]
-
-    for node in nodes:
-        eventually(lambda node=node: node.run("health"), "the node is ready", 60, 0.2)
-    eventually(lambda: tolerance() == len(nodes) // 2, "all vote", 60, 0.2)
-
-
-def lose_data(nodes):
-    for node in nodes:
-        node.process.kill()
-        shutil.rmtree(node.data)
-    for node in nodes:
-        node.process.start()
 
 
 def test_nodes_found_only_together_and_only_once(declare):
