@@ -31,7 +31,7 @@ FIRST_LEVEL := contract/ compatibility/ \
 IDLE := chrt --idle 0
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
 # The versions from which upgrades are tested.
-RELEASES := b223883 2af00509 4cecbe40 e01a2121
+RELEASES := b223883 2af00509 4cecbe40 e01a2121 38845cf0
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run

@@ -1,13 +1,14 @@
 """A managed ensemble as a release has left it, with a backup, a login and a cache file."""
 
 import contextlib
-import json
 import socket
-import tarfile
 
 from harness import aviary, earlier
 from harness.waiting import eventually
 from operations.managed import Node, code_in, succeeded
+
+from . import fifth_release
+from .issuer import Issuer
 
 DOCUMENT = {"version": "1.10", "debug": False, "hosts": ["a"], "a/b": {"empty": {}, "port": 80}}
 EXACT = "/v1/documents/app?values=exact"
@@ -17,10 +18,11 @@ _FOLDER = "<folder>"
 
 
 class Site:
-    """Four nodes and a user's home. Their stored ports are below those of other tests."""
+    """Four nodes, an issuer and a user's home. Their ports are below those of other tests."""
 
     def __init__(self, folder):
         self.folder = folder
+        self.issuer = Issuer(folder / "issuer")
         self.nodes = [
             Node(folder / name, ports=range(9740 + 3 * index, 9743 + 3 * index))
             for index, name in enumerate("abcd")
@@ -42,10 +44,7 @@ class Site:
 
     def pack(self, release, expected):
         self._replace_path(str(self.folder), _FOLDER)
-        (self.folder / "expected.json").write_text(json.dumps(expected))
-        with tarfile.open(earlier.FOLDER / f"{release}.managed.tar.gz", "w:gz") as archive:
-            for name in ("a", "b", "c", "home", "expected.json"):
-                archive.add(self.folder / name, name, filter=earlier.anonymous)
+        earlier.pack(f"{release}.managed", self.folder, [*"abc", "home", "issuer"], expected)
 
     def _replace_path(self, old, new):
         for file in [*self.folder.glob("?/aviary.cfg"), *self.folder.glob("home/**/*.json")]:
@@ -53,17 +52,23 @@ class Site:
 
 
 @contextlib.contextmanager
-def opened(folder):
-    """Only one site runs at a time on this machine, because of its ports."""
-    site = Site(folder)
+def fixed_ports(nodes):
+    """Only one recorded ensemble runs at a time on this machine. Kills the nodes at the end."""
     with socket.socket(socket.AF_UNIX) as lock:
         eventually(lambda: lock.bind("\0aviary-fixed-ports") is None, "the ports are free", 280)
         try:
-            yield site
+            yield
         finally:
-            for node in site.nodes:
+            for node in nodes:
                 node.process.kill()
                 print(node.process.tail(15))
+
+
+@contextlib.contextmanager
+def opened(folder):
+    site = Site(folder)
+    with fixed_ports(site.nodes):
+        yield site
 
 
 def found(a, b, c):
@@ -74,8 +79,8 @@ def found(a, b, c):
     eventually(lambda: a.run("forget", "/password", "--dry-run"), "all members are announced")
 
 
-def fill(node):
-    """Writes one of everything that 0.4 has added to the tree. Returns what `check` needs."""
+def fill(node, issuer):
+    """Writes one of everything that the node's release has added since 0.3, for `check`."""
     tokens = {name: node.run("access", "add", name, "read:/app") for name in ("web", "gone")}
     node.run("access", "revoke", "gone")
     login = code_in(node.run("access", "add", "alice", "admin", "--login"))
@@ -85,10 +90,13 @@ def fill(node):
         http.put("/v1/znodes/password", "replaced").expect(200)
     node.run("forget", "/password", "-y")
     entries = node.get("/v1/access").expect(200).json["entries"]
-    return {"tokens": tokens, "login": login, "secret": secret, "entries": entries}
+    expected = {"tokens": tokens, "login": login, "secret": secret, "entries": entries}
+    if earlier.version_of(node.process.command[0]) >= (0, 5):
+        expected["0.5"] = fifth_release.fill(node, issuer)
+    return expected
 
 
-def check(node, expected, has_history=True):
+def check(node, issuer, expected, has_history=True):
     node.wait_until_current()
     assert node.get(EXACT, expected["tokens"]["web"]).expect(200).json == DOCUMENT
     node.get("/v1/znodes/password", expected["tokens"]["web"]).expect(403)
@@ -98,13 +106,22 @@ def check(node, expected, has_history=True):
         assert entry.items() >= recorded.items()
     if has_history:
         node.get(f"/v1/znodes/password?at={expected['secret']}").problem(410, "forgotten")
+    if "0.5" in expected:
+        fifth_release.check(node, issuer, expected["0.5"], has_history)
+
+
+def check_changes(node, issuer, expected, faults):
+    """Comes last, because `check` fails afterwards."""
+    if "0.5" in expected:
+        fifth_release.check_mark(node, expected["0.5"], faults)
+        fifth_release.check_changes(node, issuer)
 
 
 def record(release, folder):
     with opened(folder) as site:
         a, b, c, _ = site.nodes
         found(a, b, c)
-        expected = fill(a)
+        expected = fill(a, site.issuer)
         (folder / "home").mkdir()
         site.as_user("login", expected["login"])
         site.cached_version()
@@ -115,5 +132,5 @@ def record(release, folder):
         a.start()
         eventually(lambda: list(a.folder.glob("backups/*.sha256")), "there is a backup")
         for node in (a, b, c):
-            check(node, expected)
+            check(node, site.issuer, expected)
     site.pack(release, expected)

@@ -12,6 +12,7 @@ from harness import aviary
 from harness.access import admin_token, bearer
 from harness.waiting import eventually
 
+from .issuer import URL, Issuer, make_lasting_authority
 from .offers import shape
 
 _HEADERS = re.compile(r"Aviary-.*|ETag|Location|Request-Id|Preference-Applied")
@@ -51,6 +52,7 @@ def requests(member):
         part(call)
     _documents(call)
     _fourth_release(call)
+    _fifth_release(call)
     return call.seen + list(_stream(member, call.values["first"]))
 
 
@@ -204,6 +206,12 @@ def _fourth_release(call):
     call("GET /v1/cluster/ca")
 
 
+def _fifth_release(call):
+    call("PUT /v1/znodes/explained", "x", Aviary_Message="why")
+    call("GET /v1/history?path=/explained")
+    call("GET /v1/tree/exact/version")
+
+
 def access(member):
     """Comes last, because replicated access changes who may do what."""
     call = Caller(member.http)
@@ -216,7 +224,23 @@ def access(member):
     call("GET /v1/access", **token)
     for _ in ("revoked", "refused"):
         call("DELETE /v1/access/web", **token)
+    _strangers_and_issuers(call, token, Issuer(member.folder / "issuer"))
     return call.seen
+
+
+def _strangers_and_issuers(call, token, issuer):
+    make_lasting_authority(issuer.folder)
+    call("PUT /v1/public/app", **token)
+    call("PUT /v1/issuers/ci", {"url": URL, "audience": "prod", **issuer.key_set()}, **token)
+    rule = {"name": "deploy", "issuer": "ci", "claims": {"sub": "7"}, "rights": ["read:/app"]}
+    call("POST /v1/rules", rule, **token)
+    for audience in ("prod", "other"):
+        call("GET /v1/whoami", **bearer(issuer.token(aud=audience)))
+    for name in ("access", "sign-in", "clients"):
+        call(f"GET /v1/{name}", **token)
+    for _ in ("removed", "refused"):
+        call("DELETE /v1/issuers/ci", **token)
+        call("DELETE /v1/public/app", **token)
 
 
 # After `|`, the output is for programs although it is not JSON.
@@ -259,6 +283,10 @@ _COMMANDS = """
     du /doc --json
     whoami --json
     get /exact --recursive --values exact --json
+    set /cli/explained x -m why --json
+    history /cli/explained --json
+    lock /cli/job --once-per 365d -- echo first |
+    lock /cli/job --once-per 365d -- echo second |
     members list --json
     config check {config}
     config check {config} --tick-time never

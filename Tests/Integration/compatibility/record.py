@@ -11,7 +11,7 @@ from pathlib import Path
 from harness import aviary, earlier
 from harness.ensemble import Ensemble
 
-from . import declared, examples, functions, managed, program
+from . import declared, examples, functions, managed, pods, program
 from .offers import text_of
 
 
@@ -50,8 +50,9 @@ def _enable_all_metrics(ensemble):
 def main(release, checkout=aviary.ROOT):
     (earlier.FOLDER / f"{release}.functions").write_text(text_of(functions.collect(Path(checkout))))
     examples.record(release)
-    with tempfile.TemporaryDirectory() as folder:
-        managed.record(release, Path(folder))
+    for kind in (managed, pods):
+        with tempfile.TemporaryDirectory() as folder:
+            kind.record(release, Path(folder))
     with tempfile.TemporaryDirectory() as folder:
         ensemble = Ensemble(Path(folder), ["aviary"] * 3, client_ports=True)
         try:

@@ -17,31 +17,33 @@ def site(tmp_path):
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_the_folders_the_login_and_the_cache_work(site, release):
+def test_the_folders_the_login_and_the_cache_work(site, faults, release):
     expected = site.unpack(release)
     assert site.cached_version() == "1.10"
     *members, new = site.nodes
     for node in members:
         node.process.start()
     for node in members:
-        managed.check(node, expected)
+        managed.check(node, site.issuer, expected)
         assert "by SNAP" not in node.process.output()
     assert "alice" in site.as_user("whoami", "--context", "prod")
     assert "alice" in site.as_user("login", expected["login"])
     new.join(members[1]).wait_for_voters(1, 2, 3, 4)
-    managed.check(new, expected, has_history=False)
+    managed.check(new, site.issuer, expected, has_history=False)
+    managed.check_changes(new, site.issuer, expected, faults)
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_a_backup_is_restored(site, release):
+def test_a_backup_is_restored(site, faults, release):
     expected = site.unpack(release)
     old, *_, new = site.nodes
     new.run("restore", old.folder / "backups", "--ca", old.data / "ca", *new.place, "-y")
-    managed.check(new.start(), expected, has_history=False)
+    managed.check(new.start(), site.issuer, expected, has_history=False)
+    managed.check_changes(new, site.issuer, expected, faults)
 
 
 @pytest.mark.old_binary
-def test_running_members_are_replaced_one_by_one(site):
+def test_running_members_are_replaced_one_by_one(site, faults):
     executable = os.environ["AVIARY_OLD_BINARY"]
     if aviary.run("invite", "--help", executable=executable).stdout.count("aviary invite") == 0:
         pytest.skip(f"{CANNOT} run a managed ensemble of a release before 0.4")
@@ -49,12 +51,14 @@ def test_running_members_are_replaced_one_by_one(site):
     for node in members:
         earlier.runs(node, executable)
     managed.found(*members)
-    expected = managed.fill(members[0])
+    expected = managed.fill(members[0], site.issuer)
     new.join(members[0]).wait_for_voters(1, 2, 3, 4)
     for node in members:
         node.process.terminate()
         earlier.runs(node, aviary.binary())
-        node.start().run("set", "/upgraded", node.folder.name)
+        node.start().run("set", "/upgraded", node.folder.name, "-m", "rolling")
         for each in members:
-            managed.check(each, expected)
+            managed.check(each, site.issuer, expected)
             assert each.run("get", "/upgraded") == node.folder.name
+            assert "0.5" not in expected or "rolling" in each.run("history", "/upgraded", "-n", 1)
+    managed.check_changes(members[0], site.issuer, expected, faults)

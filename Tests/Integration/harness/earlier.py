@@ -11,6 +11,7 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from . import aviary
 from .access import admin_token, bearer
 from .client import acl, children, znode
 from .ensemble import Ensemble
@@ -30,6 +31,11 @@ SOMEBODY = "Basic " + base64.b64encode(b"somebody:secret").decode()
 def runs(member, executable):
     """From its next start on, a member runs this."""
     member.process.command[0] = str(executable)
+
+
+def version_of(executable):
+    """Such as (0, 5, 0)."""
+    return tuple(map(int, aviary.run("--version", executable=executable).stdout.split(".")))
 
 
 def fill(ensemble):
@@ -91,10 +97,11 @@ def write_with_author(member):
     before = {"db": {".": "own", "host": "a", "pool": "20"}, "key": {"/base64": "/w=="}}
     http.put(DOCUMENT, before, **author).expect(200)
     changes = json.dumps({"db": {"host": None, "pool": 30}, "list": [1, 2]})
-    patch = http.request("PATCH", DOCUMENT, changes, author).expect(200).zxid
+    patch = http.patch(DOCUMENT, changes, Aviary_Message="a larger pool", **author).expect(200).zxid
     history = "/v1/history?path=/document&scope=subtree"
     answers = {target: http.get(target).expect(200).json for target in (DOCUMENT, history)}
     assert {line["author"] for line in answers[history]["transactions"]} == {"admin-token"}
+    assert "a larger pool" in [line.get("message") for line in answers[history]["transactions"]]
     return {"before": before, "patch": patch, "tag": http.get(DOCUMENT).etag}, answers
 
 
@@ -105,6 +112,16 @@ def unpack(version, folder):
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)
     return json.loads((Path(folder) / "expected.json").read_text())
+
+
+def pack(version, folder, names, expected):
+    """Saves these parts of the folder for `unpack`."""
+    (folder / "expected.json").write_text(json.dumps(expected))
+    for file in (file for name in names for file in (folder / name).rglob("*") if file.is_file()):
+        assert folder.name.encode() not in file.read_bytes(), f"{file} has a path of this machine"
+    with tarfile.open(FOLDER / f"{version}.tar.gz", "w:gz") as archive:
+        for name in (*names, "expected.json"):
+            archive.add(folder / name, name, filter=anonymous)
 
 
 def _make(version, executable, folder):
