@@ -5,7 +5,7 @@ import Foundation
 import Node
 
 struct Aviary: AsyncParsableCommand {
-    static let version = "0.5.0"
+    static let version = "0.6.0"
 
     static let configuration = CommandConfiguration(
         commandName: "aviary",
