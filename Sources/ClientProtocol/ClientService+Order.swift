@@ -21,7 +21,7 @@ extension ClientService {
     ///
     /// Each operation of a multi counts as 1 KiB, because its check can take the leader long. A
     /// follower's reports about sessions wait behind these checks.
-    private static func weight(ofWrite bytes: Int, parts: Int) -> Int {
+    static func weight(ofWrite bytes: Int, parts: Int) -> Int {
         let weight = bytes + 1_024 * parts
         return weight < largeWriteBytes ? 0 : weight
     }

@@ -323,3 +323,28 @@ package final class ClientService {
         for connection in connections.values { connection.statistics = PacketStatistics() }
     }
 }
+
+extension ClientService {
+    package func checkInvariants() throws(BrokenInvariant) {
+        var weights: [Int] = []
+        for connection in connections.values {
+            try invariant(!connection.isClosed, "closed connections are removed")
+            let bytes = connection.queue.reduce(0) { $0 + $1.sizeBytes }
+            try invariant(connection.queueBytes == bytes, "queueBytes equals its sum")
+            for waiting in connection.queue {
+                guard case .transaction(_, let write) = waiting.reason else { continue }
+                weights.append(Self.weight(ofWrite: waiting.sizeBytes, parts: write.parts.count))
+            }
+        }
+        try invariant(outstandingWrites == weights.count, "outstandingWrites equals its count")
+        try invariant(outstandingBytes == weights.reduce(0, +), "outstandingBytes equals its sum")
+        let countedBytes = connections.values.reduce(0) { $0 + $1.countedBytes }
+        try invariant(memoryBytes == countedBytes, "memoryBytes equals its sum")
+        try invariant(
+            countByHost.values.reduce(0, +) == connections.count,
+            "each connection counts for its host")
+        try invariant(
+            bySession.values.allSatisfy { connections[$0.number] === $0 },
+            "only open connections have sessions")
+    }
+}

@@ -279,3 +279,19 @@ package final class Core {
         desk.restartNow()
     }
 }
+
+extension Core {
+    /// Checks this member and all its parts, between two batches. `committedBefore` is the last
+    /// transaction that was committed before the batch.
+    package func checkInvariants(committedBefore: Zxid) throws(BrokenInvariant) {
+        try invariant((replica == nil) == (participation == .stopped), "a node has a replica")
+        // A node that has left drops effects, so its parts need not agree.
+        guard let replica, participation.isActive else { return }
+        try replica.checkInvariants(committedBefore: committedBefore)
+        try invariant(!storage.hasUnsentAppends, "each batch passes its transactions to the log")
+        try invariant(
+            storage.epochs.accepted == replica.peer.state.acceptedEpoch, "acceptedEpoch is saved")
+        try invariant(
+            storage.epochs.current == replica.peer.state.currentEpoch, "currentEpoch is saved")
+    }
+}

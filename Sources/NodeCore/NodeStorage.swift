@@ -69,6 +69,8 @@ final class NodeStorage {
         }
     }
 
+    var hasUnsentAppends: Bool { !unsent.isEmpty }
+
     private func beginLogFile() {
         log.perform({ log throws(StorageError) in try log.roll() }, then: { _ in })
     }

@@ -251,3 +251,22 @@ package final class Replica {
         }
     }
 }
+
+extension Replica {
+    /// `committedBefore` is the last transaction that was committed before the present step.
+    @export(interface)
+    package func checkInvariants(committedBefore: Zxid) throws(BrokenInvariant) {
+        let peer = peer
+        try peer.checkInvariants(committedBefore: committedBefore)
+        try writes.checkInvariants()
+        try invariant(!peer.state.hasEffects, "each step performs its effects")
+        try invariant(status.phase == peer.status.phase, "each change of the phase is reported")
+        let leads = status.role == .leading && status.isSynchronized
+        try invariant((leadership != nil) == leads, "exactly an established leader proposes")
+        guard status.isSynchronized else { return }
+        try invariant(incoming == nil, "a synchronized node receives no state")
+        try invariant(
+            served.read { $0.lastApplied } == peer.state.history.lastCommitted,
+            "a synchronized node serves all that it has committed")
+    }
+}

@@ -260,11 +260,22 @@ final class SimulatedNode {
 
     private func step(_ input: Input) {
         if let process, let replica = process.core.replica {
+            let committed = replica.peer.state.history.lastCommitted
             process.core.wake()
             input(replica, world.now)
             while !isDying, process.threads.takeBatch() { process.core.endBatch() }
+            if !isDying { checkInvariants(of: process, committedBefore: committed) }
         }
         finishStep()
+    }
+
+    private func checkInvariants(of process: SimulatedProcess, committedBefore: Zxid) {
+        do throws(BrokenInvariant) {
+            try process.core.checkInvariants(committedBefore: committedBefore)
+            try process.port?.checkInvariants()
+        } catch {
+            world.fail("at \(id), \(error)")
+        }
     }
 
     /// Called when the replica's thread uses the disk.

@@ -173,3 +173,22 @@ package struct History: Sendable {
         }
     }
 }
+
+extension History {
+    /// Checking a longer window after each step would take most of the simulation's time.
+    private static let longestScan: Int = 100
+
+    func checkInvariants() throws(BrokenInvariant) {
+        try invariant(floor <= durable, "only durable transactions leave the window")
+        try invariant(durable <= lastLogged, "only logged transactions are durable")
+        try invariant(lastLogged == window.last?.zxid ?? floor, "the window ends at lastLogged")
+        try invariant(committedCount <= window.count, "the window has the committed part")
+        let committed = window.prefix(committedCount)
+        try invariant(
+            lastCommitted == committed.last?.zxid ?? floor,
+            "the committed part ends at lastCommitted")
+        guard window.count <= Self.longestScan else { return }
+        let bytes = committed.reduce(0) { $0 + $1.payload.count }
+        try invariant(committedBytes == bytes, "committedBytes equals its sum")
+    }
+}

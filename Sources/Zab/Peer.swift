@@ -268,7 +268,7 @@ package struct Peer: Sendable {
     private mutating func report() { report(status) }
 
     private mutating func report(_ status: Status) {
-        checkInvariants()
+        checkSafety()
         if status.isSynchronized { state.hasBeenInLine = true }
         guard status != reported else { return }
         reported = status
@@ -276,6 +276,7 @@ package struct Peer: Sendable {
     }
 
     private mutating func drain(after ending: RoleEnded) {
+        assert(settledVote != nil, "only a leader or a learner ends a role")
         role = .draining
         settledVote = nil
         successor = ending.successor
@@ -308,6 +309,7 @@ package struct Peer: Sendable {
 
     /// Begins an election.
     mutating func look() {
+        assert(settledVote == nil, "a role ends before an election begins")
         // Another server has this server's number now. The driver ends the process.
         if state.memberships?.replacement != nil {
             role = .draining
@@ -349,6 +351,8 @@ package struct Peer: Sendable {
     /// The election is decided: this server leads, or it follows the winner.
     private mutating func settle(_ vote: Vote) {
         precondition(vote.leader != state.id || state.integrity == .trusted)
+        assert(settledVote == nil, "a role ends before the next one begins")
+        assert(state.history.durable == state.history.lastLogged, "the log is drained")
         settledVote = vote
         state.undecidedSince = nil
         emptinessPoll = nil
@@ -442,8 +446,21 @@ package struct Peer: Sendable {
         state.perform(.notify(notification, peer))
     }
 
-    /// These conditions are true after every input, whatever other servers and disks do.
-    private func checkInvariants() {
+    /// `committedBefore` is the last transaction that was committed before the present step.
+    @export(interface)
+    package func checkInvariants(committedBefore: Zxid) throws(BrokenInvariant) {
+        try state.history.checkInvariants()
+        switch role {
+        case .draining, .held: break
+        case .looking(let election): try election.checkInvariants()
+        case .following(let learner): try learner.value.checkInvariants(state)
+        case .leading(let leader):
+            try leader.value.checkInvariants(state, committedBefore: committedBefore)
+        }
+    }
+
+    /// The invariants that a real node checks too, after every input.
+    private func checkSafety() {
         precondition(state.currentEpoch <= state.acceptedEpoch)
         precondition(state.history.lastCommitted <= state.history.lastLogged)
         precondition(state.history.durable <= state.history.lastLogged)

@@ -138,6 +138,11 @@ struct WritesInFlight {
         return (unknown, undecided)
     }
 
+    func checkInvariants() throws(BrokenInvariant) {
+        try invariant(pending.values.allSatisfy { $0.sentIn != nil }, "pending writes were sent")
+        try invariant(parked.allSatisfy { $0.sentIn == nil }, "no leader has a parked write")
+    }
+
     // MARK: Budgets
 
     mutating func refill() { listedBytes = 0 }

@@ -46,6 +46,8 @@ final class SimulatedPort: ReplicaCompanion {
         }
     }
 
+    func checkInvariants() throws(BrokenInvariant) { try port.checkInvariants() }
+
     func work() {
         if case .serving(let epoch) = port.mode, node.id != world.stranger {
             for link in links.values { link.waitsSince = nil }

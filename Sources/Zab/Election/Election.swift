@@ -400,3 +400,17 @@ struct Election: Sendable {
         }
     }
 }
+
+extension Election {
+    func checkInvariants() throws(BrokenInvariant) {
+        try invariant(decision == nil, "an election ends when it is decided")
+        try invariant(
+            received.values.allSatisfy { $0.electionEpoch == logicalClock },
+            "only votes of the present round count")
+        try invariant(
+            proposal == initialVote || initialVote.zxid != .untrusted || mayBeSupported(proposal),
+            "a server that has lost data votes only for a candidate that has these data")
+        guard quorum.voters.contains(id), proposal.zxid != .untrusted else { return }
+        try invariant(received[id]?.vote == proposal, "a voter counts its own present vote")
+    }
+}

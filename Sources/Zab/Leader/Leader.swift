@@ -321,6 +321,7 @@ struct Leader: Sendable {
     }
 
     private mutating func establish(_ epoch: Epoch, _ state: inout PeerState) {
+        assert(phase == .synchronization(epoch), "broadcast follows the synchronization")
         phase = .broadcast(epoch)
         pulse = state.timing.silenceLimit.map { Pulse(limit: $0, now: state.now) }
         while state.history.hasUncommitted {

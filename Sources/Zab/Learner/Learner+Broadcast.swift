@@ -3,6 +3,7 @@ import Jute
 // After UPTODATE, the learner logs, acknowledges and delivers each transaction.
 extension Learner {
     mutating func beginBroadcast(_ epoch: Epoch, _ state: inout PeerState) {
+        assert(phase == .synchronization(epoch, .acknowledged), "UPTODATE follows NEWLEADER")
         phase = .broadcast(epoch)
         heard(&state)
         let committed = max(commitReceived, Zxid(epoch: epoch, counter: 0))

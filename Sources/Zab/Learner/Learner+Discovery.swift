@@ -5,6 +5,7 @@ extension Learner {
     mutating func receiveLeaderInfo(
         _ packet: QuorumPacket, _ state: inout PeerState
     ) throws(RoleEnded) {
+        assert(phase == .discovery, "a promise follows FOLLOWERINFO")
         guard packet.kind == .leaderInfo else {
             throw RoleEnded("\(packet.kind) instead of LEADERINFO")
         }
@@ -57,6 +58,7 @@ extension Learner {
     mutating func chooseSynchronization(
         _ packet: QuorumPacket, _ epoch: Epoch, _ state: inout PeerState
     ) throws(RoleEnded) {
+        assert(phase == .choosing(epoch), "the synchronization follows the promise")
         if state.integrity == .trusted, state.isUntriedRestoration(state.end),
             packet.zxid > state.history.lastLogged
         {
@@ -191,6 +193,7 @@ extension Learner {
     }
 
     private mutating func connectAgain(after pause: Milliseconds, _ state: inout PeerState) {
+        assert(!hasSnapshot, "only a restart gives up an installed state")
         state.perform(.disconnectFromLeader)
         waiting = []
         looksBehindTrunc = false

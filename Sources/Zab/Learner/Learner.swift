@@ -227,3 +227,20 @@ struct Learner: Sendable {
         }
     }
 }
+
+extension Learner {
+    func checkInvariants(_ state: PeerState) throws(BrokenInvariant) {
+        let history = state.history
+        try invariant(leader != state.id, "a server does not follow itself")
+        try invariant(epoch ?? .min <= state.acceptedEpoch, "the leader's epoch is promised")
+        guard case .broadcast(let epoch) = phase else {
+            return try invariant(monitor == nil, "heartbeats begin with UPTODATE")
+        }
+        try invariant(epoch == state.currentEpoch, "a learner has entered its leader's epoch")
+        try invariant(state.integrity == .trusted, "a synchronized learner has all its data")
+        try invariant(history.lastCommitted <= commitReceived, "only commits are delivered")
+        try invariant(commitReceived <= history.lastLogged, "only proposals are committed")
+        try invariant(acknowledged <= history.durable, "only durable proposals are acknowledged")
+        try invariant(waiting.isEmpty, "no packet waits after the synchronization")
+    }
+}
