@@ -38,6 +38,9 @@ struct Faults {
     /// See `NodeSettings.longLogBytes`.
     let longLogBytes: Int
 
+    /// The time for the round trips and syncs of an election, a synchronization and a write.
+    var failover: Int64 { 20 * delay + 6 * syncDelay }
+
     var folders: [String] { [directory.dataDirectory, directory.logDirectory].compactMap(\.self) }
 
     init(seed: UInt64, using random: inout SeededGenerator) {

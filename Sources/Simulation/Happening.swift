@@ -44,6 +44,9 @@ package enum Happening: Int, CaseIterable, Sendable {
     // Progress that is required after the disturbances.
     case bareQuorumWentOn, outsiderMeddled, portFiltered, allCameBack, sessionOutlivedPause
     case silentLeaderReplaced
+    case leaderFailedBeforeDial, leaderFailedInDiscovery, leaderFailedInSynchronization
+    case leaderFailedInTransfer, leaderFailedInBroadcast
+    case slowDisksGotLeader, slowPromiseAwaited, leaderOutlivedPauseOfAll, stalledTransferEnded
 
     /// The case's name as words.
     package var text: String {

@@ -45,6 +45,8 @@ struct Network {
     var held: [(connection: Int, toLeader: Bool, deliver: () -> Void)] = []
     /// The additional delay of slow links, in milliseconds.
     var slow: [Link: Int64] = [:]
+    /// While a server sends a whole state, its packets reach these servers only every 3 s.
+    var stalledByTransfers: Set<PeerID> = []
     /// The last notification from each server to each other server. A new connection begins with
     /// this notification, even if it is old.
     var lastNotifications: [Link: Notification] = [:]
@@ -63,7 +65,8 @@ extension NodeSimulation {
         let sender = self[link.from]
         // While the sender transfers a whole state, its other messages take longer.
         let share = sender.links.transfers > 0 ? 3 : 1
-        return sender.pause + Int64(share) * delay(faults.delay) + (network.slow[link] ?? 0)
+        let stall = network.stalledByTransfers.contains(link.to) ? sender.links.restOfStall : 0
+        return sender.pause + stall + Int64(share) * delay(faults.delay) + (network.slow[link] ?? 0)
     }
 
     // MARK: Elections
@@ -128,6 +131,7 @@ extension NodeSimulation {
     /// Connects a learner to a leader, or tells the learner that this is impossible.
     func dial(_ leader: PeerID, from learner: SimulatedNode) {
         let life = learner.life
+        lastingFaults?.reached(.dial, leader: self[leader], learner: learner)
         learner.links.dials += 1
         let dial = learner.links.dials
         let fail = {
@@ -153,6 +157,9 @@ extension NodeSimulation {
 
     private func noteSent(_ packet: QuorumPacket, on number: Int, toLeader: Bool) {
         if let happening = Happening(packet.kind) { count(happening) }
+        if let lastingFaults, let ends = network.connections[number] {
+            lastingFaults.reached(.send(packet.kind), leader: ends.leader, learner: ends.learner)
+        }
         // Packets of these kinds are too frequent for the trace.
         if [.ping, .heartbeat, .proposal, .ack, .commit, .inform].contains(packet.kind) { return }
         guard let link = network.connections[number]?.link(toLeader: toLeader) else { return }

@@ -115,6 +115,7 @@ extension NodeSimulation {
             try demandFullDiskIsHandled()
             try demandProgress(of: Set(ids))
         }
+        if faults.hasHeartbeats { try demandProgressWhileFaultsLast() }
         for node in nodes where node.id != stranger { try checkEnd(of: node) }
         if let version = committedMembers.keys.sorted().first(where: { !chronicle.contains($0) }) {
             throw BrokenPromise("the members of \(version) were used, but never committed")
@@ -271,6 +272,7 @@ extension NodeSimulation {
             throw BrokenPromise("\(old.id) was healthy, but has lost its followers")
         }
         let began = now
+        let earlierTransfers = tally[.snap]
         note("\(old.id) falls silent")
         // A leader with a disk that hangs stays if the others are slow.
         let areOthersFast = 2 * faults.delay + 2 * faults.syncDelay < 70
@@ -290,7 +292,36 @@ extension NodeSimulation {
             write(.putAnything, at: others[0]) { _ in }
             try run(for: 50)
         }
+        let probe = WriteProbe(in: self)
+        while probe.commits == 0 {
+            // The new leader may need a follower that gets its whole state.
+            let transfer = tally[.snap] > earlierTransfers ? faults.transfer + faults.failover : 0
+            guard now < began + 1_000 + faults.failover + transfer else {
+                throw BrokenPromise("\(old.id) is replaced, but no write succeeds")
+            }
+            try probe.write(through: others)
+        }
         count(.silentLeaderReplaced)
+        try demandProgress(of: Set(ids))
+    }
+
+    /// Requires that a healthy quorum does not wait long for faulty voters, or that a slow ensemble
+    /// is patient enough.
+    private func demandProgressWhileFaultsLast() throws(BrokenPromise) {
+        guard stranger == nil, ensemble.voters.count >= 3 else { return }
+        // In this time, the nodes forget the leaders that they have given up.
+        quietUntil = now + 11_000
+        try run(for: 11_000)
+        guard let leader, areInLine(nodes) else {
+            throw BrokenPromise("all nodes are healthy, but do not keep their leader")
+        }
+        if random.oneIn(4) {
+            try SlowEnsemble(in: self, ledBy: leader).demandPatience()
+        } else {
+            lastingFaults = LastingFaults(in: self)
+            defer { lastingFaults = nil }
+            try lastingFaults?.demandWrites(ledBy: leader)
+        }
         try demandProgress(of: Set(ids))
     }
 

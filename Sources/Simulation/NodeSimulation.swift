@@ -37,6 +37,9 @@ package final class NodeSimulation {
     /// For each write of a `PortClient`, the one before it on the same connection.
     var writesBefore: [ZnodePath: [Int: Int]] = [:]
 
+    /// Not nil while a healthy quorum must work beside faulty voters.
+    var lastingFaults: LastingFaults?
+
     var chronicle = Chronicle()
     var clients: [Client] = []
     var lastAttempt = 0

@@ -16,6 +16,7 @@ extension SimulatedNode {
         disk.failsNextWrite = false
         disk.changesUntilPowerLoss = nil
         diskHangsUntil = 0
+        extraSyncDelay = 0
     }
 
     private func editing(_ body: () throws(StorageError) -> Void) {

@@ -35,6 +35,8 @@ final class SimulatedNode {
     var unanswered: Set<Int> = []
     /// Until this time, no sync of the disk ends.
     var diskHangsUntil: Int64 = 0
+    /// By how many milliseconds a slow disk delays each sync.
+    var extraSyncDelay: Int64 = 0
 
     /// The answers that clients get at the end of the step.
     private var answers: [(number: Int, tell: () -> Void)] = []
@@ -281,6 +283,15 @@ final class SimulatedNode {
     /// Called when the replica's thread uses the disk.
     func waitForDisk() {
         if diskHangsUntil > world.now { standStill(for: diskHangsUntil - world.now) }
+    }
+
+    /// Called when the replica's thread has saved an epoch, which takes five syncs. Virtual time
+    /// does not advance within a step, so the core cannot measure this delay itself.
+    func waitForEpochFiles() {
+        guard extraSyncDelay > 0 else { return }
+        let duration = 5 * extraSyncDelay
+        standStill(for: pause + duration)
+        tell(life, .wasBusy(for: duration))
     }
 
     func standStill(for duration: Int64) {

@@ -16,6 +16,7 @@ final class SimulatedLinks: PeerLinks {
     var dials = 0
     /// How many learners are receiving the whole state of this node.
     private(set) var transfers = 0
+    private var transferBeganAt: Int64 = 0
     /// Nil while the members are static.
     private var members: [PeerID]?
     /// What has arrived from the leader while the node does not read; nil while it reads.
@@ -108,7 +109,15 @@ final class SimulatedLinks: PeerLinks {
         let duration = world.faults.transfer / 2 + world.delay(world.faults.transfer / 2)
         if duration > 20_000 { world.count(.stateTransferWasLong) }
         transfers += 1
+        transferBeganAt = world.now
         sendNext(of: pieces, every: min(5_000, duration / count), to: learner)
+    }
+
+    /// How long a packet waits on a link of `Network.stalledByTransfers`. The link's queue fills in
+    /// the first 200 ms of a transfer.
+    var restOfStall: Int64 {
+        let stalledFor = world.now - transferBeganAt - 200
+        return transfers > 0 && stalledFor > 0 ? 3_000 - stalledFor % 3_000 : 0
     }
 
     /// Sends a state slowly, so that clients can write meanwhile.

@@ -34,8 +34,8 @@ final class SimulatedLog: LogLane, @unchecked Sendable {
         isBusy = true
         let duration = if case .write = first { world.faults.syncDelay } else { Int64(3) }
         if case .write = first { runNext() }
-        threads.inBackground(after: max(0, node.diskHangsUntil - world.now) + world.delay(duration))
-        { [self] in
+        let extraDelay = max(node.extraSyncDelay, node.diskHangsUntil - world.now)
+        threads.inBackground(after: extraDelay + world.delay(duration)) { [self] in
             if !jobs.isEmpty { runNext() }
             isBusy = false
             goOn()

@@ -31,8 +31,10 @@ final class Witness: ReplicaEnvironment {
         case .append(let proposal, _): return world.logged(proposal, at: node)
         case .readLog: return world.count(.logReadForLearner)
         case .restart: return
-        case .saveAcceptedEpoch: break
-        case .saveCurrentEpoch(let epoch): if !node.hasLeft { node.entered(epoch) }
+        case .saveAcceptedEpoch: node.waitForEpochFiles()
+        case .saveCurrentEpoch(let epoch):
+            if !node.hasLeft { node.entered(epoch) }
+            node.waitForEpochFiles()
         case .saveMembers(let committed, _): world.committed(committed, at: node)
         case .trustHistory: if !node.hasLeft { trusted(core) }
         case .saveLoss(let zxid):

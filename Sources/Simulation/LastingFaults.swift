@@ -1,0 +1,143 @@
+import Jute
+import Replica
+import Zab
+
+/// Gives a minority of the voters faults that last, at random steps of the protocol. The healthy
+/// quorum must commit writes meanwhile.
+///
+/// - Source: docs/internals/zab.md, "Doubts".
+final class LastingFaults {
+    /// What a learner or its leader is about to do.
+    enum Step: Equatable {
+        case dial
+        case send(QuorumPacket.Kind)
+    }
+
+    private unowned let world: NodeSimulation
+    /// When the faults end.
+    private let end: Int64
+    private var faulty: Set<PeerID> = []
+    /// The steps at which the next voters fail, in order.
+    private var planned: [Step] = []
+
+    private static let duration: Int64 = 18_000
+    /// The longest outage, without round trips and syncs.
+    private static let baseLimit: Int64 = 1_000
+    private static let limitPerFault: Int64 = 2_000
+    private static let steps: [Step] = [
+        .dial, .send(.followerInfo), .send(.leaderInfo), .send(.ackEpoch), .send(.diff),
+        .send(.newLeader), .send(.upToDate), .send(.heartbeat),
+    ]
+
+    /// - Precondition: All nodes follow one leader, and have been calm for a `syncLimit`.
+    init(in world: NodeSimulation) {
+        self.world = world
+        end = world.now + Self.duration
+    }
+
+    private var healthy: [SimulatedNode] {
+        world.nodes.filter { $0.isVoter && !faulty.contains($0.id) }
+    }
+
+    func demandWrites(ledBy leader: SimulatedNode) throws(BrokenPromise) {
+        let tolerated = (world.ensemble.voters.count - 1) / 2
+        planned = (0..<tolerated).compactMap { _ in Self.steps.randomElement(using: &world.random) }
+        causeSynchronization(with: leader)
+        let probe = WriteProbe(in: world)
+        while world.now < end {
+            try probe.write(through: healthy)
+            if isHealthyLeaderSendingState { probe.excuseLastInterval() }
+            let count = Int64(faulty.count)
+            let limit =
+                Self.baseLimit + count * Self.limitPerFault + (count + 1) * world.faults.failover
+            guard probe.outage <= limit else {
+                throw BrokenPromise(
+                    "only \(faulty.sorted()) are faulty, but no write succeeds for \(limit) ms")
+            }
+        }
+    }
+
+    /// Lets one of the two servers fail if a fault is planned for this step.
+    func reached(_ step: Step, leader: SimulatedNode, learner: SimulatedNode) {
+        let beginsTransfer = step == .send(.trunc) || step == .send(.snap)
+        guard planned.first == (beginsTransfer ? .send(.diff) : step) else { return }
+        let victim = world.random.oneIn(4) ? learner : leader
+        guard victim.isVoter, !faulty.contains(leader.id), faulty.insert(victim.id).inserted else {
+            return
+        }
+        planned.removeFirst()
+        let beginsLongPhase = step == .send(.snap) || step == .send(.heartbeat)
+        world.after(beginsLongPhase ? world.delay(500) : 0) { [self] in
+            if victim === leader { countPhase(of: learner, at: step) }
+            breakDown(victim)
+        }
+    }
+
+    private var isHealthyLeaderSendingState: Bool {
+        healthy.contains { $0.links.transfers > 0 && $0.replica?.status.role == .leading }
+    }
+
+    /// Causes an election, or lets a follower join again.
+    private func causeSynchronization(with leader: SimulatedNode) {
+        guard let follower = healthy.filter({ $0 !== leader }).randomElement(using: &world.random)
+        else { return }
+        switch Int.random(in: 0..<4, using: &world.random) {
+        case 0 where planned.count > 1:
+            planned.removeLast()
+            faulty.insert(leader.id)
+            world.stop(leader, powerLoss: world.random.oneIn(2))
+        case 0, 1:
+            world.restart(leader)
+        case 2:
+            world.restart(follower)
+        default:
+            // With a short history in memory, the follower then needs the whole state.
+            world.stop(follower, powerLoss: false)
+            let later = exchange(&planned, with: [])
+            world.after(3_000) { [self] in
+                planned = [.send(.diff)] + later.dropFirst()
+                follower.start()
+            }
+        }
+    }
+
+    private func countPhase(of learner: SimulatedNode, at step: Step) {
+        if step == .dial { return world.count(.leaderFailedBeforeDial) }
+        if step == .send(.snap) { return world.count(.leaderFailedInTransfer) }
+        switch learner.replica?.status.phase {
+        case .discovery: world.count(.leaderFailedInDiscovery)
+        case .synchronization: world.count(.leaderFailedInSynchronization)
+        case .broadcast: world.count(.leaderFailedInBroadcast)
+        case .election, nil: break
+        }
+    }
+
+    private func breakDown(_ node: SimulatedNode) {
+        guard world.now < end else { return }
+        switch Int.random(in: 0..<5, using: &world.random) {
+        case 0:
+            world.note("\(node.id) freezes")
+            node.standStill(for: end - world.now)
+        case 1:
+            world.cut([node.id])
+        case 2:
+            world.note("the disk of \(node.id) hangs")
+            node.diskHangsUntil = end
+        case 3:
+            node.extraSyncDelay = 100 + world.delay(1_900)
+            world.note("each sync of \(node.id) takes \(node.extraSyncDelay) ms")
+        default:
+            pauseLongerAndLonger(node, beginningWith: 300)
+        }
+    }
+
+    /// Imitates a machine that begins to swap.
+    private func pauseLongerAndLonger(_ node: SimulatedNode, beginningWith pause: Int64) {
+        guard world.now < end else { return }
+        world.note("\(node.id) stands still for \(pause) ms")
+        node.standStill(for: min(pause, end - world.now))
+        world.after(pause + 150) { [self] in
+            pauseLongerAndLonger(node, beginningWith: pause * 3 / 2)
+        }
+    }
+}

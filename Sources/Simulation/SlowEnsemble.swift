@@ -1,0 +1,102 @@
+import Jute
+import NodeCore
+import Replica
+import Zab
+
+/// Makes disks, links or all machines slow. The servers must not replace one healthy leader after
+/// the other.
+struct SlowEnsemble {
+    private let world: NodeSimulation
+    private let leader: SimulatedNode
+    /// The other voters, in random order.
+    private let followers: [SimulatedNode]
+    /// How many leaders were established before this trial.
+    private let earlierLeaders: Int
+
+    /// - Precondition: All nodes follow `leader`, and at least three of them vote.
+    init(in world: NodeSimulation, ledBy leader: SimulatedNode) {
+        self.world = world
+        self.leader = leader
+        followers = world.nodes.filter { $0.isVoter && $0 !== leader }
+            .shuffled(using: &world.random)
+        earlierLeaders = world.leaders.count
+    }
+
+    func demandPatience() throws(BrokenPromise) {
+        switch Int.random(in: 0..<5, using: &world.random) {
+        case 0: try electWithSlowDisks()
+        case 1: try awaitSlowPromise()
+        case 2: try pauseAll()
+        case 3: try transferState(stalling: Array(followers.prefix(1)))
+        default: try transferState(stalling: followers)
+        }
+    }
+
+    private func electWithSlowDisks() throws(BrokenPromise) {
+        let delay = 200 + world.delay(800)
+        world.note("each sync takes \(delay) ms")
+        for node in world.nodes { node.extraSyncDelay = delay }
+        world.stop(leader, powerLoss: false)
+        try demandWrite(within: world.healingLimit, "all disks are slow")
+        world.count(.slowDisksGotLeader)
+    }
+
+    /// Only a minimal quorum runs, and one of its voters needs 3 s to save an epoch. A voter that
+    /// left meanwhile would waste its promise.
+    private func awaitSlowPromise() throws(BrokenPromise) {
+        let epoch = leader.promise ?? 0
+        let quorum = followers.prefix(world.ensemble.voters.count / 2 + 1)
+        for node in [leader] + followers.dropFirst(quorum.count) {
+            world.stop(node, powerLoss: false)
+        }
+        world.note("the disk of \(followers[0].id) is slow")
+        followers[0].extraSyncDelay = 600
+        try demandWrite(within: 15_000 + world.faults.transfer, "one needed disk is slow")
+        guard quorum.allSatisfy({ $0.promise == epoch + 1 }) else {
+            throw BrokenPromise("a promise was wasted, because one disk is slow")
+        }
+        world.count(.slowPromiseAwaited)
+    }
+
+    private func pauseAll() throws(BrokenPromise) {
+        world.note("all stand still")
+        for node in world.nodes { node.standStill(for: 5_000) }
+        try world.run(for: 8_000)
+        try demandSameLeader("all nodes were paused")
+        world.count(.leaderOutlivedPauseOfAll)
+    }
+
+    /// One follower needs the whole state, and each transfer stalls the sender's links to some
+    /// servers. If a quorum is among them, leaders may be replaced, but not forever.
+    private func transferState(stalling stalled: [SimulatedNode]) throws(BrokenPromise) {
+        let joiner = followers[0]
+        let stallsAll = stalled.count == followers.count
+        world.note("a transfer stalls the links to \(stalled.map(\.id))")
+        world.network.stalledByTransfers = Set(stallsAll ? world.ids : stalled.map(\.id))
+        defer { world.network.stalledByTransfers = [] }
+        joiner.receive(joiner.life) { $0.distrust("by lot") }
+        let limit = world.now + world.healingLimit
+        while joiner.replica?.status.isSynchronized != true {
+            guard world.now < limit else { throw BrokenPromise("a slow transfer never ends") }
+            try world.run(for: 500)
+        }
+        if !stallsAll { try demandSameLeader("one link is slow") }
+        world.count(.stalledTransferEnded)
+    }
+
+    private func demandWrite(within limit: Int64, _ situation: String) throws(BrokenPromise) {
+        let probe = WriteProbe(in: world)
+        while probe.commits == 0 {
+            guard probe.outage <= limit else {
+                throw BrokenPromise("\(situation), and no write succeeds for \(limit) ms")
+            }
+            try probe.write(through: followers.filter(\.isRunning))
+        }
+    }
+
+    private func demandSameLeader(_ situation: String) throws(BrokenPromise) {
+        guard world.leader === leader, world.leaders.count == earlierLeaders else {
+            throw BrokenPromise("\(leader.id) was replaced only because \(situation)")
+        }
+    }
+}

@@ -1,0 +1,34 @@
+import Replica
+
+/// Writes ten times a second, and knows for how long no write has been committed.
+final class WriteProbe {
+    private unowned let world: NodeSimulation
+    private var outageBeganAt: Int64
+    /// The number of writes that were committed.
+    private(set) var commits: Int = 0
+
+    private static let interval: Int64 = 100
+
+    init(in world: NodeSimulation) {
+        self.world = world
+        outageBeganAt = world.now
+    }
+
+    /// In milliseconds.
+    var outage: Int64 { world.now - outageBeganAt }
+
+    /// Writes through one of these nodes, and runs the simulation until the next write is due.
+    func write(through nodes: [SimulatedNode]) throws(BrokenPromise) {
+        if let node = nodes.randomElement(using: &world.random) {
+            world.write(.putAnything, at: node) { [self] outcome in
+                guard case .committed = outcome else { return }
+                commits += 1
+                outageBeganAt = world.now
+            }
+        }
+        try world.run(for: Self.interval)
+    }
+
+    /// Does not count the time of the last `write` as an outage.
+    func excuseLastInterval() { outageBeganAt = min(world.now, outageBeganAt + Self.interval) }
+}
