@@ -11,14 +11,18 @@ struct Heartbeat: Equatable {
     var limit: Milliseconds
     /// For how long the sender has received nothing on this connection.
     var silence: Milliseconds
+    /// Whether `limit` is raised only because a transfer may fill the network. The sender itself
+    /// expects no pause, so a quorum that hears nothing need not wait that long.
+    var isLimitForTransfer: Bool = false
 
     /// The time between two heartbeats.
     static func interval(for limit: Milliseconds) -> Milliseconds { max(1, limit / 5) }
 
     var packet: QuorumPacket {
-        var data = JuteWriter(reserving: 8)
+        var data = JuteWriter(reserving: 9)
         data.write(int: Int32(clamping: limit))
         data.write(int: Int32(clamping: silence))
+        if isLimitForTransfer { data.write(bool: true) }
         return QuorumPacket(.heartbeat, zxid: .zero, data: data.bytes)
     }
 }
@@ -28,6 +32,7 @@ extension Heartbeat {
         var reader = JuteReader(packet.data ?? [])
         limit = Milliseconds(try reader.readInt())
         silence = Milliseconds(try reader.readInt())
+        if reader.remaining > 0 { isLimitForTransfer = try reader.readBool() }
         guard limit > 0 else { throw .badLength(Int32(limit)) }
     }
 }

@@ -11,6 +11,7 @@ extension Peer {
         case .tick:
             tick()
         case .wasBusy(let duration):
+            state.patience.noteSave(lasting: duration)
             withLearner { learner, _ in learner.deadline += duration }
             withLeader { leader, _ in leader.extendDeadlines(by: duration) }
         case .pause:
@@ -49,7 +50,10 @@ extension Peer {
         case .leaderHeard:
             withLearner { learner, state in learner.heard(&state) }
         case .leaderUnread:
-            withLearner { learner, state in learner.noteRhythm(&state) }
+            withLearner { learner, state in
+                learner.noteRhythm(&state)
+                learner.watch?.restart(now)
+            }
         case .snapshotReceived:
             withLearner { learner, state throws(RoleEnded) in try learner.snapshotReceived(&state) }
         case .snapshotFailed(let reason):
@@ -119,6 +123,13 @@ extension Peer {
             || (vote.leader != sender && vote.beats(settledVote, in: state.ensemble.quorum))
     }
 
+    /// Tells a learner or a leader what a voter has said, which may end the role.
+    private mutating func tellRole(_ notification: Notification, from voter: PeerID) {
+        withLearner { learner, state throws(RoleEnded) in
+            try learner.hear(notification, from: voter, &state)
+        }
+    }
+
     private mutating func receive(_ notification: Notification, from sender: PeerID) {
         if isFromOutsider(notification, sender: sender) {
             return state.perform(.metOutsider(sender))
@@ -159,6 +170,7 @@ extension Peer {
                 throw ending
             }
         }
+        if belongs { tellRole(notification, from: sender) }
         guard isLooking else {
             if belongs, notification.isVoteOfZooKeeper {
                 // Without a pause, an observer and a ZooKeeper server would answer each other

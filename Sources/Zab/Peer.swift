@@ -122,9 +122,29 @@ package struct Peer: Sendable {
             state.perform(.awaitsEmptyVoters(missing))
         }
         withElection { election, state in election.tick(state.now) }
-        withLearner { learner, state throws(RoleEnded) in try learner.tick(&state) }
-        withLeader { leader, state throws(RoleEnded) in try leader.tick(&state) }
+        var isCalm = false
+        var hasQuestion = false
+        withLearner { learner, state throws(RoleEnded) in
+            try learner.tick(&state)
+            isCalm = learner.isCalm
+            hasQuestion =
+                learner.doubtsLeader(state) && learner.watch?.takeQuestion(state.now) == true
+        }
+        withLeader { leader, state throws(RoleEnded) in
+            try leader.tick(&state)
+            isCalm = leader.isEstablished && !leader.isTransferring
+        }
+        state.patience.note(isCalm: isCalm, period: state.timing.syncPeriod, now: state.now)
+        if hasQuestion { tellDoubt() }
         callAbsentMembers()
+    }
+
+    /// Tells the voters that this server waits for its leader, and asks for theirs. The message is
+    /// a vote of round 0. No election counts it, but every version of Aviary and ZooKeeper answers.
+    private mutating func tellDoubt() {
+        for voter in state.ensemble.sortedVoters where voter != state.id {
+            notify(voter, .looking, initialVote, round: 0)
+        }
     }
 
     package var status: Status {
@@ -226,7 +246,7 @@ package struct Peer: Sendable {
             // Otherwise it could vote for the crashed leader again.
             state.reachability.lost(learner.leader)
             // The next election does not wait for the vote of a leader that may hang.
-            if learner.monitor != nil, error.successor == nil {
+            if learner.monitor != nil || error.silentLeader != nil, error.successor == nil {
                 state.absent.insert(learner.leader)
             }
             if learner.statusPhase == .broadcast {
@@ -390,8 +410,12 @@ package struct Peer: Sendable {
             guard let limit = state.timing.heartbeatLimit(asksForPatience: expectsDelay) else {
                 return []
             }
-            return leader.connections.filter { leader.followers[$0]?.sendsHeartbeats == true }
-                .map { .send(Heartbeat(limit: limit, silence: 0).packet, $0) }
+            let heartbeat = Heartbeat(
+                limit: limit, silence: 0, isLimitForTransfer: expectsDelay && !isBeforeLongWork)
+            // While a new leader applies a long history, these heartbeats overtake UPTODATE. A
+            // learner then only notes that it has heard its leader.
+            return leader.connections.filter { leader.followers[$0]?.getsHeartbeats == true }
+                .map { .send(heartbeat.packet, $0) }
         case .draining, .held, .looking:
             return []
         }
@@ -429,14 +453,17 @@ package struct Peer: Sendable {
         }
     }
 
-    private mutating func notify(_ peer: PeerID, _ stand: Notification.State, _ vote: Vote) {
+    private mutating func notify(
+        _ peer: PeerID, _ stand: Notification.State, _ vote: Vote, round: Int64? = nil
+    ) {
         // Another server is held if it finds the name of its own ensemble in `replaced`. But
         // perhaps this server alone was restored from a copy, by mistake or for a test. The other
         // servers must not be held in that case. So this server sends `replaced` only after a
         // leader has used the restored data.
         let tellsReplaced = state.isNameCommitted && !state.isUntriedRestoration(state.end)
         var notification = Notification(
-            state: stand, leader: vote.leader, zxid: vote.zxid, electionEpoch: logicalClock,
+            state: stand, leader: vote.leader, zxid: vote.zxid,
+            electionEpoch: round ?? logicalClock,
             peerEpoch: vote.peerEpoch, config: state.ensemble.configText,
             ensemble: state.committedName,
             replaced: tellsReplaced ? state.replacedEnsembles : [],

@@ -103,6 +103,7 @@ package struct PeerState: Sendable {
     var refusedAt: Milliseconds?
     var reachability = Reachability()
     var rhythm = Rhythm()
+    var patience: Patience = Patience()
     /// After this server has given up a silent leader: until this time, other servers may still
     /// follow that leader, because they get no heartbeats. Their clients do not know yet that they
     /// must move, so the timeouts of sessions begin only then.
@@ -282,7 +283,7 @@ package struct RoleEnded: Error, Equatable, Sendable {
     package var reason: String
     /// The server that the leader has named as the next one; nil if an election follows.
     package var successor: PeerID?
-    /// The leader, if this server has given it up because heartbeats were lost.
+    /// The leader, if this server has given it up because it was silent.
     package var silentLeader: PeerID?
     /// Whether the chosen leader has only met a better candidate, as in many elections.
     package var isPartOfElection: Bool = false

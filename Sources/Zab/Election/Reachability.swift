@@ -30,6 +30,11 @@ struct Reachability: Sendable {
         voters.filter { $0.value.heardAt >= time }.mapValues(\.last.standing)
     }
 
+    /// Whether a candidate is known to be a ZooKeeper server. An Aviary candidate sends its standing.
+    func isZooKeeper(_ candidate: PeerID) -> Bool {
+        voters[candidate].map { $0.last.standing == nil } ?? false
+    }
+
     /// The last notifications of the ZooKeeper servers that look for a leader. Their age does not
     /// matter, because such a server does not repeat its vote while it receives others.
     var votesOfZooKeeper: [PeerID: Notification] {
@@ -40,9 +45,7 @@ struct Reachability: Sendable {
     /// time, and the ZooKeeper servers that look for a leader. Not voters whose votes do not count,
     /// because they have lost their data.
     func supporters(since time: Milliseconds) -> Set<PeerID> {
-        let recent = voters.filter { _, voter in
-            voter.heardAt >= time && (voter.last.standing != nil || voter.last.zxid != .untrusted)
-        }
+        let recent = voters.filter { $0.value.heardAt >= time && $0.value.last.canElect }
         return Set(recent.keys).union(votesOfZooKeeper.keys)
     }
 
@@ -55,6 +58,9 @@ struct Reachability: Sendable {
 }
 
 extension Notification {
+    /// False if the sender's vote does not count, because it does not know what it has lost.
+    var canElect: Bool { standing != nil || zxid != .untrusted }
+
     /// Whether a voter that sends this is a ZooKeeper server which looks for a leader.
     var isVoteOfZooKeeper: Bool { state == .looking && standing == nil && zxid != .untrusted }
 }

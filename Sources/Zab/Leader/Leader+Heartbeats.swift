@@ -46,15 +46,16 @@ extension Leader {
     func sendHeartbeat(
         _ connection: LearnerConnection, asksForPatience: Bool = false, _ state: inout PeerState
     ) {
-        guard let pulse, let follower = followers[connection], follower.stage == .active,
-            !follower.isOriginal,
+        guard let pulse, let follower = followers[connection], follower.getsHeartbeats,
             // A learner takes the time between its own heartbeats from the first limit that it gets.
             let limit = state.timing.heartbeatLimit(
                 asksForPatience: asksForPatience && follower.sendsHeartbeats)
         else { return }
         // The learner's first heartbeat needs a whole round trip, which may be longer than the limit.
         let silence = follower.sendsHeartbeats ? pulse.clock(state.now) - follower.heardAt : 0
-        state.perform(.send(Heartbeat(limit: limit, silence: silence).packet, connection))
+        let heartbeat = Heartbeat(
+            limit: limit, silence: silence, isLimitForTransfer: asksForPatience)
+        state.perform(.send(heartbeat.packet, connection))
     }
 
     /// Ends the role if this server's disk hangs, and the disks of a quorum are fast: they have

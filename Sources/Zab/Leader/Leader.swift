@@ -80,6 +80,8 @@ struct Leader: Sendable {
             }
         }
 
+        var getsHeartbeats: Bool { stage == .active && !isOriginal }
+
         /// Whether the follower's acknowledgements count. They count after it has acknowledged
         /// NEWLEADER.
         var countsForCommit: Bool { stage == .acknowledged || stage == .active }

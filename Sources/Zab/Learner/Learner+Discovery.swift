@@ -11,6 +11,7 @@ extension Learner {
         }
         let epoch = packet.zxid.epoch
         isLedByAviary = LeaderInfo.isAviarys(packet.data ?? [])
+        if !isLedByAviary { watch = nil }
         // An observer's promise never counts. So an observer that has promised a higher epoch can
         // still follow this leader. But an interrupted catch-up may have brought transactions of an
         // epoch above `currentEpoch`, and they prove that this leader was replaced.
@@ -59,6 +60,7 @@ extension Learner {
         _ packet: QuorumPacket, _ epoch: Epoch, _ state: inout PeerState
     ) throws(RoleEnded) {
         assert(phase == .choosing(epoch), "the synchronization follows the promise")
+        watch?.restart(state.now)
         if state.integrity == .trusted, state.isUntriedRestoration(state.end),
             packet.zxid > state.history.lastLogged
         {

@@ -14,6 +14,11 @@ extension Learner {
         var heardAt: Milliseconds
         /// Since when all heartbeats say that the leader has missed one of this server.
         var unheardSince: Milliseconds?
+        /// Whether the leader has raised `limit` only because of a transfer.
+        var isLimitForTransfer: Bool = false
+
+        /// For how long the leader may be silent, even if a quorum waits.
+        var announcedPause: Milliseconds { isLimitForTransfer ? usualLimit : limit }
 
         func silence(_ now: Milliseconds) -> Milliseconds { pulse.clock(now) - heardAt }
 
@@ -46,6 +51,7 @@ extension Learner {
             return
         }
         self.monitor?.limit = limit
+        self.monitor?.isLimitForTransfer = heartbeat.isLimitForTransfer
         // The leader's figure alone proves nothing: this server may have been paused, or the
         // heartbeat may have waited in a queue.
         let (clock, missed) = (monitor.pulse.clock(state.now), 2 * monitor.pulse.interval)
@@ -93,9 +99,6 @@ extension Learner {
         // Perhaps the leader is only slow, and the next one will be slow too. So the next one gets
         // one and a half times as long: twice this gap.
         state.rhythm.note(gap: patience * 3 / 4, state.now)
-        state.lastLearnerLeavesAt = state.now + state.timing.syncPeriod
-        var ending = RoleEnded("leader \(leader) \(complaint) for \(silence) ms")
-        ending.silentLeader = leader
-        throw ending
+        throw giveUpLeader("\(complaint) for \(silence) ms", &state)
     }
 }

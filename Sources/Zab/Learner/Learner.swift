@@ -69,6 +69,8 @@ struct Learner: Sendable {
     /// From this time on, this server obeys a ZooKeeper leader that cuts its own proposals.
     var cutsOwnEpochAt: Milliseconds?
     var monitor: Monitor?
+    /// Nil for a ZooKeeper leader, and without a `silenceLimit`.
+    var watch: LeaderWatch?
 
     init(leader: PeerID, state: inout PeerState) {
         self.leader = leader
@@ -77,12 +79,15 @@ struct Learner: Sendable {
         acknowledged = state.history.lastCommitted
         connectUntil = state.now + state.timing.leaderConnectPeriod
         deadline = state.now + state.timing.initPeriod
+        if let limit = state.timing.silenceLimit, !state.reachability.isZooKeeper(leader) {
+            watch = LeaderWatch(silenceLimit: limit, now: state.now)
+        }
         state.perform(.connect(to: leader))
     }
 
     func nextDeadline(_ state: PeerState) -> Milliseconds {
         if case .connecting(let retryAt?) = phase { return min(retryAt, deadline) }
-        return min(deadline, nextCheck(state))
+        return min(deadline, nextCheck(state), watch?.nextMeasurement ?? .max)
     }
 
     var statusPhase: Status.Phase {
@@ -108,6 +113,7 @@ struct Learner: Sendable {
             throw refusal ?? RoleEnded("leader \(leader) is silent")
         }
         try checkLeader(&state)
+        try watchLeader(&state)
         if case .connecting(let retryAt?) = phase, state.now >= retryAt {
             guard state.ensemble.voters.contains(leader) else {
                 throw RoleEnded("server \(leader) is no longer a voter")
@@ -121,6 +127,9 @@ struct Learner: Sendable {
     /// packet or of its state.
     mutating func heard(_ state: inout PeerState) {
         noteRhythm(&state)
+        // The whole discovery has one limit. Otherwise a leader with a slow disk or a lossy link
+        // could use up the limit at each step.
+        if statusPhase != .discovery { watch?.restart(state.now) }
         // A ZooKeeper leader sends no PINGs before a quorum has acknowledged NEWLEADER. So until
         // UPTODATE, the longer time limit applies (rule 7 in quorum-protocol.md).
         if case .broadcast = phase {

@@ -1,0 +1,60 @@
+import Jute
+
+// In every phase, a learner gives up an Aviary leader that keeps a quorum waiting. `LeaderWatch`
+// has the rule. This file tells it what the learner's phase means.
+extension Learner {
+    /// Whether the leader works, and expects no delay.
+    var isCalm: Bool { statusPhase == .broadcast && monitor?.limit == monitor?.usualLimit }
+
+    /// Whether the leader must send something next, and soon.
+    private var awaitsLeader: Bool {
+        switch phase {
+        case .connecting: refusal == nil
+        case .discovery, .choosing: true
+        case .synchronization(_, let stage): !stage.waitsForDisk
+        case .broadcast: monitor != nil
+        }
+    }
+
+    func doubtsLeader(_ state: PeerState) -> Bool {
+        guard let watch, let limit = state.waitLimit else { return false }
+        return watch.waited >= max(limit, monitor?.announcedPause ?? 0)
+    }
+
+    mutating func watchLeader(_ state: inout PeerState) throws(RoleEnded) {
+        if awaitsLeader { watch?.measure(state.now) } else { watch?.restart(state.now) }
+        guard doubtsLeader(state), let watch else { return }
+        var dissenters = watch.dissenters(state.now)
+        if state.standing != nil { dissenters.insert(state.id) }
+        guard state.ensemble.quorum.isQuorum(dissenters) else { return }
+        state.patience.noteFailedAttempt()
+        throw giveUpLeader("has not answered for \(watch.waited) ms", &state)
+    }
+
+    mutating func hear(
+        _ notification: Notification, from voter: PeerID, _ state: inout PeerState
+    ) throws(RoleEnded) {
+        let dissents =
+            notification.state == .looking ? notification.canElect : notification.leader != leader
+        guard dissents else { return }
+        watch?.noteDissent(of: voter, now: state.now)
+        try watchLeader(&state)
+    }
+
+    /// The error that ends this role because the leader is silent.
+    func giveUpLeader(_ complaint: String, _ state: inout PeerState) -> RoleEnded {
+        state.lastLearnerLeavesAt = state.now + state.timing.syncPeriod
+        var ending = RoleEnded("leader \(leader) \(complaint)")
+        ending.silentLeader = leader
+        return ending
+    }
+}
+
+extension Learner.Stage {
+    fileprivate var waitsForDisk: Bool {
+        switch self {
+        case .truncating, .installingSnapshot, .persisting: true
+        case .receivingSnapshot, .collecting, .acknowledged: false
+        }
+    }
+}

@@ -1,0 +1,48 @@
+/// How long this server waits for another one before it suspects a fault.
+///
+/// The limit is four times `silenceLimit`. It grows only if this server's own disk is slow too, or
+/// if new elections have not helped. It outlives roles, so that a slow ensemble gets a leader in
+/// the end.
+///
+/// - Source: docs/internals/zab.md, "Doubts".
+struct Patience: Sendable {
+    /// How many roles this server has given up at the limit, since the last calm period.
+    private var failedAttempts: Int = 0
+    /// How long this server needed to save its last epoch.
+    private var saveDuration: Milliseconds = 0
+    /// Since when a leader works without delays; nil if none does.
+    private var calmSince: Milliseconds?
+
+    /// `initLimit` and `syncLimit` apply long before this. It only prevents an overflow.
+    private static let mostDoublings: Int = 10
+
+    func limit(silenceLimit: Milliseconds, voters: Int) -> Milliseconds {
+        // Each voter of a minority can cause one failed attempt, although the others are fast.
+        let doublings = min(max(0, failedAttempts - voters / 2), Self.mostDoublings)
+        // A new leader saves two epochs, and the second one can need more syncs.
+        return max((4 * silenceLimit) << doublings, 4 * saveDuration)
+    }
+
+    mutating func noteFailedAttempt() {
+        failedAttempts += 1
+        calmSince = nil
+    }
+
+    mutating func noteSave(lasting duration: Milliseconds) {
+        saveDuration = duration
+        calmSince = nil
+    }
+
+    /// Returns to the shortest limit when `isCalm` has been true for `period`.
+    mutating func note(isCalm: Bool, period: Milliseconds, now: Milliseconds) {
+        calmSince = isCalm ? calmSince ?? now : nil
+        if let calmSince, now - calmSince >= period { self = Patience() }
+    }
+}
+
+extension PeerState {
+    /// The present limit of `patience`; nil without a `silenceLimit`.
+    var waitLimit: Milliseconds? {
+        timing.silenceLimit.map { patience.limit(silenceLimit: $0, voters: ensemble.voters.count) }
+    }
+}
