@@ -128,6 +128,12 @@ extension Peer {
         withLearner { learner, state throws(RoleEnded) in
             try learner.hear(notification, from: voter, &state)
         }
+        guard notification.state == .looking, notification.electionEpoch > logicalClock,
+            notification.standing != nil
+        else { return }
+        withLeader { leader, state throws(RoleEnded) in
+            try leader.noteLaterElection(at: voter, state)
+        }
     }
 
     private mutating func receive(_ notification: Notification, from sender: PeerID) {

@@ -49,6 +49,7 @@ extension Leader {
             noteSilence(of: older, &state)
             close(older, "server \(id) connected again", &state)
         }
+        inLaterElection.remove(id)
         followers[connection]?.id = id
         followers[connection]?.observes = packet.kind == .observerInfo
         servers[connection] = server

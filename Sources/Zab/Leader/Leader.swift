@@ -105,6 +105,10 @@ struct Leader: Sendable {
     /// How many promises have arrived. The PINGs of `countPromise` contain this number.
     var promiseRound: UInt32 = 0
     var highestAcceptedEpoch: Epoch
+    /// The voters that have begun a later election, and have not connected since then.
+    var inLaterElection: Set<PeerID> = []
+    /// Since when a repeated promise is all that separates this leader from a quorum.
+    var lacksPromiseSince: Milliseconds?
 
     var nextZxid: Zxid = .zero
     var reads: Deque<ReadRound> = []
@@ -186,7 +190,7 @@ struct Leader: Sendable {
         noteSilence(of: connection, &state)
         let id = remove(connection)?.id
         if let id, id == handover?.successor { throw endOfHandover }
-        if isEstablished { try checkQuorum(state) }
+        if isEstablished { try checkQuorum(state) } else { try checkDesertion(state) }
     }
 
     /// Called when a learner disconnects, or is too slow. Remembers the learner if it is late with
