@@ -33,12 +33,7 @@ extension Leader {
                 silent.insert(connection)
             }
         }
-        do {
-            if !silent.isEmpty { try checkQuorum(state, without: silent) }
-        } catch {
-            state.noteOwnFault()
-            throw error
-        }
+        if !silent.isEmpty { try checkQuorum(&state, without: silent) }
         try checkDisk(limit, pulse, &state)
     }
 

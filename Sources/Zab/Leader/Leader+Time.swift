@@ -25,7 +25,7 @@ extension Leader {
             nextQuorumCheck = state.now + state.timing.tickTime
             dropSilentFollowers(&state)
             if isEstablished {
-                try checkQuorum(state)
+                try checkQuorum(&state)
                 try checkCommits(&state)
             }
         }
@@ -125,8 +125,10 @@ extension Leader {
         }
     }
 
+    /// Ends the role if no quorum follows. Perhaps this server's network is the cause, so the next
+    /// election prefers other candidates.
     func checkQuorum(
-        _ state: PeerState, without silent: Set<LearnerConnection> = []
+        _ state: inout PeerState, without silent: Set<LearnerConnection> = []
     ) throws(RoleEnded) {
         var present: Set<PeerID> = [state.id]
         for (connection, follower) in followers
@@ -140,6 +142,7 @@ extension Leader {
             }
         }
         guard state.ensemble.quorum.isQuorum(present) else {
+            state.noteOwnFault()
             throw RoleEnded("no quorum follows any more")
         }
     }

@@ -190,7 +190,7 @@ struct Leader: Sendable {
         noteSilence(of: connection, &state)
         let id = remove(connection)?.id
         if let id, id == handover?.successor { throw endOfHandover }
-        if isEstablished { try checkQuorum(state) } else { try checkDesertion(state) }
+        if isEstablished { try checkQuorum(&state) } else { try checkDesertion(state) }
     }
 
     /// Called when a learner disconnects, or is too slow. Remembers the learner if it is late with
