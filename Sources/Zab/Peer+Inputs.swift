@@ -125,12 +125,14 @@ extension Peer {
 
     /// Tells a learner or a leader what a voter has said, which may end the role.
     private mutating func tellRole(_ notification: Notification, from voter: PeerID) {
+        let isInLaterElection =
+            notification.state == .looking && notification.electionEpoch > logicalClock
+            && notification.standing != nil
         withLearner { learner, state throws(RoleEnded) in
+            if isInLaterElection { learner.knowsOfLaterElection = true }
             try learner.hear(notification, from: voter, &state)
         }
-        guard notification.state == .looking, notification.electionEpoch > logicalClock,
-            notification.standing != nil
-        else { return }
+        guard isInLaterElection else { return }
         withLeader { leader, state throws(RoleEnded) in
             try leader.noteLaterElection(at: voter, state)
         }

@@ -71,6 +71,8 @@ struct Learner: Sendable {
     var monitor: Monitor?
     /// Nil for a ZooKeeper leader, and without a `silenceLimit`.
     var watch: LeaderWatch?
+    /// Whether a voter has begun a new election since this leader was chosen.
+    var knowsOfLaterElection: Bool = false
 
     init(leader: PeerID, state: inout PeerState) {
         self.leader = leader
