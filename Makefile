@@ -110,6 +110,7 @@ more-seeds: more-builds
 
 more-debug-seeds: more-packages
 	@scripts/timed 'more unit tests' $(IDLE) scripts/unit-tests --if AVIARY_TEST_MORE
+	scripts/timed 'debug seeds' $(IDLE) .build/debug/Simulate --first 1 --seeds 24
 	scripts/timed fuzzer nice -n 19 .build/debug/Fuzz --seed 1 --rounds 1
 
 more-processes: more-builds more-libraries
