@@ -55,9 +55,6 @@ def kill_leader(ensemble, work):
     work()
     leader.start()
     ensemble.wait_ready(TIMEOUT)
-    # Until the heartbeat after this synchronization, followers would wait `syncLimit` for a silent
-    # leader. So the next fault must not come at once.
-    work()
 
 
 def pause_leader(ensemble, work):
