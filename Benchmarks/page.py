@@ -28,8 +28,13 @@ def conditions(sections: Mapping[str, Section]) -> Iterator[str]:
             end = "." if each.conditions == first.conditions else f": {each.conditions}"
             yield f"The section `{name}` was measured separately, on {each.run[:10]}{end}"
 
+    floors = [each.floor for each in sections.values() if each.floor]
+    if not floors:
+        return
+    when = "each section" if len(floors) == len(sections) else f"{len(floors)} of the sections"
+
     def floor(kind: str) -> str:
-        times = [each.floor[kind] for each in sections.values()]
+        times = [each[kind] for each in floors]
         return f"{statistics.median(times):.0f} µs ({min(times):.0f}–{max(times):.0f})"
 
     seconds = sum(each.seconds for each in sections.values())
@@ -37,7 +42,7 @@ def conditions(sections: Mapping[str, Section]) -> Iterator[str]:
     yield (
         f"On this machine, it takes {floor('disk')} to write and sync a block of 4 KiB, and "
         f"{floor('loopback')} to send a byte over TCP on loopback and back. Both were measured "
-        f"before each section. In the {seconds / 60:.0f} minutes of the run, the host took "
+        f"before {when}. In the {seconds / 60:.0f} minutes of the run, the host took "
         f"{100 * steal:.1f} % of the CPU time away (steal time)."
     )
 

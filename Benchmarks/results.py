@@ -56,6 +56,7 @@ class Section:
     rows: list[Row] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     # The microseconds of a sync ("disk") and of a round trip ("loopback"), just before.
+    # Empty if the program `Floor` was not built.
     floor: dict[str, float] = field(default_factory=dict)
     steal: float = 0
     seconds: float = 0

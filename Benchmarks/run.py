@@ -29,6 +29,7 @@ from pathlib import Path
 import client_port
 import documents
 import fleet.section
+import gradual_failures
 import idle
 import noise
 import outages
@@ -54,6 +55,7 @@ class Sections(Bench):
     """Each name in `FULL` is a method."""
 
     tls, fleet, idle = tls.section, fleet.section.section, idle.section
+    gradual = gradual_failures.section
 
     def __init__(self, options, folder):
         super().__init__(options, folder)
@@ -64,6 +66,8 @@ class Sections(Bench):
 
     def floor(self):
         """Measures the machine itself, before each section; not in the table."""
+        if not (RELEASE / "Floor").exists():
+            return {}
         seconds = "0.25"
         disk = subprocess.run(
             [RELEASE / "Floor", "disk", self.folder, seconds], capture_output=True, check=True
@@ -477,8 +481,8 @@ QUICK = ("reads", "linearizable", "writes", "transactions", "latencies", "docume
 # These use the systems that `begin` starts.
 SHARING = (*QUICK, "protocol")
 FULL = (
-    "tls", "fleet", "idle", *SHARING, "failovers", "million", "syncs", "waits", "children",
-    "growth", "loops", "nodes",
+    "tls", "fleet", "idle", *SHARING, "failovers", "gradual", "million", "syncs", "waits",
+    "children", "growth", "loops", "nodes",
 )
 
 
@@ -489,12 +493,17 @@ def conditions(options):
 
     processor = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
     memory = int(re.search(r"MemTotal:\s+(\d+)", Path("/proc/meminfo").read_text()).group(1))
-    [zookeeper] = JARS.glob("zookeeper-[0-9]*.jar")
+    # Some sections run without ZooKeeper and Consul.
+    versions = [f"Aviary {version(AVIARY_BINARY)}"]
+    for jar in JARS.glob("zookeeper-[0-9]*.jar"):
+        versions.append(f"ZooKeeper {jar.stem.partition('-')[2]}")
+    versions.append(f"etcd {version(etcd_binary())}")
+    if CONSUL_BINARY.exists():
+        versions.append(f"Consul {version(CONSUL_BINARY)}")
     return (
         f"{os.cpu_count()} cores of {processor[1] if processor else platform.machine()}, "
-        f"{memory / 2**20:.1f} GiB, Linux {platform.release()}; Aviary {version(AVIARY_BINARY)}, "
-        f"ZooKeeper {zookeeper.stem.partition('-')[2]}, etcd {version(etcd_binary())}, "
-        f"Consul {version(CONSUL_BINARY)}. Options: `{'--short ' * options.short}"
+        f"{memory / 2**20:.1f} GiB, Linux {platform.release()}; {', '.join(versions)}. "
+        f"Options: `{'--short ' * options.short}"
         f"--rounds {options.rounds} --seconds {options.seconds:g} "
         f"--extra-rounds {options.extra_rounds} --repeat-for {options.repeat_for:g} "
         f"--warm {options.warm:g}`."

@@ -75,7 +75,7 @@ def load(servers, work, *options):
 class System:
     """Servers as processes, each in a folder of its own below `folder`.
 
-    `voters` and `observers` are their numbers; etcd always has three voters. With a `network`, each
+    `voters` and `observers` are their numbers; etcd has no observers. With a `network`, each
     server has its own address there, instead of loopback.
     """
 
@@ -463,9 +463,9 @@ class Etcd(System):
     name = "etcd"
 
     def configure(self):
-        ports = free_ports(6)
+        ports = free_ports(2 * self.voters)
         self.servers = [f"{host}:{port}" for host, port in zip(self.hosts, ports)]
-        peers = [f"http://{host}:{port}" for host, port in zip(self.hosts, ports[3:])]
+        peers = [f"http://{host}:{port}" for host, port in zip(self.hosts, ports[self.voters :])]
         cluster = ",".join(f"n{i}={peer}" for i, peer in enumerate(peers))
         binary = etcd_binary()
         return [
@@ -481,7 +481,7 @@ class Etcd(System):
                 "--initial-cluster-state", "new",
                 "--log-level", "error",
             ]
-            for i in range(3)
+            for i in range(self.voters)
         ]
 
     def prepare(self):

@@ -72,6 +72,18 @@ def test_the_page_tells_which_section_is_from_another_run(module):
     ]
 
 
+def test_a_section_can_be_added_without_the_program_that_measures_the_machine(
+    run, module, monkeypatch, tmp_path
+):
+    (tmp_path / "page").write_text(PAGE + "<!-- bench: conditions -->\n<!-- end -->\n")
+    run(tls=11)
+    monkeypatch.setattr(module("run").Sections, "floor", lambda _: {})
+    run(fleet=22)
+    text = (tmp_path / "page").read_text()
+    assert "| tls | /s | 11 | 10 |\n| fleet | /s | 22 | 10 |" in text
+    assert "before 1 of the sections" in text
+
+
 def test_the_page_has_one_place_for_each_section(module):
     parts = module("page").PART.findall((ROOT / "docs/reference/performance.md").read_text())
     names = [name for part in parts for name in part[1].split()]
