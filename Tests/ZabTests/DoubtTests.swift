@@ -132,6 +132,14 @@ extension PeerHarness {
         #expect(server.waitOut() == 20_000)
     }
 
+    @Test func `LEADERINFO shows an Aviary leader whose last vote had no standing`() {
+        var server = PeerHarness()
+        server.joinQuorum(of: 3)
+        server.connect()
+        server.receive(.leaderInfo, zxid(1, 0), data: LeaderInfo.data)
+        #expect(server.waitOut() == 2_000)
+    }
+
     @Test func `a pause of the learner hardly counts`() {
         var server = PeerHarness.joined(until: .promise)
         server.standStill(for: 5_000)

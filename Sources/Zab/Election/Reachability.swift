@@ -30,9 +30,10 @@ struct Reachability: Sendable {
         voters.filter { $0.value.heardAt >= time }.mapValues(\.last.standing)
     }
 
-    /// Whether a candidate is known to be a ZooKeeper server. An Aviary candidate sends its standing.
+    /// Whether a candidate is known to be a ZooKeeper server. An Aviary server sends its standing,
+    /// unless its vote does not count.
     func isZooKeeper(_ candidate: PeerID) -> Bool {
-        voters[candidate].map { $0.last.standing == nil } ?? false
+        voters[candidate].map { $0.last.standing == nil && $0.last.canElect } ?? false
     }
 
     /// The last notifications of the ZooKeeper servers that look for a leader. Their age does not

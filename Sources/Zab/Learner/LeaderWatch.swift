@@ -17,7 +17,9 @@ struct LeaderWatch: Sendable {
     /// When each voter last said that it does not work with this leader.
     private var dissentedAt: [PeerID: Milliseconds] = [:]
 
-    init(silenceLimit: Milliseconds, now: Milliseconds) {
+    /// Nil without a `silenceLimit`.
+    init?(_ timing: Timing, now: Milliseconds) {
+        guard let silenceLimit = timing.silenceLimit else { return nil }
         interval = max(1, silenceLimit / 2)
         measuredAt = now
     }

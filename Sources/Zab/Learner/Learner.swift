@@ -81,8 +81,8 @@ struct Learner: Sendable {
         acknowledged = state.history.lastCommitted
         connectUntil = state.now + state.timing.leaderConnectPeriod
         deadline = state.now + state.timing.initPeriod
-        if let limit = state.timing.silenceLimit, !state.reachability.isZooKeeper(leader) {
-            watch = LeaderWatch(silenceLimit: limit, now: state.now)
+        if !state.reachability.isZooKeeper(leader) {
+            watch = LeaderWatch(state.timing, now: state.now)
         }
         state.perform(.connect(to: leader))
     }
