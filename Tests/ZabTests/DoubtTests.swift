@@ -140,6 +140,13 @@ extension PeerHarness {
         #expect(server.waitOut() == 2_000)
     }
 
+    @Test func `a server that has lost data does not join the round of a doubt`() {
+        var server = PeerHarness(integrity: .mayHaveLost(bound: Bound(epoch: 0, zxid: .zero)))
+        server.hearVote(of: 2)
+        server.pass(1_000)
+        #expect(server.status.role == .looking)
+    }
+
     @Test func `a pause of the learner hardly counts`() {
         var server = PeerHarness.joined(until: .promise)
         server.standStill(for: 5_000)

@@ -171,6 +171,8 @@ struct Election: Sendable {
             if sender == proposal.leader, sender != id { startOver() }
             return
         }
+        // The sender only doubts its leader, and is no candidate yet.
+        guard statement.electionEpoch > 0 else { return }
         if initialVote.zxid == .untrusted {
             // This server cannot rely on its own history. So it votes for a candidate only if the
             // candidate has everything that this server has acknowledged.
