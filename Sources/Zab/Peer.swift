@@ -412,8 +412,8 @@ package struct Peer: Sendable {
             }
             let heartbeat = Heartbeat(
                 limit: limit, silence: 0, isLimitForTransfer: expectsDelay && !isBeforeLongWork)
-            // While a new leader applies a long history, these heartbeats overtake UPTODATE. A
-            // learner then only notes that it has heard its leader.
+            // While a new leader applies a long history, these heartbeats overtake UPTODATE.
+            // Learners of version 0.5 ignore them until then.
             return leader.connections.filter { leader.followers[$0]?.getsHeartbeats == true }
                 .map { .send(heartbeat.packet, $0) }
         case .draining, .held, .looking:

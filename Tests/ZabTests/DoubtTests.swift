@@ -120,8 +120,9 @@ extension PeerHarness {
         #expect(server.waitOut() == 20_000)
     }
 
-    @Test func `long work and older leaders get the time that they ask for`() {
-        var server = PeerHarness.joined(until: .transferToOther)
+    @Test(arguments: [Reached.newLeader, .transferToOther])
+    func `long work and older leaders get the time that they ask for`(reached: Reached) {
+        var server = PeerHarness.joined(until: reached)
         server.beat(after: 100, limit: 8_000)
         #expect(server.waitOut() == 8_000)
     }

@@ -20,7 +20,7 @@ extension Learner {
         guard let watch, let limit = state.waitLimit else { return false }
         // In discovery, this server has nothing to lose, and a voter that has left has waited already.
         if knowsOfLaterElection, statusPhase == .discovery { return watch.waited >= limit / 4 }
-        return watch.waited >= max(limit, monitor?.announcedPause ?? 0)
+        return watch.waited >= max(limit, announcedPause)
     }
 
     mutating func watchLeader(_ state: inout PeerState) throws(RoleEnded) {

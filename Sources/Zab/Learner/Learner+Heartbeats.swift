@@ -14,11 +14,6 @@ extension Learner {
         var heardAt: Milliseconds
         /// Since when all heartbeats say that the leader has missed one of this server.
         var unheardSince: Milliseconds?
-        /// Whether the leader has raised `limit` only because of a transfer.
-        var isLimitForTransfer: Bool = false
-
-        /// For how long the leader may be silent, even if a quorum waits.
-        var announcedPause: Milliseconds { isLimitForTransfer ? usualLimit : limit }
 
         func silence(_ now: Milliseconds) -> Milliseconds { pulse.clock(now) - heardAt }
 
@@ -43,6 +38,9 @@ extension Learner {
             throw RoleEnded("malformed HEARTBEAT")
         }
         let limit = max(own, heartbeat.limit)
+        announcedPause = heartbeat.isLimitForTransfer ? monitor?.usualLimit ?? own : limit
+        // The heartbeats of a busy new leader can overtake UPTODATE.
+        guard statusPhase == .broadcast else { return }
         guard let monitor else {
             state.rhythm.resume(state.now)
             monitor = Monitor(
@@ -51,7 +49,6 @@ extension Learner {
             return
         }
         self.monitor?.limit = limit
-        self.monitor?.isLimitForTransfer = heartbeat.isLimitForTransfer
         // The leader's figure alone proves nothing: this server may have been paused, or the
         // heartbeat may have waited in a queue.
         let (clock, missed) = (monitor.pulse.clock(state.now), 2 * monitor.pulse.interval)

@@ -39,6 +39,8 @@ extension Learner {
             if !isLedByAviary, state.memberships?.committed.voters.contains(leader) == false {
                 throw RoleEnded("server \(leader) has committed a change that ends its vote")
             }
+        case .heartbeat:
+            try receiveHeartbeat(packet, &state)
         default:
             break  // PING and unknown packets of newer versions are ignored, as in ZooKeeper.
         }
