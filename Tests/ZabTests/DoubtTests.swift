@@ -148,6 +148,12 @@ extension PeerHarness {
         #expect(server.status.role == .looking)
     }
 
+    @Test func `a stalled transfer goes on while the leader answers`() {
+        var server = PeerHarness.joined(until: .snap)
+        #expect(
+            server.waitOut { $0.hear(.leading, for: 3, from: 3) + $0.hearVote(of: 2) } == 20_000)
+    }
+
     @Test func `a pause of the learner hardly counts`() {
         var server = PeerHarness.joined(until: .promise)
         server.standStill(for: 5_000)

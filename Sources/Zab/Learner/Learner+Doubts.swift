@@ -36,6 +36,12 @@ extension Learner {
     mutating func hear(
         _ notification: Notification, from voter: PeerID, _ state: inout PeerState
     ) throws(RoleEnded) {
+        // A half-received state is worth keeping for as long as its sender answers.
+        if case .synchronization(_, .receivingSnapshot) = phase, voter == leader,
+            notification.state == .leading
+        {
+            watch?.restart(state.now)
+        }
         let dissents =
             notification.state == .looking ? notification.canElect : notification.leader != leader
         guard dissents else { return }
