@@ -16,11 +16,12 @@ struct Patience: Sendable {
     /// `initLimit` and `syncLimit` apply long before this. It only prevents an overflow.
     private static let mostDoublings: Int = 10
 
-    func limit(silenceLimit: Milliseconds, voters: Int) -> Milliseconds {
+    /// `awaitsSaves` tells whether the other server may have to save an epoch first.
+    func limit(silenceLimit: Milliseconds, voters: Int, awaitsSaves: Bool) -> Milliseconds {
         // Each voter of a minority can cause one failed attempt, although the others are fast.
         let doublings = min(max(0, failedAttempts - voters / 2), Self.mostDoublings)
         // A new leader saves two epochs, and the second one can need more syncs.
-        return max((4 * silenceLimit) << doublings, 4 * saveDuration)
+        return max((4 * silenceLimit) << doublings, awaitsSaves ? 4 * saveDuration : 0)
     }
 
     mutating func noteFailedAttempt() {
@@ -42,7 +43,10 @@ struct Patience: Sendable {
 
 extension PeerState {
     /// The present limit of `patience`; nil without a `silenceLimit`.
-    var waitLimit: Milliseconds? {
-        timing.silenceLimit.map { patience.limit(silenceLimit: $0, voters: ensemble.voters.count) }
+    func waitLimit(in phase: Status.Phase) -> Milliseconds? {
+        timing.silenceLimit.map {
+            patience.limit(
+                silenceLimit: $0, voters: ensemble.voters.count, awaitsSaves: phase != .broadcast)
+        }
     }
 }

@@ -160,10 +160,11 @@ extension PeerHarness {
         #expect(server.waitOut() == 1_800)
     }
 
-    @Test func `a learner with a slow disk expects a slow leader`() {
-        var server = PeerHarness.joined(until: .promise)
+    @Test(arguments: [(Reached.promise, 6_000), (.transferToOther, 2_000)])
+    func `a learner with a slow disk expects slow saves`(reached: Reached, limit: Milliseconds) {
+        var server = PeerHarness.joined(until: reached)
         server.step(.wasBusy(for: 1_500))
-        #expect(server.waitOut() == 6_000)
+        #expect(server.waitOut() == limit)
     }
 
     @Test func `the limit doubles if elections do not help, until a leader is calm`() {

@@ -24,7 +24,7 @@ extension Leader {
     /// Ends the role if this leader needs a voter that has promised the same epoch before. Such a
     /// promise counts again only in the next epoch. Slower voters first get some time to replace it.
     mutating func checkPromises(_ state: inout PeerState) throws(RoleEnded) {
-        guard case .promising = phase, let limit = state.waitLimit else { return }
+        guard case .promising = phase, let limit = state.waitLimit(in: statusPhase) else { return }
         let quorum = state.ensemble.quorum
         let repeating = servers(state, where: \.hasRepeatedPromise).subtracting([state.id])
         let promising = servers(state, where: \.hasPromised)

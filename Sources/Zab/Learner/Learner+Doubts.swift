@@ -17,7 +17,7 @@ extension Learner {
     }
 
     func doubtsLeader(_ state: PeerState) -> Bool {
-        guard let watch, let limit = state.waitLimit else { return false }
+        guard let watch, let limit = state.waitLimit(in: statusPhase) else { return false }
         // In discovery, this server has nothing to lose, and a voter that has left has waited already.
         if knowsOfLaterElection, statusPhase == .discovery { return watch.waited >= limit / 4 }
         return watch.waited >= max(limit, announcedPause)
