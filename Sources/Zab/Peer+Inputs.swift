@@ -134,7 +134,7 @@ extension Peer {
         }
         guard isInLaterElection else { return }
         withLeader { leader, state throws(RoleEnded) in
-            try leader.noteLaterElection(at: voter, state)
+            try leader.noteLaterElection(at: voter, &state)
         }
     }
 

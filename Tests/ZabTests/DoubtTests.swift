@@ -188,9 +188,19 @@ extension PeerHarness {
         server.winElection()
         let connection = server.introduce(2)
         if closesFirst { #expect(!server.step(.learnerClosed(connection)).endsRole) }
-        #expect(!server.hearVote(of: 2, round: 1).endsRole)
+        #expect(!server.hearVote(of: 3, round: 2).endsRole)
         #expect(server.hearVote(of: 2, round: 2).endsRole == closesFirst)
         if !closesFirst { #expect(server.step(.learnerClosed(connection)).endsRole) }
+    }
+
+    @Test(arguments: [false, true])
+    func `one voter in a later election leaves the other time to connect`(connects: Bool) {
+        var server = PeerHarness()
+        server.winElection()
+        server.hearVote(of: 3, round: 2)
+        #expect(!server.pass(400).endsRole)
+        if connects { server.introduce(2) }
+        #expect(server.pass(100).endsRole != connects)
     }
 
     @Test func `a new leader gives up if it needs a promise that is used`() {

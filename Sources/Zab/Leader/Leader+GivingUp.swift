@@ -3,36 +3,43 @@ import Jute
 // A new leader gives up early if a quorum is there, but needs a new election. Otherwise this quorum
 // would wait for the whole initLimit.
 extension Leader {
-    mutating func noteLaterElection(at voter: PeerID, _ state: PeerState) throws(RoleEnded) {
-        guard !isEstablished, state.timing.silenceLimit != nil else { return }
+    mutating func noteLaterElection(at voter: PeerID, _ state: inout PeerState) throws(RoleEnded) {
+        guard !isEstablished else { return }
         inLaterElection.insert(voter)
-        try checkDesertion(state)
+        try checkNeedOfElection(&state)
     }
 
-    /// Ends the role if the voters that this leader lacks have begun a later election.
-    func checkDesertion(_ state: PeerState) throws(RoleEnded) {
-        let connected = servers(state) { _ in true }
-        let quorum = state.ensemble.quorum
-        guard !quorum.isQuorum(connected), quorum.isQuorum(connected.union(inLaterElection)) else {
-            return
+    /// Ends the role if only a new election can give this server a quorum. Voters that are still on
+    /// their way get some time first.
+    mutating func checkNeedOfElection(_ state: inout PeerState) throws(RoleEnded) {
+        guard !isEstablished, let limit = state.waitLimit(in: statusPhase) else { return }
+        guard isDeserted(state) || lacksFirstPromise(state) else { return needsElectionSince = nil }
+        let since = needsElectionSince ?? state.now
+        needsElectionSince = since
+        if state.ensemble.quorum.isQuorum(state.ensemble.voters.subtracting(inLaterElection)) {
+            guard state.now - since >= limit / 4 else { return }
+            state.patience.noteFailedAttempt()
         }
-        var ending = RoleEnded("the other voters have begun a new election")
+        var ending = RoleEnded("the voters that this server needs wait for a new election")
         ending.isPartOfElection = true
         throw ending
     }
 
-    /// Ends the role if this leader needs a voter that has promised the same epoch before. Such a
-    /// promise counts again only in the next epoch. Slower voters first get some time to replace it.
-    mutating func checkPromises(_ state: inout PeerState) throws(RoleEnded) {
-        guard case .promising = phase, let limit = state.waitLimit(in: statusPhase) else { return }
+    /// Whether the voters that this leader lacks have begun a later election.
+    private func isDeserted(_ state: PeerState) -> Bool {
+        let connected = servers(state) { _ in true }
         let quorum = state.ensemble.quorum
-        let repeating = servers(state, where: \.hasRepeatedPromise).subtracting([state.id])
-        let promising = servers(state, where: \.hasPromised)
-        let lacksPromise = !repeating.isEmpty && quorum.isQuorum(promising.union(repeating))
-        lacksPromiseSince = lacksPromise ? lacksPromiseSince ?? state.now : nil
-        guard let lacksPromiseSince, state.now - lacksPromiseSince >= limit / 4 else { return }
-        state.patience.noteFailedAttempt()
-        throw RoleEnded("a needed voter has promised this epoch before")
+        return !quorum.isQuorum(connected) && quorum.isQuorum(connected.union(inLaterElection))
+    }
+
+    /// Whether this leader needs a voter that has promised the same epoch before. That voter's
+    /// promise counts again only in the next epoch.
+    private func lacksFirstPromise(_ state: PeerState) -> Bool {
+        guard case .promising = phase, followers.values.contains(where: \.hasRepeatedPromise) else {
+            return false
+        }
+        return state.ensemble.quorum.isQuorum(
+            servers(state) { $0.hasPromised || $0.hasRepeatedPromise })
     }
 
     /// This server, and the followers that meet a condition.
@@ -44,6 +51,6 @@ extension Leader {
 extension Leader.Follower {
     fileprivate var hasRepeatedPromise: Bool {
         guard case .promised(_, let told) = stage else { return false }
-        return told.currentEpoch == -1 && told.ends != nil
+        return !observes && told.currentEpoch == -1 && told.ends != nil
     }
 }

@@ -14,7 +14,7 @@ extension Leader {
         if !isEstablished, state.now >= phaseDeadline {
             throw RoleEnded("no quorum joined within the initLimit")
         }
-        try checkPromises(&state)
+        try checkNeedOfElection(&state)
         try checkHandover(&state)
         try beat(&state)
         if state.now >= nextPing {

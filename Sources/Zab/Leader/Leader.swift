@@ -107,8 +107,8 @@ struct Leader: Sendable {
     var highestAcceptedEpoch: Epoch
     /// The voters that have begun a later election, and have not connected since then.
     var inLaterElection: Set<PeerID> = []
-    /// Since when a repeated promise is all that separates this leader from a quorum.
-    var lacksPromiseSince: Milliseconds?
+    /// See `checkNeedOfElection`.
+    var needsElectionSince: Milliseconds?
 
     var nextZxid: Zxid = .zero
     var reads: Deque<ReadRound> = []
@@ -190,7 +190,7 @@ struct Leader: Sendable {
         noteSilence(of: connection, &state)
         let id = remove(connection)?.id
         if let id, id == handover?.successor { throw endOfHandover }
-        if isEstablished { try checkQuorum(&state) } else { try checkDesertion(state) }
+        if isEstablished { try checkQuorum(&state) } else { try checkNeedOfElection(&state) }
     }
 
     /// Called when a learner disconnects, or is too slow. Remembers the learner if it is late with
