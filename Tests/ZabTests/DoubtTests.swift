@@ -5,7 +5,8 @@ import Testing
 
 /// How far a learner has come when its leader falls silent.
 enum Reached: CaseIterable {
-    case dial, followerInfo, promise, diff, snap, newLeader, transferToOther, growingPauses
+    case dial, followerInfo, promise, diff, snap, newLeader, upToDate, transferToOther,
+        growingPauses
 }
 
 extension PeerHarness {
@@ -31,6 +32,7 @@ extension PeerHarness {
         receive(.newLeader, zxid(epoch, 0))
         if reached == .newLeader { return }
         receive(.upToDate, .untrusted)
+        if reached == .upToDate { return }
         beat(after: 0)
         if reached == .transferToOther { return beat(after: 100, limit: 10_000, forTransfer: true) }
         for pause: Milliseconds in [450, 850, 1_650, 1_950] { beat(after: pause) }
@@ -152,6 +154,12 @@ extension PeerHarness {
         var server = PeerHarness.joined(until: .snap)
         #expect(
             server.waitOut { $0.hear(.leading, for: 3, from: 3) + $0.hearVote(of: 2) } == 20_000)
+    }
+
+    @Test func `a leader without heartbeats keeps the syncLimit`() {
+        var server = PeerHarness.joined(until: .upToDate)
+        server.receive(.ping, .zero)
+        #expect(server.waitOut() == 10_000)
     }
 
     @Test func `a pause of the learner hardly counts`() {

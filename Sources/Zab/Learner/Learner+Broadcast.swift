@@ -24,6 +24,8 @@ extension Learner {
     mutating func receiveBroadcast(
         _ packet: QuorumPacket, _ state: inout PeerState
     ) throws(RoleEnded) {
+        // If a leader sends heartbeats at all, the first one directly follows UPTODATE.
+        if monitor == nil, packet.kind != .heartbeat { watch = nil }
         switch packet.kind {
         case .proposal:
             try takeLive(proposal(packet, state), &state)

@@ -10,9 +10,8 @@ extension Learner {
     private var awaitsLeader: Bool {
         switch phase {
         case .connecting: refusal == nil
-        case .discovery, .choosing: true
+        case .discovery, .choosing, .broadcast: true
         case .synchronization(_, let stage): !stage.waitsForDisk
-        case .broadcast: monitor != nil
         }
     }
 

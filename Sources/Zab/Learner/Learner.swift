@@ -69,7 +69,7 @@ struct Learner: Sendable {
     /// From this time on, this server obeys a ZooKeeper leader that cuts its own proposals.
     var cutsOwnEpochAt: Milliseconds?
     var monitor: Monitor?
-    /// Nil for a ZooKeeper leader, and without a `silenceLimit`.
+    /// Nil for a ZooKeeper leader, and if one of the two servers has no `silenceLimit`.
     var watch: LeaderWatch?
     /// For how long the leader may be silent even if a quorum waits, by its last heartbeat.
     var announcedPause: Milliseconds = 0
