@@ -46,7 +46,7 @@ final class LastingFaults {
         let probe = WriteProbe(in: world)
         while world.now < end {
             try probe.write(through: healthy)
-            if isHealthyLeaderSendingState { probe.excuseLastInterval() }
+            if doesQuorumAwaitTransfer { probe.excuseLastInterval() }
             let count = Int64(faulty.count)
             let limit =
                 Self.baseLimit + count * Self.limitPerFault + (count + 1) * world.faults.failover
@@ -73,8 +73,16 @@ final class LastingFaults {
         }
     }
 
-    private var isHealthyLeaderSendingState: Bool {
-        healthy.contains { $0.links.transfers > 0 && $0.replica?.status.role == .leading }
+    /// Whether the healthy quorum needs a voter to which a leader's whole state is flowing now.
+    private var doesQuorumAwaitTransfer: Bool {
+        let ready = healthy.filter { node in
+            guard node.replica?.receivedBytes != nil, let leader = node.replica?.status.leader
+            else {
+                return true
+            }
+            return world[leader].pause > 0 || !world.network.joins(leader, node.id)
+        }
+        return !world.ensemble.quorum.isQuorum(Set(ready.map(\.id)))
     }
 
     /// Causes an election, or lets a follower join again.
