@@ -11,18 +11,18 @@ struct Heartbeat: Equatable {
     var limit: Milliseconds
     /// For how long the sender has received nothing on this connection.
     var silence: Milliseconds
-    /// Whether `limit` is raised only because a transfer may fill the network. The sender itself
-    /// expects no pause, so a quorum that hears nothing need not wait that long.
-    var isLimitForTransfer: Bool = false
+    /// The low bits of the sender's clock, if `limit` is raised only because a transfer may fill the
+    /// network. The sender itself then expects no pause, and `QueueDelay` shows how full it is.
+    var transferClock: Int32?
 
     /// The time between two heartbeats.
     static func interval(for limit: Milliseconds) -> Milliseconds { max(1, limit / 5) }
 
     var packet: QuorumPacket {
-        var data = JuteWriter(reserving: 9)
+        var data = JuteWriter(reserving: 12)
         data.write(int: Int32(clamping: limit))
         data.write(int: Int32(clamping: silence))
-        if isLimitForTransfer { data.write(bool: true) }
+        if let transferClock { data.write(int: transferClock) }
         return QuorumPacket(.heartbeat, zxid: .zero, data: data.bytes)
     }
 }
@@ -32,7 +32,7 @@ extension Heartbeat {
         var reader = JuteReader(packet.data ?? [])
         limit = Milliseconds(try reader.readInt())
         silence = Milliseconds(try reader.readInt())
-        if reader.remaining > 0 { isLimitForTransfer = try reader.readBool() }
+        if reader.remaining > 0 { transferClock = try reader.readInt() }
         guard limit > 0 else { throw .badLength(Int32(limit)) }
     }
 }

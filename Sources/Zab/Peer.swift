@@ -410,8 +410,10 @@ package struct Peer: Sendable {
             guard let limit = state.timing.heartbeatLimit(asksForPatience: expectsDelay) else {
                 return []
             }
+            let isForTransfer = expectsDelay && !isBeforeLongWork
             let heartbeat = Heartbeat(
-                limit: limit, silence: 0, isLimitForTransfer: expectsDelay && !isBeforeLongWork)
+                limit: limit, silence: 0,
+                transferClock: isForTransfer ? Int32(truncatingIfNeeded: state.now) : nil)
             // While a new leader applies a long history, these heartbeats overtake UPTODATE.
             // Learners of version 0.5 ignore them until then.
             return leader.connections.filter { leader.followers[$0]?.getsHeartbeats == true }

@@ -47,10 +47,14 @@ extension PeerHarness {
     }
 
     fileprivate mutating func beat(
-        after pause: Milliseconds, limit: Milliseconds = 500, forTransfer: Bool = false
+        after pause: Milliseconds, limit: Milliseconds = 500, forTransfer: Bool = false,
+        delayedBy delay: Milliseconds = 0
     ) {
         pass(pause)
-        let heartbeat = Heartbeat(limit: limit, silence: 0, isLimitForTransfer: forTransfer)
+        // The leader's clock wraps around soon after the start.
+        let clock = Int32.max &+ Int32(now - delay - 1_200)
+        let heartbeat = Heartbeat(
+            limit: limit, silence: 0, transferClock: forTransfer ? clock : nil)
         step(.fromLeader(heartbeat.packet))
     }
 
@@ -160,6 +164,15 @@ extension PeerHarness {
         var server = PeerHarness.joined(until: .upToDate)
         server.receive(.ping, .zero)
         #expect(server.waitOut() == 10_000)
+    }
+
+    @Test(arguments: [([500, 1_500], 6_000), ([1_000, 0], 2_000), ([300, 400], 2_000)])
+    func `a long queue makes a learner patient`(delays: [Milliseconds], limit: Milliseconds) {
+        var server = PeerHarness.joined(until: .transferToOther)
+        for delay in delays {
+            server.beat(after: 1_100, limit: 10_000, forTransfer: true, delayedBy: delay)
+        }
+        #expect(server.waitOut() == limit)
     }
 
     @Test func `a pause of the learner hardly counts`() {

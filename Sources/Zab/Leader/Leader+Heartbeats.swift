@@ -49,7 +49,8 @@ extension Leader {
         // The learner's first heartbeat needs a whole round trip, which may be longer than the limit.
         let silence = follower.sendsHeartbeats ? pulse.clock(state.now) - follower.heardAt : 0
         let heartbeat = Heartbeat(
-            limit: limit, silence: silence, isLimitForTransfer: asksForPatience)
+            limit: limit, silence: silence,
+            transferClock: asksForPatience ? Int32(truncatingIfNeeded: state.now) : nil)
         state.perform(.send(heartbeat.packet, connection))
     }
 

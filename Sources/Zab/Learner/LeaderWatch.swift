@@ -10,6 +10,9 @@ import Jute
 struct LeaderWatch: Sendable {
     /// For how long the leader has kept this server waiting, without this server's own pauses.
     private(set) var waited: Milliseconds = 0
+    /// For how long the leader may be silent even if a quorum waits, by its last heartbeat.
+    private(set) var expectedSilence: Milliseconds = 0
+    private var queueDelay: QueueDelay = QueueDelay()
     private var measuredAt: Milliseconds
     /// The longest time between two measurements, and the time between two questions.
     private let interval: Milliseconds
@@ -28,6 +31,17 @@ struct LeaderWatch: Sendable {
     mutating func restart(_ now: Milliseconds) {
         waited = 0
         measuredAt = now
+    }
+
+    mutating func expectSilence(
+        after heartbeat: Heartbeat, usualLimit: Milliseconds, _ now: Milliseconds
+    ) {
+        if let clock = heartbeat.transferClock {
+            expectedSilence = max(usualLimit, 4 * queueDelay.measure(sentAt: clock, now: now))
+        } else {
+            expectedSilence = heartbeat.limit
+            queueDelay = QueueDelay()
+        }
     }
 
     /// When `measure` must be called next.

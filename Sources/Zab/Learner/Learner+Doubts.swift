@@ -19,7 +19,7 @@ extension Learner {
         guard let watch, let limit = state.waitLimit(in: statusPhase) else { return false }
         // In discovery, this server has nothing to lose, and a voter that has left has waited already.
         if knowsOfLaterElection, statusPhase == .discovery { return watch.waited >= limit / 4 }
-        return watch.waited >= max(limit, announcedPause)
+        return watch.waited >= max(limit, watch.expectedSilence)
     }
 
     mutating func watchLeader(_ state: inout PeerState) throws(RoleEnded) {

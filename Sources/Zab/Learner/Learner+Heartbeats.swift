@@ -38,7 +38,7 @@ extension Learner {
             throw RoleEnded("malformed HEARTBEAT")
         }
         let limit = max(own, heartbeat.limit)
-        announcedPause = heartbeat.isLimitForTransfer ? monitor?.usualLimit ?? own : limit
+        watch?.expectSilence(after: heartbeat, usualLimit: monitor?.usualLimit ?? own, state.now)
         // The heartbeats of a busy new leader can overtake UPTODATE.
         guard statusPhase == .broadcast else { return }
         guard let monitor else {

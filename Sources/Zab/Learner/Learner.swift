@@ -71,8 +71,6 @@ struct Learner: Sendable {
     var monitor: Monitor?
     /// Nil for a ZooKeeper leader, and if one of the two servers has no `silenceLimit`.
     var watch: LeaderWatch?
-    /// For how long the leader may be silent even if a quorum waits, by its last heartbeat.
-    var announcedPause: Milliseconds = 0
     /// Whether a voter has begun a new election since this leader was chosen.
     var knowsOfLaterElection: Bool = false
 
