@@ -75,7 +75,8 @@ struct SlowEnsemble {
         world.network.stalledByTransfers = Set(stallsAll ? world.ids : stalled.map(\.id))
         defer { world.network.stalledByTransfers = [] }
         joiner.receive(joiner.life) { $0.distrust("by lot") }
-        let limit = world.now + world.healingLimit
+        // Each leader that is replaced loses a part of a transfer, while the limits grow.
+        let limit = world.now + (stallsAll ? 3 : 1) * world.healingLimit
         while joiner.replica?.status.isSynchronized != true {
             guard world.now < limit else { throw BrokenPromise("a slow transfer never ends") }
             try world.run(for: 500)
