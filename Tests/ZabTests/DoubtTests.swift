@@ -94,7 +94,9 @@ extension PeerHarness {
         #expect(server.waitOut { $0.hear(.leading, for: 2, from: 2) } == 2_000)
     }
 
-    @Test(arguments: [(Reached.followerInfo, 500), (.promise, 500), (.snap, 2_000)])
+    @Test(
+        arguments: [(Reached.followerInfo, 500), (.promise, 500), (.snap, 2_000)]
+            as [(Reached, Milliseconds)])
     func `a later election shortens only the discovery`(reached: Reached, limit: Milliseconds) {
         var server = PeerHarness.joined(until: reached)
         #expect(server.waitOut { $0.hearVote(of: 2, round: 51) } == limit)
@@ -166,7 +168,9 @@ extension PeerHarness {
         #expect(server.waitOut() == 10_000)
     }
 
-    @Test(arguments: [([500, 1_500], 6_000), ([1_000, 0], 2_000), ([300, 400], 2_000)])
+    @Test(
+        arguments: [([500, 1_500], 6_000), ([1_000, 0], 2_000), ([300, 400], 2_000)]
+            as [([Milliseconds], Milliseconds)])
     func `a long queue makes a learner patient`(delays: [Milliseconds], limit: Milliseconds) {
         var server = PeerHarness.joined(until: .transferToOther)
         for delay in delays {
@@ -181,7 +185,9 @@ extension PeerHarness {
         #expect(server.waitOut() == 1_800)
     }
 
-    @Test(arguments: [(Reached.promise, 6_000), (.transferToOther, 2_000)])
+    @Test(
+        arguments: [(Reached.promise, 6_000), (.transferToOther, 2_000)]
+            as [(Reached, Milliseconds)])
     func `a learner with a slow disk expects slow saves`(reached: Reached, limit: Milliseconds) {
         var server = PeerHarness.joined(until: reached)
         server.step(.wasBusy(for: 1_500))
