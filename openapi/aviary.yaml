@@ -5174,6 +5174,14 @@ components:
             certificateEnd: {type: [integer, 'null'], format: int64, description: In milliseconds since 1970.}
             authorityEnd: {type: integer, format: int64, description: The same for the CA certificate of a managed node.}
             tokensDigest: {type: [string, 'null'], description: Only for members and administrators.}
+            remarks:
+              description: Notices about the node's own files, such as writes that it has set aside.
+              type: array
+              items:
+                type: object
+                properties:
+                  kind: {type: string}
+                  detail: {type: string}
             makesBackups: {type: boolean}
             joining: {type: boolean, description: Whether a managed node has not finished its join.}
             ports:

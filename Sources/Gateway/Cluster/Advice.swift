@@ -32,7 +32,9 @@ extension ClusterView {
     }
 
     /// The findings that do no harm yet. Programs take any `advice` for a present problem.
-    var notices: [Advice] { findings.filter { !$0.kind.isCritical }.map(\.advice) }
+    var notices: [Advice] {
+        remarks.map { $1.advice(for: $0) } + findings.filter { !$0.kind.isCritical }.map(\.advice)
+    }
 
     private var leaderAdvice: Advice? {
         if isHealthy { return nil }
@@ -93,9 +95,9 @@ extension PeerFailure? {
         switch self {
         case .gone:
             Advice(
-                problem: "\(node) is not running.",
+                problem: "\(node) is not running, or has not opened its ports.",
                 action:
-                    "Start it. It gets the writes that it has missed by itself. If it is gone for good, see docs/operations/members.md."
+                    "Start it. It gets the writes that it has missed by itself. If its process runs, it may have lost its data: `aviary status` on its machine says what to do. If it is gone for good, see docs/operations/members.md."
             )
         case .silent, nil:
             Advice(
@@ -120,7 +122,7 @@ extension Alarm {
             case .held:
                 (
                     true, "is excluded, because joining would discard data.",
-                    "Read its report (dashboard, Recovery), and decide; see docs/operations/recovery.md."
+                    "Run `aviary recovery` on its machine or in its pod, and decide; see docs/operations/recovery.md."
                 )
             case .noSpace:
                 (

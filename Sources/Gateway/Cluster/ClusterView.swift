@@ -46,6 +46,9 @@ struct ClusterView: Equatable, Sendable {
         for finding in findings {
             text += "|\(finding.kind.rawValue) \(finding.member ?? 0) \(finding.detail)"
         }
+        for (member, remark) in remarks {
+            text += "|\(remark.kind.rawValue) \(member) \(remark.detail)"
+        }
         let digits = Digest.sha256(Array(text.utf8)).hexadecimal.utf8.prefix(16)
         return EntityTag(opaque: Array(digits), isWeak: true)
     }

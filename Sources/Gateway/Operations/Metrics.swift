@@ -136,9 +136,13 @@ struct Metrics: Sendable {
             text.sample(labels: [("alarm", alarm.rawValue)], alarms.contains(alarm) ? 1 : 0)
         }
         text.family("aviary_findings", "Mistakes in the set-up of any member, by their kind.")
-        let findings = watch.recentClusterState(within: .seconds(1)).view.findings
+        let view = watch.recentClusterState(within: .seconds(1)).view
         for kind in Finding.Kind.allCases {
-            text.sample(labels: [("kind", kind.rawValue)], findings.count { $0.kind == kind })
+            text.sample(labels: [("kind", kind.rawValue)], view.findings.count { $0.kind == kind })
+        }
+        for kind in MemberSetUp.Remark.Kind.allCases {
+            text.sample(
+                labels: [("kind", kind.rawValue)], view.remarks.count { $0.remark.kind == kind })
         }
         text.single(
             "aviary_log_slow_syncs_total",

@@ -13,6 +13,34 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
         case issuerFails = "issuer-fails"
     }
 
+    /// Something that the administrator should know, and that needs a detail.
+    package struct Remark: Equatable, Sendable {
+        package let kind: Kind
+        package let detail: String
+
+        package init(_ kind: Kind, _ detail: String = "") {
+            self.kind = kind
+            self.detail = detail
+        }
+
+        /// The comments say what the detail is. A path is quoted for a shell.
+        package enum Kind: String, CaseIterable, Sendable {
+            /// The folder.
+            case writesSetAside = "writes-set-aside"
+            /// The file.
+            case backupAhead = "backup-ahead"
+            /// How many backups fit, as in "5 of 24".
+            case backupsGiveWay = "backups-give-way", backupsFillDisk = "backups-fill-disk"
+            case webCertificateUnused = "web-certificate-unused"
+            case secretDiffers = "secret-differs"
+            /// The host.
+            case declaredNoMember = "declared-no-member"
+            /// The member's number.
+            case memberNotDeclared = "member-not-declared"
+        }
+    }
+
+    package var remarks: [Remark] = []
     package var faults: Set<Fault> = []
     /// When its first certificate ends, in milliseconds since 1970; nil without TLS.
     package var certificateEnd: Int64?
@@ -32,6 +60,11 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
     init?(_ json: JSONValue?) {
         guard let names = json?["faults"]?.array else { return nil }
         faults = Set(names.compactMap(\.text).compactMap(Fault.init))
+        remarks = (json?["remarks"]?.array ?? []).compactMap { remark in
+            remark["kind"]?.text.flatMap(Remark.Kind.init).map {
+                Remark($0, remark["detail"]?.string ?? "")
+            }
+        }
         certificateEnd = json?["certificateEnd"]?.integer.map { max(0, $0) }
         authorityEnd = json?["authorityEnd"]?.integer
         tokensDigest = json?["tokensDigest"]?.text
@@ -43,6 +76,10 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
     package func write(to json: inout JSONWriter) {
         json.object { json in
             json.member("faults", faults.map(\.rawValue).sorted())
+            json.objects("remarks", remarks) { json, remark in
+                json.member("kind", remark.kind.rawValue)
+                json.member("detail", remark.detail)
+            }
             json.member("certificateEnd", certificateEnd)
             json.member("authorityEnd", ifPresent: authorityEnd)
             json.member("tokensDigest", tokensDigest)
