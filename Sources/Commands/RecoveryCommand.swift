@@ -3,12 +3,13 @@ import AviaryKit
 import JSON
 import Jute
 
-struct RecoveryCommand: ClientCommand {
+struct RecoveryCommand: AdministrativeCommand {
     static let configuration = CommandConfiguration(
         commandName: "recovery",
         abstract: "Show why a node is held, save its writes, let it rejoin (administrators).",
         discussion: """
-            Name the held node and a healthy one in --endpoints.
+            Run it on the held node's machine, or in its pod. With the Debian package, use sudo. \
+            For nodes that were set up by hand, name the held node and a healthy one in --endpoints.
 
               aviary recovery            # why it is held, and what it would lose
               aviary recovery rescue     # create the znodes that only it has
@@ -29,17 +30,21 @@ struct RecoveryCommand: ClientCommand {
     @OptionGroup var format: FormatOptions
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
+    /// A node that has answered.
+    private struct AskedNode {
+        let client: EnsembleClient
+        let id: String
+        let state: String
+    }
+
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let nodes = try await states(client)
-        let held = nodes.filter { $0.state == "held" }.map(\.client)
         if action == .show {
-            if !format.json {
-                output(
-                    table: [["NODE", "STATE"]]
-                        + nodes.map { ["\($0.client.endpoints[0])", $0.state] })
-            }
-            for node in held { _ = try await showReport(of: node) }
-            return
+            return try await list(nodes, areAll: nodes.count == client.endpoints.count)
+        }
+        let held = nodes.filter { $0.state == "held" }.map(\.client)
+        if held.isEmpty, let referral = try await referrals(beyond: nodes).first {
+            throw AviaryError(.usage, referral)
         }
         guard held.count == 1 else {
             throw AviaryError(
@@ -48,35 +53,90 @@ struct RecoveryCommand: ClientCommand {
                     + "; name one with --endpoints")
         }
         if action == .approve { return try await approve(held[0]) }
-        // The members that a held node knows may be those of another ensemble.
-        guard let healthy = nodes.first(where: { $0.state == "healthy" }) else {
+        if let healthy = nodes.first(where: { $0.state == "healthy" }) {
+            return try await rescue(from: held[0], to: healthy.client)
+        }
+        try await rescue(from: held[0], to: healthyMember(knownTo: held[0]))
+    }
+
+    private func list(_ nodes: [AskedNode], areAll: Bool) async throws(AviaryError) {
+        if !format.json {
+            output(
+                table: [["NODE", "STATE"]] + nodes.map { ["\($0.client.endpoints[0])", $0.state] })
+        }
+        for node in nodes where node.state == "held" { _ = try await showReport(of: node.client) }
+        let referrals = try await referrals(beyond: nodes)
+        if !areAll, !referrals.isEmpty {
+            throw AviaryError(.other, referrals.joined(separator: " "))
+        }
+        for referral in referrals { note(referral) }
+    }
+
+    /// Names the held nodes that have not answered. After a start, they cannot check a login.
+    private func referrals(beyond nodes: [AskedNode]) async throws(AviaryError) -> [String] {
+        guard let healthy = nodes.first(where: { $0.state == "healthy" }) else { return [] }
+        let command = action == .show ? "aviary recovery" : "aviary recovery \(action)"
+        return try await members(knownTo: healthy.client).referrals(
+            to: command, except: Set(nodes.map(\.id)))
+    }
+
+    private func members(knownTo node: EnsembleClient) async throws(AviaryError) -> KnownMembers {
+        KnownMembers(try await node.send(Request(.GET, "/v1/cluster")).json())
+    }
+
+    /// The members that a held node knows may be those of another ensemble. So only a managed node
+    /// asks them, because its certificate shows where it belongs.
+    private func healthyMember(knownTo held: EnsembleClient) async throws(AviaryError)
+        -> EnsembleClient
+    {
+        let urls = try await members(knownTo: held).otherURLs(usualPort: held.endpoints[0].port)
+        let others =
+            urls.isEmpty ? [] : try Endpoint.list(urls.joined(separator: ","), prefersTLS: true)
+        guard let client = try connection.effective(anyService: true).memberClient(for: others)
+        else {
             throw AviaryError(
                 .usage, "add a healthy node to --endpoints; it gets the rescued znodes")
         }
-        try await rescue(from: held[0], to: healthy.client)
+        for endpoint in others {
+            let member = client.only(endpoint, token: nil)
+            do {
+                let report = try await member.send(Request(.GET, "/v1/node"), within: .zero).json()
+                guard report["synchronized"] == .bool(true) else { continue }
+                guard report["setUp"]?["remarks"] != nil else {
+                    note("\(endpoint): this member needs Aviary 0.6 for a rescue without a login")
+                    continue
+                }
+                note("node \(report[cell: "id"]) at \(endpoint) gets the rescued znodes")
+                return member
+            } catch {
+                note("\(endpoint): no answer")
+            }
+        }
+        throw AviaryError(
+            .unavailable,
+            "no healthy member takes the rescued znodes. Bring the others back first, or name a healthy node and this one in --endpoints, with an administrator's --token and with --held-token"
+        )
     }
 
-    private func states(_ client: EnsembleClient) async throws(AviaryError) -> [(
-        client: EnsembleClient, state: String
-    )] {
+    private func states(_ client: EnsembleClient) async throws(AviaryError) -> [AskedNode] {
         let tokens: [String?] = [nil] + (try heldToken.map(readToken).map { [$0] } ?? [])
-        var found: [(client: EnsembleClient, state: String)] = []
+        var found: [AskedNode] = []
         for endpoint in client.endpoints {
             for token in tokens {
                 let node = client.only(endpoint, token: token)
                 do {
+                    let answer = try await node.send(
+                        Request(.GET, "/v1/recovery"), within: .seconds(1))
+                    let state = try answer.json()[cell: "state"]
                     found.append(
-                        (
-                            node,
-                            try await node.send(Request(.GET, "/v1/recovery"), within: .seconds(1))
-                                .json()[cell: "state"]
-                        ))
+                        AskedNode(
+                            client: node, id: answer.header("Aviary-Node") ?? "", state: state))
                     break
                 } catch {
                     guard token == tokens.last else { continue }
                     if found.isEmpty, endpoint == client.endpoints.last { throw error }
-                    note(
-                        "\(endpoint): " + (error.kind == .unavailable ? "no answer" : "\(error)"))
+                    let unavailable = "it is down, or cannot check your login without a leader"
+                    note("\(endpoint): " + (error.kind == .unavailable ? unavailable : "\(error)"))
                 }
             }
         }
@@ -103,7 +163,10 @@ struct RecoveryCommand: ClientCommand {
             output(line: "The newest writes that it would lose:")
             output(table: rows)
             if action == .show {
-                output(line: "Next: `aviary recovery rescue`, then `aviary recovery approve`.")
+                let options = connection.dir == nil ? "" : ", each with the same --dir"
+                output(
+                    line:
+                        "Next: `aviary recovery rescue`, then `aviary recovery approve`\(options).")
             }
         }
         return report[cell: "digest"]

@@ -137,6 +137,8 @@ extension Resource {
         static let onlyReads = Traits(rawValue: 1 << 8)
         /// Other members may use it without a role.
         static let forMembers = Traits(rawValue: 1 << 9)
+        /// A managed member may use it as an administrator, for `aviary recovery rescue`.
+        static let forRescues = Traits(rawValue: 1 << 21)
         /// Is served even above the limits of connections and of the request rate.
         static let essential = Traits(rawValue: 1 << 10)
         /// If an administrator uses it, it is written to the audit log. Administrative operations

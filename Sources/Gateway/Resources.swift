@@ -121,7 +121,7 @@ extension Resource {
                 [.administrative, .forOwners, .unconditional, .audited]),
             .put(
                 { $0.trees.putTree }, ["onConflict", "prune", "dryRun", "atomic", "parents"],
-                [.uploads, .administrative, .forOwners])),
+                [.uploads, .administrative, .forOwners, .forRescues])),
 
         // MARK: Operation
 

@@ -54,6 +54,8 @@ struct InstalledService: LocalNodes {
         if access(data, X_OK) != 0 {
             // Other users of this machine need a token of their own.
             (connection.token, connection.cacert) = (nil, home + "/ca.pem")
+        } else {
+            connection.memberFile = MemberFiles(in: data).certificate
         }
         return connection
     }

@@ -13,6 +13,8 @@ package struct Connection: Codable, Equatable, Sendable {
     var key: String?
     /// The default of `--values`. Only a context has it.
     var values: String?
+    /// The file with the node's own certificate and key, if it is a managed member on this machine.
+    package var memberFile: String?
 
     private static let fields:
         [(variable: String, path: any WritableKeyPath<Connection, String?> & Sendable)] = [
@@ -42,6 +44,7 @@ extension Connection {
     func over(_ other: Connection) -> Connection {
         var merged = self
         merged.values = values ?? other.values
+        merged.memberFile = memberFile ?? other.memberFile
         for field in Self.fields where self[keyPath: field.path] == nil {
             merged[keyPath: field.path] = other[keyPath: field.path]
         }
@@ -97,6 +100,19 @@ extension Connection {
             nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
             transport: SocketTransport(tls: tls),
             timeout: timeout, keepsOrder: keepsOrder, wording: CommandWording(), report: note)
+    }
+
+    /// A client that other members accept as this machine's member; nil without `memberFile`.
+    func memberClient(for nodes: [Endpoint]) throws(AviaryError) -> EnsembleClient? {
+        guard let memberFile, let cacert, !nodes.isEmpty else { return nil }
+        let settings = TLSContext.Settings(
+            certificate: KeyFile(memberFile), authorities: KeyFile(cacert))
+        let tls: TLSContext
+        do { tls = try TLSContext(settings) } catch { throw AviaryError(.usage, "\(error)") }
+        return EnsembleClient(
+            nodes, credentials: [:], tokenFile: nil,
+            transport: SocketTransport(tls: tls, serverName: TLSSession.memberName), timeout: nil,
+            wording: CommandWording(), report: note)
     }
 
     private func tokenFile(_ secret: String?) -> TokenFile? {

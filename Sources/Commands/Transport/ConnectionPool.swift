@@ -18,11 +18,15 @@ final class ConnectionPool: Sendable {
 
     private let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
     private let capacity: Int
+    private let serverName: String?
     /// The newest comes last.
     private let idle: Mutex<[Idle]> = Mutex([])
 
-    /// `capacity` limits the idle connections.
-    init(capacity: Int) { self.capacity = capacity }
+    /// `capacity` limits the idle connections. `serverName` replaces the host in TLS handshakes.
+    init(capacity: Int, serverName: String? = nil) {
+        self.capacity = capacity
+        self.serverName = serverName
+    }
 
     deinit { closeIdle { _ in true } }
 
@@ -92,6 +96,7 @@ final class ConnectionPool: Sendable {
         @Sendable func fail(_ error: any Error) {
             outcome.succeed(.failure(TransportFailure(error)))
         }
+        let serverName = serverName ?? endpoint.host
         ClientBootstrap(group: loop).connectTimeout(limit).channelInitializer(Self.hideFromChildren)
             .connect(host: endpoint.host, port: endpoint.port).flatMapThrowing { channel in
                 outcome.futureResult.whenSuccess {
@@ -115,7 +120,7 @@ final class ConnectionPool: Sendable {
                     }
                 }
                 guard endpoint.hasTLS, let tls else { return finish() }
-                try secureClient(channel, serverName: endpoint.host, tls) { error in
+                try secureClient(channel, serverName: serverName, tls) { error in
                     if let error { fail(error) } else { finish() }
                 }
             }.whenFailure(fail)

@@ -5,10 +5,21 @@ import TLS
 /// The transport of the commands. It uses the node's own libraries, and can send and receive files.
 struct SocketTransport: AviaryTransport {
     let tls: TLSContext?
-    /// False only for a request without secrets, whose answer is checked in another way.
-    var checksServer: Bool = true
-    private let pool: ConnectionPool = ConnectionPool(capacity: 8)
-    private let renewalPool: ConnectionPool = ConnectionPool(capacity: 4)
+    private let checksServer: Bool
+    private let pool: ConnectionPool
+    private let renewalPool: ConnectionPool
+
+    /// - Parameters:
+    ///   - tls: Nil for plain HTTP.
+    ///   - checksServer: False only for a request without secrets, whose answer is checked in
+    ///     another way.
+    ///   - serverName: The name to ask for in the handshake; nil for the endpoint's host.
+    init(tls: TLSContext?, checksServer: Bool = true, serverName: String? = nil) {
+        self.tls = tls
+        self.checksServer = checksServer
+        pool = ConnectionPool(capacity: 8, serverName: serverName)
+        renewalPool = ConnectionPool(capacity: 4, serverName: serverName)
+    }
 
     func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
         -> Exchange.Outcome

@@ -262,7 +262,7 @@ package final class Authenticator: Sendable {
         .electing,
         """
         This node cannot check your credentials until it is synchronized with a leader. Its admin-token works \
-        without one, as does `sudo aviary status` on its machine.
+        without one, as do `sudo aviary status` and `sudo aviary recovery` on its machine.
         """)
 
     private func isSuperUser(_ credentials: Credentials) -> Bool {

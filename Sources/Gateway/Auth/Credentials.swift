@@ -34,6 +34,16 @@ package struct Credentials: Sendable {
 
     var areOfMember: Bool { isMember || hasMemberCertificate }
 
+    /// Makes the holder of a member's key an administrator, for one request. That gives it no new
+    /// power, because a member can forward any write to its leader.
+    mutating func becomeRescuer() {
+        assert(hasMemberCertificate, "only a member rescues")
+        principal = Principal(name: "member:rescue", role: .admin, proof: .subject([]))
+        role = .admin
+        identities.append(Identity(scheme: "super", id: ""))
+        knownKeyOwner = nil
+    }
+
     var hasPassword: Bool { identities.contains { $0.scheme == "digest" } }
 
     /// The identities without their secret parts: of a `digest` identity, only the user is left.

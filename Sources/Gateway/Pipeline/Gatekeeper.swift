@@ -59,6 +59,11 @@ final class Gatekeeper: Sendable {
         checkProof(head, &credentials)
         let match = try MatchedRequest(head)
         if credentials.areOfMember, match.traits.contains(.forMembers) { return match }
+        if credentials.hasMemberCertificate, match.traits.contains(.forRescues),
+            site.options.management != nil
+        {
+            credentials.becomeRescuer()
+        }
         do {
             try requireRole(for: match, head, credentials)
         } catch {
