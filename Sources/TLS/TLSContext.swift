@@ -60,6 +60,14 @@ package final class TLSContext: Sendable {
         self.state = Mutex(state)
     }
 
+    /// Uses the certificate of another context, until `reload` can use the files of `settings`.
+    package convenience init(_ settings: Settings, borrowingFrom other: TLSContext) {
+        let unread = TLSError("the files were not read yet")
+        self.init(
+            settings,
+            State(credentials: other.credentials, lastRead: .failure(unread), isLastUnused: true))
+    }
+
     var credentials: Credentials { state.withLock { $0.credentials } }
 
     /// This side's certificate; nil if there is none.

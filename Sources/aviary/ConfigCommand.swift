@@ -37,8 +37,12 @@ struct ConfigCommand: ParsableCommand {
             }
             let preflight = Preflight(draft)
             let configuration = preflight.configuration
-            // A node only warns of this, because it can load another certificate while it runs.
-            preflight.report(adding: Security.problemsAmongMembers(of: configuration))
+            let web = configuration.http.web
+            web.warnings(now: Int(Node.wallClock / 1_000)).forEach(warn)
+            // A node only warns of these, because it can load other certificates while it runs.
+            preflight.report(
+                adding: Security.problemsAmongMembers(of: configuration)
+                    + [web.problem].compactMap(\.self))
             let count = configuration.members.servers.count
             let place = count > 1 ? "node \(configuration.myID) of \(count)" : "a single node"
             let scheme = configuration.http.certificate == nil ? "http" : "https"

@@ -67,7 +67,10 @@ final class Security: Sendable {
         }.min()
         setUp.authorityEnd = managed?.authorityEnd.map { 1_000 * Int64($0) }
         if let fault = tokens.fault { setUp.faults.insert(fault) }
-        if contexts.contains(where: \.context.hasUnusedChange) {
+        if webContext?.hasUnusedChange == true {
+            setUp.remarks.append(.init(.webCertificateUnused))
+        }
+        if contexts.contains(where: { $0.context !== webContext && $0.context.hasUnusedChange }) {
             setUp.faults.insert(.certificateUnused)
         }
         lastSetUp.withLock { $0 = setUp }
@@ -116,7 +119,7 @@ final class Security: Sendable {
             key: http.key.map { KeyFile($0, password: password) },
             authorities: http.clientAuthorities.map { KeyFile($0) })
         var profile = TLSProfile(try TLSContext(settings, rules: rules), http.clientCheck)
-        let web = try http.web.profile(beside: http)
+        let web = http.web.profile(beside: http, fallback: profile.context)
         for host in http.web.hosts { profile.byName[host] = web }
         return profile
     }
@@ -179,6 +182,8 @@ final class Security: Sendable {
     var expiries: [(use: String, time: Int)] {
         var all = contexts.compactMap { use, context in context.certificate.map { (use, $0.expiry) }
         }
+        // The web names may only have borrowed the node's own certificate.
+        if web.objection(to: webContext?.certificate) != nil { all.removeAll { $0.0 == "web" } }
         if let end = managed?.authorityEnd { all.append(("ca", end)) }
         return all
     }
@@ -207,6 +212,9 @@ final class Security: Sendable {
     }
 
     func checkOwnCertificate(logger: Logger) {
+        if let problem = web.problem {
+            logger.warning("the web names have no certificate: \(problem)")
+        }
         if let problem = problemOfOwnCertificate { logger.warning("\(problem)") }
     }
 

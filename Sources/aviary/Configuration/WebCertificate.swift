@@ -1,5 +1,6 @@
 import Gateway
 import Jute
+import Storage
 import TLS
 import Zab
 
@@ -22,18 +23,62 @@ struct WebCertificate: Sendable {
         }
     }
 
-    /// Nil if there is no such certificate.
-    func profile(beside http: Configuration.HTTP) throws -> TLSProfile? {
-        guard let certificate else { return nil }
-        let settings = TLSContext.Settings(
-            certificate: KeyFile(certificate), key: key.map { KeyFile($0) },
-            authorities: http.clientAuthorities.map { KeyFile($0) })
+    /// Nil if there is no such certificate. If its files cannot be used, the web names get the
+    /// certificate of `fallback` until they can.
+    func profile(beside http: Configuration.HTTP, fallback: TLSContext) -> TLSProfile? {
+        guard var settings else { return nil }
+        settings.authorities = http.clientAuthorities.map { KeyFile($0) }
+        // `problem`, the first reload and a notice report the error.
+        let context = (try? load(settings)) ?? TLSContext(settings, borrowingFrom: fallback)
+        // A request for a client certificate can open a dialog in each visitor's browser.
+        return TLSProfile(context, (http.clientAuth ?? Configuration.ClientAuth.none).check)
+    }
+
+    /// Why the files cannot be used.
+    var problem: String? {
+        do {
+            _ = try settings.map(load)
+            return nil
+        } catch {
+            return "\(error)"
+        }
+    }
+
+    /// Why browsers may refuse files that the node can use. `now` is in seconds since 1970.
+    func warnings(now: Int) -> [String] {
+        // `problem` reports a file that cannot be read.
+        guard let certificate, let pem = try? PosixDisk().content(of: certificate),
+            let own = Certificate(pem: pem)
+        else { return [] }
+        var warnings: [String] = []
+        if own.expiry <= now {
+            warnings.append("http.web.certificate has expired, so browsers refuse it")
+        }
+        if pem.ranges(of: Array("BEGIN CERTIFICATE".utf8)).count == 1 {
+            warnings.append(
+                "http.web.certificate has no chain, so it works only for clients that trust its issuer directly. With certbot, name fullchain.pem, not cert.pem"
+            )
+        }
+        return warnings
+    }
+
+    /// The origins at which browsers reach a node with this port.
+    func urls(port: Int) -> [String] {
+        hosts.map { "https://\($0)" + (port == 443 ? "" : ":\(port)") }
+    }
+
+    private var settings: TLSContext.Settings? {
+        certificate.map {
+            TLSContext.Settings(certificate: KeyFile($0), key: key.map { KeyFile($0) })
+        }
+    }
+
+    private func load(_ settings: TLSContext.Settings) throws -> TLSContext {
         let context = try TLSContext(settings)
         if let reason = objection(to: context.certificate) {
             throw Security.Failure(description: reason)
         }
-        // A request for a client certificate can open a dialog in each visitor's browser.
-        return TLSProfile(context, (http.clientAuth ?? Configuration.ClientAuth.none).check)
+        return context
     }
 }
 
