@@ -5138,6 +5138,7 @@ components:
           properties:
             http: {type: [string, 'null']}
             url: {type: [string, 'null'], description: The last known HTTP address with its scheme.}
+            web: {type: array, items: {type: string}, description: The last known URLs of its `http.web.hosts`.}
             quorum: {type: [string, 'null']}
             election: {type: [string, 'null']}
         alarms:
@@ -5182,6 +5183,7 @@ components:
                 properties:
                   kind: {type: string}
                   detail: {type: string}
+            web: {type: array, items: {type: string}, description: The URLs of `http.web.hosts`.}
             makesBackups: {type: boolean}
             joining: {type: boolean, description: Whether a managed node has not finished its join.}
             ports:

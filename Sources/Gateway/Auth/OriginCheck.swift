@@ -23,6 +23,9 @@ package final class OriginCheck: Sendable {
     /// is removed, or its number gets another address.
     private let memberURLs = Mutex<[PeerID: (url: String, quorumAddress: String?)]>([:])
 
+    /// The origins of the members' web names.
+    private let webURLs: Mutex<[String]> = Mutex([])
+
     /// The hosts in the lines `server.N` of the present members.
     private let memberHosts = Mutex<[String]>([])
     private let notes = Atomic(0)
@@ -49,6 +52,10 @@ package final class OriginCheck: Sendable {
         }
         let earlier = memberURLs.withLock { exchange(&$0, with: urls) }
         if earlier.mapValues(\.url) != urls.mapValues(\.url) { notes.add(1, ordering: .releasing) }
+        let web = Set(members.filter { !$0.isForeign }.flatMap(\.webURLs)).sorted()
+        if webURLs.withLock({ exchange(&$0, with: web) }) != web {
+            notes.add(1, ordering: .releasing)
+        }
     }
 
     func note(hosts: [String]) {
@@ -64,8 +71,11 @@ package final class OriginCheck: Sendable {
         }
     }
 
-    /// The URLs of the members, in the order of their ids.
-    var members: [String] { memberURLs.withLock { $0.sorted { $0.key < $1.key }.map(\.value.url) } }
+    /// The URLs of the members, in the order of their ids, and then those of their web names.
+    var members: [String] {
+        memberURLs.withLock { $0.sorted { $0.key < $1.key }.map(\.value.url) }
+            + webURLs.withLock { $0 }
+    }
 
     /// Whether web pages of this origin may use this server. A member at `127.0.0.1` also counts as
     /// `localhost`.

@@ -104,6 +104,7 @@ extension ClusterMember {
         json.object("addresses") { json in
             json.member("http", httpAddress)
             json.member("url", url)
+            json.member("web", webURLs)
             json.member("quorum", quorumAddress)
             json.member("election", electionAddress)
         }
@@ -126,6 +127,8 @@ struct ClusterMember: Equatable, Sendable {
     var httpAddress: String?
     /// `httpAddress` with its scheme.
     var url: String?
+    /// The last known `MemberSetUp.webURLs`.
+    var webURLs: [String] = []
     var quorumAddress: String?
     var electionAddress: String?
     var alarms: [String] = []
@@ -171,6 +174,7 @@ struct ClusterMember: Equatable, Sendable {
     ) {
         lastContactMs = max(0, age.milliseconds)
         version = told.version
+        webURLs = told.setUp?.webURLs ?? []
         wasHeard = true
         guard age < longestSilence else { return }
         role = told.role

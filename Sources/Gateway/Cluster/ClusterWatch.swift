@@ -98,6 +98,7 @@ final class ClusterWatch: Sendable {
                 member.traffic = metrics.traffic
                 member.process = meter.usage
                 member.setUp = site.setUp
+                member.webURLs = member.setUp?.webURLs ?? []
                 member.isUp = true
             } else {
                 if let dated = reports[id] {

@@ -48,6 +48,8 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
     package var authorityEnd: Int64?
     /// Equal on members whose `http.tokens` give the same rights; nil if it is unknown.
     package var tokensDigest: String?
+    /// The origins of `http.web.hosts`.
+    package var webURLs: [String] = []
     package var makesBackups: Bool = false
     /// Whether it is a managed member that has not finished its join.
     package var isJoining: Bool = false
@@ -68,9 +70,19 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
         certificateEnd = json?["certificateEnd"]?.integer.map { max(0, $0) }
         authorityEnd = json?["authorityEnd"]?.integer
         tokensDigest = json?["tokensDigest"]?.text
+        webURLs = (json?["web"]?.array ?? []).compactMap(\.text).filter(Self.isWebURL)
         makesBackups = json?["makesBackups"] == .bool(true)
         isJoining = json?["joining"] == .bool(true)
         ports = json?["ports"].map(PortReport.init)
+    }
+
+    /// Such a URL goes into the dashboard's Content Security Policy, so it must be only an origin.
+    private static func isWebURL(_ text: String) -> Bool {
+        let scheme = "https://"
+        return text.hasPrefix(scheme)
+            && text.dropFirst(scheme.count).allSatisfy {
+                $0.isASCII && ($0.isLetter || $0.isNumber) || ".-_:".contains($0)
+            }
     }
 
     package func write(to json: inout JSONWriter) {
@@ -83,6 +95,7 @@ package struct MemberSetUp: Equatable, Sendable, JSONWritable {
             json.member("certificateEnd", certificateEnd)
             json.member("authorityEnd", ifPresent: authorityEnd)
             json.member("tokensDigest", tokensDigest)
+            json.member("web", webURLs)
             json.member("makesBackups", makesBackups)
             json.member("joining", isJoining)
             json.member("ports", ifPresent: ports)

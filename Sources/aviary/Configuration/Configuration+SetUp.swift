@@ -21,6 +21,7 @@ extension Configuration {
     /// This member's report, with what `Security` knows of its files.
     func setUp(adding files: MemberSetUp) -> MemberSetUp {
         var setUp = files
+        setUp.webURLs = http.web.urls(port: http.address.port)
         setUp.makesBackups = backup.directory != nil
         if startsAloneWhenEmpty { setUp.faults.insert(.startsAlone) }
         if hasIgnoredLines { setUp.faults.insert(.linesIgnored) }
