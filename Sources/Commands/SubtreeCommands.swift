@@ -152,7 +152,9 @@ struct ImportCommand: WritingCommand {
     }
 
     @Argument(help: "The top of the subtree.") var path: PathArgument
-    @Argument(help: "The file; - for standard input.", completion: .file()) var file = "-"
+    @Argument(
+        help: "The file; - for standard input; or a folder with writes that a node has set aside.",
+        completion: .file()) var file = "-"
     @Option(help: "What happens to znodes that exist and differ.") var onConflict = Conflict.fail
     @Flag(help: "Delete the znodes that the file does not have.") var prune = false
     @Flag(help: "Create the missing ancestors of the path.") var parents = false
@@ -163,7 +165,7 @@ struct ImportCommand: WritingCommand {
     @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let descriptor = try openInput(file)
+        let descriptor = try openImportedFile(file)
         var status = stat()
         let isFile = fstat(descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
         let bytes = isFile ? status.st_size - lseek(descriptor, 0, SEEK_CUR) : nil

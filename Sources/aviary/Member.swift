@@ -73,9 +73,11 @@ struct Member {
         let members = Members(node, options.cluster, backups: schedule)
         let patrol =
             managed == nil ? nil : security.members.map { PortPatrol(node, members, tls: $0) }
+        let losses = LossWatch(dataDirectory: configuration.dataDirectory, logger: logger)
         options.setUp = {
             var setUp = configuration.setUp(adding: security.setUp)
             setUp.ports = patrol?.report
+            setUp.remarks += losses.remarks
             return setUp
         }
         let gateway = Gateway(
@@ -115,6 +117,7 @@ struct Member {
         reloads.start(pause: .seconds(1), of: gateway) { _ in
             managed?.learnFamily(from: node)
             reload()
+            losses.look()
             // The request that has removed this node may still wait for its answer.
             if managed?.dismissal(grace: .milliseconds(1_500)) != nil { onDismissal() }
         }

@@ -42,7 +42,7 @@ extension DataDirectory {
 }
 
 extension Disk {
-    fileprivate func cause(of place: String) throws(StorageError) -> DetachmentCause? {
+    func cause(of place: String) throws(StorageError) -> DetachmentCause? {
         try value("cause", in: place + FileNames.aboutSuffix).flatMap(DetachmentCause.init)
     }
 

@@ -78,7 +78,8 @@ struct InvitedJoin {
         }
         let (preview, planned, rehearsed) = try await apply(isDryRun: true)
         rehearsed.announce()
-        try checkData(for: preview, planned, generation: used.flatMap(PeerRules.generation))
+        let losesWrites = try checkData(
+            for: preview, planned, generation: used.flatMap(PeerRules.generation))
         let plan = try await home.stop(in: present.directory) {
             try rehearsed.checkPorts()
             let (grant, _, plan) = try await apply(isDryRun: false)
@@ -86,6 +87,7 @@ struct InvitedJoin {
             content.generation = grant.generation
             content.family = Set(grant.ensembles)
             content.key = key
+            content.losesWrites = losesWrites
             try plan.write(content, for: record)
             return plan
         }
@@ -124,10 +126,12 @@ struct InvitedJoin {
     }
 
     /// Refuses to set aside the data of another ensemble, and names writes that a restore has left out.
+    ///
+    /// - Returns: Whether there are such writes.
     private func checkData(for grant: Applicant.Grant, _ members: Membership, generation: Int?)
-        throws
+        throws -> Bool
     {
-        guard let data = try present.data() else { return }
+        guard let data = try present.data() else { return false }
         if let tree = try data.readableTree(skippingDamage: true), let lineage = Lineage(in: tree),
             lineage.family.contains(where: grant.ensembles.contains)
         {
@@ -146,12 +150,9 @@ struct InvitedJoin {
                 )
             }
             let last = LastWrite(in: tree)
-            if Lineage(grant.lineage)?.has(last.zxid) == false
-                || !grant.ensembles.contains(lineage.name)
-            {
-                try confirmLoss(upTo: last)
-            }
-            return
+            guard grant.lacks(last, of: lineage) else { return false }
+            try confirmLoss(upTo: last)
+            return true
         }
         guard
             try OpenedNode.isUnused(
@@ -164,6 +165,7 @@ struct InvitedJoin {
                 elsewhere, and run this command again. The invitation is still unused
                 """)
         }
+        return false
     }
 
     /// A script gets only the warning, because the data are kept.
@@ -188,5 +190,12 @@ struct InvitedJoin {
             "Joined. The voters are \(Set(voters).listed)."
                 + (voters.count == 2
                     ? " Add a third one: with two, writes stop if either fails." : ""))
+    }
+}
+
+extension Applicant.Grant {
+    /// Whether the granting ensemble lacks the last write of a node's earlier data.
+    func lacks(_ last: LastWrite, of earlier: Lineage) -> Bool {
+        Lineage(lineage)?.has(last.zxid) == false || !ensembles.contains(earlier.name)
     }
 }

@@ -16,6 +16,8 @@ struct RestoredState {
     let oldMembers: [Server]
     private var warnings: [String] = []
     private let isOwn: Bool
+    /// Whether the node's own data have newer writes than this state.
+    private var losesWrites: Bool = false
 
     private var tree: DataTree { restoration.tree }
 
@@ -56,6 +58,7 @@ struct RestoredState {
             ([lineage.ensemble] + lineage.replaced).contains(name),
             own.lastApplied > tree.lastApplied
         else { return }
+        losesWrites = LastWrite(in: own).zxid > tree.lastApplied
         warnings.append(
             name != lineage.ensemble
                 ? "WARNING: this node's ensemble was restored before. The writes since that restore are lost."
@@ -74,6 +77,7 @@ struct RestoredState {
     }
 
     func add(to content: inout SetUpContent, replacingSecret: Bool) {
+        content.losesWrites = losesWrites
         content.generation = Int(restoration.epoch)
         content.family = Set(Lineage(in: tree)?.family ?? [])
         content.state = (restoration, newValues(replacingSecret: replacingSecret))

@@ -25,6 +25,8 @@ struct SetUpRecord: Codable, Equatable, Sendable {
     var logDirectory: String?
     /// The id of the history that goes on after a restore.
     var history: UInt64?
+    /// True if the old files have writes that the new state lacks. Version 0.5 has no such field.
+    var losesWrites: Bool?
     /// Whether the old files are set aside, so that all files in their places are new ones.
     var hasSetAside: Bool = false
 }
@@ -39,6 +41,8 @@ struct SetUpContent {
     var family: Set<String> = []
     /// A PEM file with the member's key; nil for a new key.
     var key: [UInt8]?
+    /// See `SetUpRecord.losesWrites`.
+    var losesWrites: Bool = false
     /// Further PEM files, by name.
     var bundles: [String: [UInt8]] = [:]
     var state: (restoration: Restoration, values: [(ZnodePath, [UInt8])])?
@@ -87,6 +91,7 @@ struct SetUpJournal {
             throw SetUpError("another command is setting up \(files.directory)")
         }
         var record = record
+        if content.losesWrites { record.losesWrites = true }
         do {
             try removeStaged()
             try staged.save(content.authority)
@@ -121,6 +126,9 @@ struct SetUpJournal {
         if !record.hasSetAside {
             if record.command != .initialize {
                 try replacement.setStateAside(keepingHistory: record.history != nil)
+            }
+            if record.losesWrites == true, try disk.exists(replacement.place) {
+                try disk.write([], as: LostWrites.markName, in: replacement.place)
             }
             // This may be the only copy of an earlier CA.
             let keys = try [files, staged].map { try disk.content(of: $0.authority.path("ca.key")) }
