@@ -55,13 +55,7 @@ struct Member {
         let disk = PosixDisk()
         let snapshots = SnapshotCatalog(
             in: configuration.dataDirectory + "/" + FileNames.version, on: disk)
-        let backup = configuration.backup
-        let schedule = backup.directory.map { directory in
-            BackupSchedule(
-                to: directory, every: backup.interval, keep: backup.keep, from: snapshots, on: disk,
-                clock: { Node.wallClock },
-                ensemble: { node.ensembleName }, logger: logger)
-        }
+        let backups = MemberBackups(configuration, of: node, from: snapshots, logger: logger)
         var options = GatewayOptions(configuration)
         options.apply(security, adminToken: Security.adminToken(configuration, logger: logger))
         let clientPort =
@@ -70,14 +64,14 @@ struct Member {
         options.fetchFromIssuer = IssuerClient.fetch
         options.clientPortCounts = { clientPort?.counts }
         if let clientPort { options.clientPortReport = clientPort.report }
-        let members = Members(node, options.cluster, backups: schedule)
+        let members = Members(node, options.cluster, backups: backups?.schedule)
         let patrol =
             managed == nil ? nil : security.members.map { PortPatrol(node, members, tls: $0) }
         let losses = LossWatch(dataDirectory: configuration.dataDirectory, logger: logger)
         options.setUp = {
             var setUp = configuration.setUp(adding: security.setUp)
             setUp.ports = patrol?.report
-            setUp.remarks += losses.remarks
+            setUp.remarks += losses.remarks + (backups?.remarks ?? [])
             return setUp
         }
         let gateway = Gateway(
@@ -136,18 +130,9 @@ struct Member {
         let name = security.https == nil ? "HTTP" : "HTTPS"
         logger.info(
             "serving \(name) on \(configuration.http.address.host):\(server.port)")
-        let backups = schedule.map { schedule in
-            Task {
-                // A restore from the founder's first backup needs the settings in the access list.
-                while managed != nil, !node.served.read({ $0.hasAccessList }) {
-                    do { try await Task.sleep(for: .milliseconds(200)) } catch { return }
-                }
-                await schedule.run { try await node.takeSnapshot() }
-            }
-        }
         return Member(
             node: node, managed: managed, logger: logger, gateway: gateway, server: server,
-            backups: backups, reload: reload,
+            backups: backups.map { backups in Task { await backups.run() } }, reload: reload,
             reloads: reloads)
     }
 

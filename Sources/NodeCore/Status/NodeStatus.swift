@@ -55,6 +55,8 @@ package struct NodeStatus: Sendable {
     package var counters: Replica.Counters
     /// See `Replica.extraBytes`.
     package var extraBytes: Int = 0
+    /// The last logged transaction of each epoch, the oldest first.
+    package var epochEnds: [EpochEnd] = []
 
     package var role: Status.Role { protocolStatus.role }
     /// The ids of all members except this node.

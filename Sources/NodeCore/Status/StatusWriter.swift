@@ -70,7 +70,7 @@ struct StatusWriter {
             receivedBytes: replica.receivedBytes, integrity: peer.state.integrity,
             pendingWrites: replica.pendingCount, parkedWrites: replica.parkedCount,
             sessions: served.read { $0.sessionCount }, counters: replica.counters,
-            extraBytes: extraBytes)
+            extraBytes: extraBytes, epochEnds: peer.state.history.ends.list)
     }
 
     private func heardAt(

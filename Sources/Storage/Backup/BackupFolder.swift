@@ -172,12 +172,24 @@ package struct BackupFolder: Sendable {
         return try removeOld(keep: keep, newest: entry.zxid)
     }
 
-    private func removeOld(keep: Int, newest: Zxid) throws(StorageError) -> [Zxid] {
+    /// The backups, the newest first. `newest` is the last one that the node has made.
+    private func listByAge(newest: Zxid) throws(StorageError) -> [Zxid] {
         // The zxids of an ensemble only grow. So backups with a higher zxid than `newest` are from
         // an earlier ensemble, and count as the oldest. The times of the files are not used,
         // because a clock may have been wrong.
         let all = try list()
-        let old = (all.filter { $0 <= newest } + all.filter { $0 > newest }).dropFirst(max(1, keep))
+        return all.filter { $0 <= newest } + all.filter { $0 > newest }
+    }
+
+    /// The sizes of the backups, the newest first.
+    func sizes(newest: Zxid) throws(StorageError) -> [Int] {
+        try listByAge(newest: newest).map { zxid throws(StorageError) in
+            try disk.size(of: path + "/" + SnapshotName(zxid).fileName)
+        }
+    }
+
+    func removeOld(keep: Int, newest: Zxid) throws(StorageError) -> [Zxid] {
+        let old = try listByAge(newest: newest).dropFirst(max(1, keep))
         for zxid in old.reversed() {
             let file = path + "/" + SnapshotName(zxid).fileName
             // If a crash leaves only the manifest, the next `add` removes it.
@@ -186,5 +198,36 @@ package struct BackupFolder: Sendable {
         }
         if !old.isEmpty { try disk.syncDirectory(path) }
         return old.reversed()
+    }
+}
+
+// A backup is *ahead* if it has transactions that the ensemble has lost.
+extension BackupFolder {
+    private var aheadFolder: String { path + "/ahead" }
+    /// The file that lists the older backups that are ahead too. They stay in the rotation.
+    private static let passedOverName: String = "ahead.older"
+
+    /// Moves the newest backup that is ahead out of the rotation. Durable on return.
+    func keepNewestAhead(where isAhead: (Zxid) -> Bool) throws(StorageError) {
+        let passedOver = try disk.content(of: path + "/" + Self.passedOverName) ?? []
+        let ahead = try list().filter(isAhead)
+        guard let newest = ahead.first(where: { !passedOver.contains(Array("\($0)".utf8)) }) else {
+            return
+        }
+        let name = SnapshotName(newest).fileName
+        let others = ahead.filter { $0 != newest }.flatMap { "\($0)\n".utf8 }
+        try disk.write(others, as: Self.passedOverName, in: path)
+        try disk.makeDirectory(aheadFolder)
+        try disk.rename(path + "/" + name, to: aheadFolder + "/" + name)
+        for changed in [aheadFolder, path] { try disk.syncDirectory(changed) }
+        try disk.remove(path + "/" + name + Self.manifestSuffix)
+    }
+
+    /// The paths of the backups that `keepNewestAhead` has moved.
+    func keptAhead() throws(StorageError) -> [String] {
+        guard try disk.exists(aheadFolder) else { return [] }
+        return try disk.names(in: aheadFolder).filter(FileNames.isSnapshot).sorted().map {
+            aheadFolder + "/" + $0
+        }
     }
 }

@@ -18,6 +18,26 @@ package final class BackupSchedule: Sendable {
         package var sizeBytes = 0
         /// The time of the last successful backup, in milliseconds since 1970; 0 if none is known.
         package var time: Int64 = 0
+        /// How many backups fit beside the node's data; nil if they are on another disk.
+        package var capacity: Int?
+        /// The paths of kept backups with transactions that the ensemble has lost.
+        package var ahead: [String] = []
+        /// The zxid of the last backup that this process has made.
+        fileprivate var newest: Zxid = Zxid(rawValue: .max)
+        /// The epoch in which the backups were last compared with the ensemble's history.
+        fileprivate var comparedIn: Epoch?
+    }
+
+    /// What the schedule must know of its node. The closures are called on the schedule's queue.
+    package struct Surroundings: Sendable {
+        /// Nil if the backups have a disk of their own.
+        package var room: @Sendable () -> BackupRoom? = { nil }
+        /// Whether fewer backups than `keep` may remain, if the room is short.
+        package var mayGiveWay: Bool = false
+        /// The present epoch and the ends of all epochs; nil while the node is not synchronized.
+        package var history: @Sendable () -> (epoch: Epoch, ends: [EpochEnd])? = { nil }
+
+        package init() {}
     }
 
     /// Takes a snapshot, and returns its zxid.
@@ -28,6 +48,7 @@ package final class BackupSchedule: Sendable {
     private let catalog: SnapshotCatalog
     private let folder: BackupFolder
     private let logger: Logger
+    private let surroundings: Surroundings
     private let current = Mutex(Status())
     private let clock: @Sendable () -> Int64
     private let ensemble: @Sendable () -> String?
@@ -42,12 +63,15 @@ package final class BackupSchedule: Sendable {
     ///   - disk: The disk of the backup folder.
     ///   - clock: Returns the time in milliseconds since 1970.
     ///   - ensemble: Returns the name of the node's ensemble; nil if it has no name yet.
+    ///   - surroundings: The room and the history of the node.
     ///   - logger: Logs a line for each backup.
     package init(
         to directory: String, every interval: Duration, keep: Int, from catalog: SnapshotCatalog,
         on disk: any Disk, clock: @escaping @Sendable () -> Int64,
-        ensemble: @escaping @Sendable () -> String? = { nil }, logger: Logger
+        ensemble: @escaping @Sendable () -> String? = { nil },
+        surroundings: Surroundings = Surroundings(), logger: Logger
     ) {
+        self.surroundings = surroundings
         self.ensemble = ensemble
         self.interval = interval
         self.keep = keep
@@ -131,6 +155,7 @@ package final class BackupSchedule: Sendable {
                 path: SnapshotName(zxid).fileName, problem: "it was removed, or cannot be read")
         }
         try folder.claim(for: ensemble())
+        try keepBackupAhead()
         // If there was no transaction since the last backup, the folder already has this snapshot.
         let isNew = try !folder.holds(entry)
         let removed = isNew ? try folder.add(entry, file, keep: keep) : []
@@ -140,7 +165,9 @@ package final class BackupSchedule: Sendable {
             status.isFailing = false
             status.sizeBytes = entry.sizeBytes
             status.time = now
+            status.newest = zxid
         }
+        try makeRoom()
         guard isNew else { return }
         let names = removed.map { SnapshotName($0).fileName }.joined(separator: ", ")
         logger.info(
@@ -148,5 +175,58 @@ package final class BackupSchedule: Sendable {
             backed up the state at \(zxid) to \(folder.path)\
             \(names.isEmpty ? "" : ", removed \(names)")
             """)
+    }
+}
+
+extension BackupSchedule {
+    /// Looks for backups that are ahead of the ensemble, and makes room for the node's data. The
+    /// node calls this every few seconds, because its log grows between two backups.
+    package func review() async {
+        do {
+            try await queue.run { [self] () throws(StorageError) in
+                let ahead = try folder.keptAhead()
+                current.withLock { $0.ahead = ahead }
+                if try folder.isForeign(to: ensemble()) { return }
+                // On a full disk, only this makes room for the comparison's small file.
+                try makeRoom()
+                try keepBackupAhead()
+            }
+        } catch {
+            // The next backup meets the same error, and raises the alarm.
+            logger.debug("the backups in \(folder.path) cannot be examined: \(error)")
+        }
+    }
+
+    /// Runs once in each epoch, before its first backup. Later, the ensemble may have used the
+    /// lost zxids again.
+    private func keepBackupAhead() throws(StorageError) {
+        guard let history = surroundings.history(), history.epoch != status.comparedIn else {
+            return
+        }
+        try folder.keepNewestAhead { Self.isAhead($0, of: history.ends) }
+        current.withLock { $0.comparedIn = history.epoch }
+    }
+
+    /// Whether a history with these ends lacks a transaction. It may have forgotten its oldest epochs.
+    static func isAhead(_ zxid: Zxid, of ends: [EpochEnd]) -> Bool {
+        guard !zxid.beginsEpoch, let end = ends.last(where: { $0.last.epoch <= zxid.epoch }) else {
+            return false
+        }
+        return end.last < zxid
+    }
+
+    private func makeRoom() throws(StorageError) {
+        guard let room = surroundings.room(), ensemble() != nil else { return }
+        let newest = status.newest
+        let sizes = try folder.sizes(newest: newest)
+        let capacity = room.capacity(for: sizes)
+        current.withLock { $0.capacity = capacity }
+        let kept = max(capacity, BackupRoom.fewestBackups)
+        guard surroundings.mayGiveWay, sizes.count > kept else { return }
+        for zxid in try folder.removeOld(keep: kept, newest: newest) {
+            logger.notice(
+                "the disk needs the room of the backup \(SnapshotName(zxid).fileName), so it was removed"
+            )
+        }
     }
 }
