@@ -110,6 +110,9 @@ extension Members {
             if !report.isProven {
                 told?.digests = [:]
                 told?.historyFloor = nil
+                // These admit web pages, and give an administrator commands to run.
+                told?.setUp?.webURLs = []
+                told?.setUp?.remarks = []
             }
             parsed[peer] = ParsedReport(receivedAt: report.receivedAt, report: told)
             return told
