@@ -27,18 +27,16 @@ struct Member {
     /// - Parameters:
     ///   - configuration: The operator's configuration.
     ///   - logger: The log of the node.
-    ///   - onRestart: Called when the member must be stopped and started again.
-    ///   - onDismissal: Called when a managed member must stop for good.
+    ///   - onRestart: Called when the member must be stopped. It may start again, unless it was dismissed.
     /// - Returns: The running node.
     /// - Throws: `Dismissal`, `NodeError`, `HTTPServerError`, `BindError`, or an error of `Security`.
     static func start(
-        _ configuration: Configuration, logger: Logger, onRestart: @escaping @Sendable () -> Void,
-        onDismissal: @escaping @Sendable () -> Void = {}
+        _ configuration: Configuration, logger: Logger, onRestart: @escaping @Sendable () -> Void
     ) async throws -> Member {
         try checkTakeover(configuration)
         let managed =
             configuration.ensemble.isManaged
-            ? try ManagedMember(configuration, onSuccessor: onDismissal) : nil
+            ? try ManagedMember(configuration, onSuccessor: onRestart) : nil
         managed?.renew(logger: logger)
         let security = try Security(configuration, managed: managed)
         security.checkOwnCertificate(logger: logger)
@@ -113,7 +111,7 @@ struct Member {
             reload()
             losses.look()
             // The request that has removed this node may still wait for its answer.
-            if managed?.dismissal(grace: .milliseconds(1_500)) != nil { onDismissal() }
+            if managed?.dismissal(grace: .milliseconds(1_500)) != nil { onRestart() }
         }
         if !configuration.ensemble.declared.isEmpty {
             let journal = SetUpJournal(MemberFiles(in: configuration.dataDirectory))
