@@ -39,7 +39,7 @@ struct Census {
     /// A node with another CA may have the newest data, or a quorum.
     private var conflict: String? {
         others.filter { $0.value == .otherAuthority }.keys.min().map {
-            "\($0) has no certificate of this node's CA. If the secret has changed, put the members' CA back into it, and restart the nodes that wait"
+            "\($0) has no certificate of this node's CA. If the secret has changed, put the members' CA back into it"
         }
     }
 

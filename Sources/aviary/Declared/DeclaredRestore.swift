@@ -30,8 +30,12 @@ struct DeclaredRestore {
                 "no declared node has data or a backup. Copy a backup to this node, and name it")
         }
         let others = "join by themselves, and set their data aside."
+        let authority =
+            try declaration.files.authority.has("ca.key")
+            ? "stays the same."
+            : "the one in cluster.ca. If that secret has changed, clients need the new ca.pem."
         let lines = try state?.preview(
-            declaration.configuration, others: others, authority: "stays the same.")
+            declaration.configuration, others: others, authority: authority)
         say(lines?.joined(separator: "\n") ?? "An interrupted restore is finished first.")
         if !isInterrupted { census.doubts.forEach(warn) }
         if isDryRun { return }

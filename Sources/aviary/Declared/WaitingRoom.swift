@@ -5,9 +5,14 @@ import Synchronization
 
 /// Answers on the HTTP port of a declared node that is no member at present.
 final class WaitingRoom: HTTPHandler {
-    private let present: Mutex<(standing: DeclaredStanding, reason: String)>
+    /// Tells `nonce`. No running member has this route.
+    static let nonceRoute: String = "/waiting-room"
 
-    init(_ standing: DeclaredStanding) { present = Mutex((standing, "this node is starting")) }
+    /// A random text by which this process recognizes itself.
+    let nonce: [UInt8] = Array(newSecret().utf8)
+    /// Without a standing, the node counts as one that has not started yet.
+    private let present: Mutex<(standing: DeclaredStanding?, reason: String)> = Mutex(
+        (nil, "this node is starting"))
 
     func publish(_ standing: DeclaredStanding) { present.withLock { $0.standing = standing } }
 
@@ -17,11 +22,17 @@ final class WaitingRoom: HTTPHandler {
     }
 
     func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {
-        switch String(decoding: request.head.rawPath, as: UTF8.self) {
+        let path = String(decoding: request.head.rawPath, as: UTF8.self)
+        if path == Self.nonceRoute { return HTTPResponse(status: 200, body: nonce) }
+        // A startup probe must not succeed before a member has loaded its tree.
+        guard let standing = present.withLock({ $0.standing }) else {
+            return refusal(of: request.head)
+        }
+        switch path {
         case "/livez":
             return HTTPResponse(status: 200)
         case DeclaredStanding.route:
-            var response = HTTPResponse(status: 200, body: present.withLock { $0.standing }.body)
+            var response = HTTPResponse(status: 200, body: standing.body)
             response.headers.add("Content-Type", "application/json" as String)
             return response
         default:
