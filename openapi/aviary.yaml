@@ -2410,6 +2410,9 @@ paths:
                   state: {type: string, enum: [serving, leaderless, empty, waiting, restoring]}
                   restorable: {type: string, description: The zxid of its data or else of its newest backup.}
                   declaration: {type: string, description: A hash of `cluster.id` and `cluster.declared`.}
+                  generation: {type: integer, format: int64, description: From a member. It grows with each restore.}
+                  family: {type: array, items: {type: string}, description: The names of a member's ensemble and of those that it has replaced.}
+                  memberCount: {type: integer, description: How many members that ensemble has.}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}

@@ -10,6 +10,8 @@ package final class PeerRules: Sendable {
     private let changes = Atomic(0)
     private let knownFamily = Mutex<Set<String>>([])
     private let met = Mutex<Successor?>(nil)
+    /// Whether the standings of the declared nodes decide between ensembles from different restores.
+    private let isDeclared: Bool
     private let onSuccessor: @Sendable () -> Void
 
     /// A member of a later generation.
@@ -21,7 +23,10 @@ package final class PeerRules: Sendable {
     }
 
     /// `onSuccessor` is called on the thread of a connection, when `successor` was set.
-    package init(generation: Int, onSuccessor: @escaping @Sendable () -> Void = {}) {
+    package init(
+        generation: Int, isDeclared: Bool = false, onSuccessor: @escaping @Sendable () -> Void = {}
+    ) {
+        self.isDeclared = isDeclared
         self.generation = generation
         self.onSuccessor = onSuccessor
     }
@@ -58,6 +63,13 @@ package final class PeerRules: Sendable {
 
     /// Nil until a member of a later generation has shown its certificate.
     package var successor: Successor? { met.withLock { $0 } }
+
+    /// From now on, this node refuses its own members.
+    package func giveWay(to successor: Successor) {
+        met.withLock { $0 = $0 == .proven ? .proven : successor }
+        changes.add(1, ordering: .releasing)
+        onSuccessor()
+    }
 
     /// Open connections check their peer again when this changes.
     var version: Int { changes.load(ordering: .acquiring) }
@@ -103,10 +115,8 @@ package final class PeerRules: Sendable {
         if isKnown, theirs.isDisjoint(with: family) {
             throw TLSError("\(name) belongs to another ensemble")
         }
-        if asMember {
-            met.withLock { $0 = isKnown ? .proven : $0 ?? .possible }
-            changes.add(1, ordering: .releasing)
-            onSuccessor()
+        if asMember, !isDeclared || theirs.isSuperset(of: family) {
+            giveWay(to: isKnown ? .proven : .possible)
         }
         throw TLSError("\(name) belongs to a restored ensemble")
     }

@@ -26,12 +26,14 @@ struct Member {
     ///
     /// - Parameters:
     ///   - configuration: The operator's configuration.
+    ///   - declaration: Nil without `cluster.declared`.
     ///   - logger: The log of the node.
     ///   - onRestart: Called when the member must be stopped. It may start again, unless it was dismissed.
     /// - Returns: The running node.
     /// - Throws: `Dismissal`, `NodeError`, `HTTPServerError`, `BindError`, or an error of `Security`.
     static func start(
-        _ configuration: Configuration, logger: Logger, onRestart: @escaping @Sendable () -> Void
+        _ configuration: Configuration, declaration: Declaration? = nil, logger: Logger,
+        onRestart: @escaping @Sendable () -> Void
     ) async throws -> Member {
         try checkTakeover(configuration)
         let managed =
@@ -65,11 +67,12 @@ struct Member {
         let members = Members(node, options.cluster, backups: backups?.schedule)
         let patrol =
             managed == nil ? nil : security.members.map { PortPatrol(node, members, tls: $0) }
+        let declared = DeclaredDuties(declaration, managed, node, members, logger: logger)
         let losses = LossWatch(dataDirectory: configuration.dataDirectory, logger: logger)
         options.setUp = {
             var setUp = configuration.setUp(adding: security.setUp)
             setUp.ports = patrol?.report
-            setUp.remarks += losses.remarks + (backups?.remarks ?? [])
+            setUp.remarks += losses.remarks + (backups?.remarks ?? []) + (declared?.remarks ?? [])
             return setUp
         }
         let gateway = Gateway(
@@ -91,7 +94,9 @@ struct Member {
         node.waits.onBatchEnded { server.flush() }
         do {
             if let managed, let tls = security.members {
-                await managed.callOthers(of: node, with: tls)
+                async let handshakes = managed.callOthers(of: node, with: tls)
+                await declared?.lookForRivals()
+                _ = await handshakes
                 managed.saveDismissal(logger: logger)
                 if let dismissal = managed.dismissal() { throw dismissal }
             }
@@ -113,7 +118,11 @@ struct Member {
             // The request that has removed this node may still wait for its answer.
             if managed?.dismissal(grace: .milliseconds(1_500)) != nil { onRestart() }
         }
-        if !configuration.ensemble.declared.isEmpty {
+        if let declared {
+            reloads.start(pause: .seconds(2), of: gateway) { _ in
+                declared.followSecret()
+                await declared.lookForRivals()
+            }
             let journal = SetUpJournal(MemberFiles(in: configuration.dataDirectory))
             reloads.start(pause: .milliseconds(500), of: gateway) { _ in
                 // `aviary restore` waits for the data, and reports a lock that cannot be examined.

@@ -120,7 +120,8 @@ final class MemberRunner {
             enrolled.report()
             configuration = enrolled.configuration
         }
-        let member = try await Member.start(configuration, logger: logger) { [events] in
+        let member = try await Member.start(configuration, declaration: declaration, logger: logger)
+        { [events] in
             events.yield(.restart)
         }
         if !aviary_notify_ready() {

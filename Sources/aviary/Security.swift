@@ -65,7 +65,7 @@ final class Security: Sendable {
         setUp.certificateEnd = expiries.filter { $0.use != "web" || $0.time < soon }.map {
             1_000 * Int64($0.time)
         }.min()
-        setUp.authorityEnd = managed?.authorityEnd.map { 1_000 * Int64($0) }
+        setUp.authorityEnd = managed?.authority.end.map { 1_000 * Int64($0) }
         if let fault = tokens.fault { setUp.faults.insert(fault) }
         if webContext?.hasUnusedChange == true {
             setUp.remarks.append(.init(.webCertificateUnused))
@@ -184,7 +184,7 @@ final class Security: Sendable {
         }
         // The web names may only have borrowed the node's own certificate.
         if web.objection(to: webContext?.certificate) != nil { all.removeAll { $0.0 == "web" } }
-        if let end = managed?.authorityEnd { all.append(("ca", end)) }
+        if let end = managed?.authority.end { all.append(("ca", end)) }
         return all
     }
 

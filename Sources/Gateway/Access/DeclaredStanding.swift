@@ -9,6 +9,20 @@ package struct DeclaredStanding: Equatable, Sendable {
         case serving, leaderless, empty, waiting, restoring
     }
 
+    /// What tells the ensemble of a member from that of another restore.
+    package struct Ensemble: Equatable, Sendable {
+        package let generation: Int
+        /// See `PeerRules.family`.
+        package let family: Set<String>
+        package let memberCount: Int
+
+        package init(generation: Int, family: Set<String>, memberCount: Int) {
+            self.generation = generation
+            self.family = family
+            self.memberCount = memberCount
+        }
+    }
+
     package static let route: String = "/v1/cluster/standing"
 
     package var state: State
@@ -16,6 +30,8 @@ package struct DeclaredStanding: Equatable, Sendable {
     package var zxid: Zxid
     /// A hash of the ensemble's name and the declared addresses.
     package var declaration: String
+    /// Nil from a node that is no member, or runs version 0.5.
+    package var ensemble: Ensemble?
 
     package init(_ state: State, zxid: Zxid = .zero, declaration: String) {
         self.state = state
@@ -31,6 +47,11 @@ package struct DeclaredStanding: Equatable, Sendable {
             let declaration = json["declaration"]?.string
         else { return nil }
         self.init(state, zxid: Zxid(rawValue: zxid), declaration: declaration)
+        guard let generation = json["generation"]?.integer, let count = json["memberCount"]?.integer
+        else { return }
+        ensemble = Ensemble(
+            generation: Int(generation), family: Set(json[all: "family"].compactMap(\.string)),
+            memberCount: Int(count))
     }
 
     package var body: [UInt8] { JSONWriter.object { write(to: &$0) } }
@@ -39,6 +60,10 @@ package struct DeclaredStanding: Equatable, Sendable {
         json.member("state", state.rawValue)
         json.member("restorable", "\(zxid)")
         json.member("declaration", declaration)
+        guard let ensemble else { return }
+        json.member("generation", ensemble.generation)
+        json.member("family", ensemble.family.sorted())
+        json.member("memberCount", ensemble.memberCount)
     }
 }
 

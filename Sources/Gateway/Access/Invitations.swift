@@ -29,16 +29,14 @@ struct Invitations: Sendable {
         .now(
             call.text(
                 zxid: node.servedZxid,
-                String(decoding: try management().authority.certificate, as: UTF8.self)))
+                String(decoding: try management().authority().certificate, as: UTF8.self)))
     }
 
     /// `GET /v1/cluster/standing`.
     func readStanding(_ call: Call) throws(Problem) -> Reply {
-        guard let terms = try management().declared else {
+        guard let standing = try management().standing(with: node.status) else {
             throw Problem(.notManaged, "This node has no cluster.declared.")
         }
-        let status = node.status
-        let standing = terms.standing(isSynchronized: status.isSynchronized, logged: status.logged)
         return .now(call.json(zxid: node.servedZxid) { standing.write(to: &$0) })
     }
 
@@ -66,7 +64,7 @@ struct Invitations: Sendable {
                 json.member("secret", secret)
                 json.member("expires", end)
                 json.member("nodes", [management.url] + others.map(members.url).sorted())
-                json.member("ca", utf8: management.authority.certificate)
+                json.member("ca", utf8: management.authority().certificate)
             }
         }
     }
@@ -131,7 +129,7 @@ struct Invitations: Sendable {
                 json.member("generation", management.peers.generation)
                 json.member("settings", strings: settings)
                 if !isDryRun, application.declaredAs == nil {
-                    json.member("caKey", utf8: management.authority.key)
+                    json.member("caKey", utf8: management.authority().key)
                 }
             }
         }

@@ -1,7 +1,7 @@
 import Jute
 import Logging
 import Node
-import NodeCore
+package import NodeCore
 import Replica
 import Synchronization
 package import TLS
@@ -10,7 +10,8 @@ import ZnodeTree
 
 /// What a member of a managed ensemble (`cluster.managed`) knows from its own files.
 package struct Management: Sendable {
-    let authority: CertificateAuthority.Pair
+    /// A renewal can replace its certificate.
+    let authority: @Sendable () -> CertificateAuthority.Pair
     /// The fingerprint of this member's key.
     let key: String
     let url: String
@@ -21,12 +22,23 @@ package struct Management: Sendable {
     let declared: DeclaredTerms?
 
     package init(
-        authority: CertificateAuthority.Pair, key: String, url: String, settings: [String: String],
+        authority: @escaping @Sendable () -> CertificateAuthority.Pair, key: String, url: String,
+        settings: [String: String],
         peers: PeerRules, declared: DeclaredTerms?
     ) {
         self.declared = declared
         (self.authority, self.key, self.url) = (authority, key, url)
         (self.settings, self.peers) = (settings, peers)
+    }
+
+    /// Nil without `cluster.declared`.
+    package func standing(with status: NodeStatus) -> DeclaredStanding? {
+        var standing = declared?.standing(
+            isSynchronized: status.isSynchronized, logged: status.logged)
+        standing?.ensemble = .init(
+            generation: peers.generation, family: peers.family,
+            memberCount: status.membership.servers.count)
+        return standing
     }
 }
 

@@ -109,7 +109,7 @@ extension Finding {
         let certificate = isOfAuthority ? "CA certificate" : "certificate"
         let renewal =
             isOfAuthority
-            ? #"Nodes cannot renew it. See "Replacing a managed CA" in docs/operations/tls.md."#
+            ? #"Nodes cannot renew it. With cluster.ca, put a new certificate for the same key into that secret. Otherwise see "Replacing a managed CA" in docs/operations/tls.md."#
             : "A managed node logs why it cannot renew. For others, run `aviary certificates FOLDER --renew`, and copy the new file; see docs/operations/tls.md. An http.web.certificate is renewed by its own tool, such as certbot."
         let check = "Run `aviary config check` there, and correct the file. No restart is needed."
         let (problem, action) =

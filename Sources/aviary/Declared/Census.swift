@@ -53,12 +53,19 @@ struct Census {
         return highest == .zero ? nil : known.first { $0.standing.zxid == highest }?.host
     }
 
+    var rivalry: Rivalry {
+        Rivalry(standings: known.map(\.standing), declaredCount: others.count + 1)
+    }
+
     /// Whether further answers could change what a restore does.
     var isUndecided: Bool { !silences.isEmpty && hosts(that: .serving).isEmpty }
 
     /// What a node without usable data does next.
     var step: Step {
-        let serving = hosts(that: .serving)
+        // Joining an ensemble that is about to give way would only make it stronger.
+        let serving = known.filter {
+            $0.standing.state == .serving && $0.standing.ensemble.map(rivalry.mustGiveWay) != true
+        }.map(\.host)
         if !serving.isEmpty { return .join(through: serving) }
         if let host = hosts(that: .restoring).first {
             return .wait(

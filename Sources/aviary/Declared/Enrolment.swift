@@ -50,6 +50,8 @@ struct Enrolment {
         // Reading the data can take long, and only a set-up changes them.
         var saved: Result<FormerData?, any Error>?
         while true {
+            // A running member reports what is wrong with the secret.
+            declaration.takeRenewedAuthority(logger: logger)
             let authority = try usableAuthority()
             if listening?.authority != authority.certificate {
                 listening.take()?.server.stop()

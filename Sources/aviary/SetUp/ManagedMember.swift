@@ -16,8 +16,7 @@ import ZnodeTree
 final class ManagedMember: Sendable {
     let peers: PeerRules
     let management: Management
-    /// When the CA certificate ends, in seconds since 1970.
-    let authorityEnd: Int?
+    let authority: PresentAuthority
     private let files: MemberFiles
     private let hosts: [String]
     /// A PEM file with the member's key.
@@ -37,14 +36,16 @@ final class ManagedMember: Sendable {
         }
         first = own
         hosts = configuration.certifiedHosts
-        peers = PeerRules(generation: generation, onSuccessor: onSuccessor)
+        peers = PeerRules(
+            generation: generation, isDeclared: !configuration.ensemble.declared.isEmpty,
+            onSuccessor: onSuccessor)
         peers.family = PeerRules.family(of: own)
-        let authority = try files.authority.pair()
-        authorityEnd = Certificate(pem: authority.certificate)?.expiry
+        authority = PresentAuthority(try files.authority.pair())
         management = Management(
-            authority: authority, key: own.key, url: configuration.memberURL,
+            authority: { [authority] in authority.pair }, key: own.key,
+            url: configuration.memberURL,
             settings: configuration.ensembleSettings, peers: peers,
-            declared: try Declaration.terms(of: configuration, authority: authority)
+            declared: try Declaration.terms(of: configuration, authority: authority.pair)
         )
     }
 
