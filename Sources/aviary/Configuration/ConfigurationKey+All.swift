@@ -212,7 +212,7 @@ extension ConfigurationKey {
             "time between scheduled backups"),
         .init(
             "backup.keep", .number(atLeast: 1), \.backup.keep, default: "24",
-            "scheduled backups that are kept"),
+            "scheduled backups that are kept; if unset, fewer when the disk of the data lacks room"),
         .init(
             "backup.expected", .flag, \.backup.isExpected, default: "true",
             "warn if no member makes scheduled backups, unless all addresses are on loopback"),

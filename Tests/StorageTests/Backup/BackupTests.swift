@@ -1,8 +1,9 @@
 import Jute
 import Logging
 import Simulation
-import Storage
 import Testing
+
+@testable import Storage
 
 @Suite struct BackupTests {
     private let disk = MemoryDisk()
@@ -39,6 +40,58 @@ import Testing
         BackupSchedule(
             to: directory, every: .seconds(1), keep: 2, from: catalog, on: disk, clock: { now },
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+    }
+
+    private func review(_ surroundings: BackupSchedule.Surroundings) async -> BackupSchedule.Status
+    {
+        let schedule = BackupSchedule(
+            to: "backups/here", every: .seconds(1), keep: 9, from: catalog, on: disk, clock: { 0 },
+            ensemble: { "ab" },
+            surroundings: surroundings,
+            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+        await schedule.review()
+        return schedule.status
+    }
+
+    @Test(arguments: [(100, 11), (20, 3), (19, 2), (0, 1), (-100, 0)])
+    func `room remains for the next snapshot and its copy`(spare: Int, capacity: Int) {
+        #expect(BackupRoom(spareBytes: spare).capacity(for: [10, 10, 10]) == capacity)
+    }
+
+    @Test(arguments: [false, true])
+    func `on a full disk two backups stay, or all that were asked for`(mayGiveWay: Bool)
+        async throws
+    {
+        for counter: UInt32 in 1...4 { _ = try add(write(counter), keep: 9) }
+        var surroundings = BackupSchedule.Surroundings()
+        surroundings.mayGiveWay = mayGiveWay
+        surroundings.room = { BackupRoom(spareBytes: -1_000_000) }
+        #expect(await review(surroundings).capacity == 0)
+        #expect(try folder.list().map(\.counter) == (mayGiveWay ? [4, 3] : [4, 3, 2, 1]))
+    }
+
+    @Test(arguments: [
+        (1, 9, false), (2, 5, false), (2, 6, true), (3, 1, true), (4, 2, false), (5, 0, false),
+        (5, 1, true),
+    ])
+    func `a backup is ahead if the history lacks its zxid`(
+        epoch: Int, counter: Int, isAhead: Bool
+    ) {
+        let ends = [Zxid(epoch: 2, counter: 5), Zxid(epoch: 4, counter: 2)].map {
+            EpochEnd(last: $0, beginning: 0)
+        }
+        #expect(
+            BackupSchedule.isAhead(Zxid(epoch: Epoch(epoch), counter: UInt32(counter)), of: ends)
+                == isAhead)
+    }
+
+    @Test func `only the newest backup that is ahead is kept, also after a restart`() async throws {
+        for counter: UInt32 in 1...3 { _ = try add(write(counter)) }
+        var surroundings = BackupSchedule.Surroundings()
+        surroundings.history = { (2, [EpochEnd(last: Zxid(epoch: 1, counter: 1), beginning: 0)]) }
+        for _ in 0..<2 { _ = await review(surroundings) }
+        _ = try add(write(2), keep: 1)
+        #expect(await review(surroundings).ahead == ["backups/here/ahead/snapshot.100000003"])
     }
 
     @Test func `the catalog tells size, digest and SHA-256, the newest first`() throws {
