@@ -178,7 +178,9 @@ package struct BackupFolder: Sendable {
         // an earlier ensemble, and count as the oldest. The times of the files are not used,
         // because a clock may have been wrong.
         let all = try list()
-        return all.filter { $0 <= newest } + all.filter { $0 > newest }
+        let passedOver = try passedOver().subtracting([newest])
+        let current = all.filter { $0 <= newest && !passedOver.contains($0) }
+        return current + all.filter { !current.contains($0) }
     }
 
     /// The sizes of the backups, the newest first.
@@ -204,16 +206,19 @@ package struct BackupFolder: Sendable {
 // A backup is *ahead* if it has transactions that the ensemble has lost.
 extension BackupFolder {
     private var aheadFolder: String { path + "/ahead" }
-    /// The file that lists the older backups that are ahead too. They stay in the rotation.
+    /// The file that lists the older backups that are ahead too. The rotation removes them first.
     private static let passedOverName: String = "ahead.older"
+
+    private func passedOver() throws(StorageError) -> Set<Zxid> {
+        let lines =
+            try disk.content(of: path + "/" + Self.passedOverName)?.split(separator: 0x0A) ?? []
+        return Set(lines.compactMap { Zxid(parsing: String(decoding: $0, as: UTF8.self)) })
+    }
 
     /// Moves the newest backup that is ahead out of the rotation. Durable on return.
     func keepNewestAhead(where isAhead: (Zxid) -> Bool) throws(StorageError) {
-        let passedOver = try disk.content(of: path + "/" + Self.passedOverName) ?? []
         let ahead = try list().filter(isAhead)
-        guard let newest = ahead.first(where: { !passedOver.contains(Array("\($0)".utf8)) }) else {
-            return
-        }
+        guard let newest = try Set(ahead).subtracting(passedOver()).max() else { return }
         let name = SnapshotName(newest).fileName
         let others = ahead.filter { $0 != newest }.flatMap { "\($0)\n".utf8 }
         try disk.write(others, as: Self.passedOverName, in: path)

@@ -94,6 +94,13 @@ import Testing
         #expect(await review(surroundings).ahead == ["backups/here/ahead/snapshot.100000003"])
     }
 
+    @Test func `after a restart, backups of a lost history still go first`() throws {
+        for counter: UInt32 in 1...5 { _ = try add(write(counter), keep: 9) }
+        try folder.keepNewestAhead { $0.counter > 2 }
+        #expect(
+            try folder.removeOld(keep: 2, newest: Zxid(rawValue: .max)).map(\.counter) == [3, 4])
+    }
+
     @Test func `the catalog tells size, digest and SHA-256, the newest first`() throws {
         try write(1)
         try write(2)
