@@ -74,7 +74,7 @@ struct MemberBackups: Sendable {
         else { return nil }
         // A node that lacks room needs twice its reserve to accept writes again.
         let margin = 2 * configuration.log.reserveBytes + configuration.log.preallocationBytes
-        return BackupRoom(spareBytes: Int(space.bytesUntilLow) - margin)
+        return BackupRoom(spareBytes: Int(space.freeBytes) - margin)
     }
 
     private static func device(of folder: String) -> dev_t? {

@@ -7,8 +7,7 @@ package struct DiskSpace: Equatable, Sendable {
     package var freeBytes: Int64
 
     /// Whether less than a twentieth of the disk is free, and less than 1 GiB.
-    package var isLow: Bool { bytesUntilLow < 0 }
-    package var bytesUntilLow: Int64 { freeBytes - min(totalBytes / 20, 1 << 30) }
+    package var isLow: Bool { freeBytes < totalBytes / 20 && freeBytes < 1 << 30 }
 }
 
 extension DiskSpace {
