@@ -2412,7 +2412,7 @@ paths:
                   declaration: {type: string, description: A hash of `cluster.id` and `cluster.declared`.}
                   generation: {type: integer, format: int64, description: From a member. It grows with each restore.}
                   family: {type: array, items: {type: string}, description: The names of a member's ensemble and of those that it has replaced.}
-                  memberCount: {type: integer, description: How many members that ensemble has.}
+                  voterCount: {type: integer, description: How many voters that ensemble has.}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}

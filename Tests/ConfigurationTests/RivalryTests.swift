@@ -10,7 +10,7 @@ private func member(
 ) -> DeclaredStanding {
     var standing = DeclaredStanding(state, declaration: "")
     standing.ensemble = .init(
-        generation: generation, family: Set(family.map(String.init)), memberCount: count)
+        generation: generation, family: Set(family.map(String.init)), voterCount: count)
     return standing
 }
 

@@ -14,12 +14,12 @@ package struct DeclaredStanding: Equatable, Sendable {
         package let generation: Int
         /// See `PeerRules.family`.
         package let family: Set<String>
-        package let memberCount: Int
+        package let voterCount: Int
 
-        package init(generation: Int, family: Set<String>, memberCount: Int) {
+        package init(generation: Int, family: Set<String>, voterCount: Int) {
             self.generation = generation
             self.family = family
-            self.memberCount = memberCount
+            self.voterCount = voterCount
         }
     }
 
@@ -47,11 +47,11 @@ package struct DeclaredStanding: Equatable, Sendable {
             let declaration = json["declaration"]?.string
         else { return nil }
         self.init(state, zxid: Zxid(rawValue: zxid), declaration: declaration)
-        guard let generation = json["generation"]?.integer, let count = json["memberCount"]?.integer
+        guard let generation = json["generation"]?.integer, let count = json["voterCount"]?.integer
         else { return }
         ensemble = Ensemble(
             generation: Int(generation), family: Set(json[all: "family"].compactMap(\.string)),
-            memberCount: Int(count))
+            voterCount: Int(count))
     }
 
     package var body: [UInt8] { JSONWriter.object { write(to: &$0) } }
@@ -63,7 +63,7 @@ package struct DeclaredStanding: Equatable, Sendable {
         guard let ensemble else { return }
         json.member("generation", ensemble.generation)
         json.member("family", ensemble.family.sorted())
-        json.member("memberCount", ensemble.memberCount)
+        json.member("voterCount", ensemble.voterCount)
     }
 }
 

@@ -37,7 +37,7 @@ package struct Management: Sendable {
             isSynchronized: status.isSynchronized, logged: status.logged)
         standing?.ensemble = .init(
             generation: peers.generation, family: peers.family,
-            memberCount: status.membership.servers.count)
+            voterCount: status.membership.voters.count)
         return standing
     }
 }

@@ -27,7 +27,7 @@ struct Rivalry {
 
     /// It does not depend on which members run, so a lone node gains nothing by starting first.
     private func rank(of ensemble: Ensemble) -> (Int, Int) {
-        (isMajority(ensemble.memberCount) ? 1 : 0, ensemble.generation)
+        (isMajority(ensemble.voterCount) ? 1 : 0, ensemble.generation)
     }
 
     private func servingCount(in ensemble: Ensemble) -> Int {
