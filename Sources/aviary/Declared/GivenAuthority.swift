@@ -15,11 +15,12 @@ enum GivenAuthority: Equatable {
     init(_ given: CertificateAuthority.Pair, own: CertificateAuthority.Pair) {
         // The secret for joining is a hash of the key's text, so its encoding must be the same too.
         let hasSameKey = given.key.filter { $0 > 0x20 } == own.key.filter { $0 > 0x20 }
-        let hasSameSubject =
-            Certificate(pem: given.certificate)?.subject
-            == Certificate(pem: own.certificate)?.subject
-        if hasSameKey, hasSameSubject {
-            self = given.certificate == own.certificate ? .same : .renewal
+        if hasSameKey, let new = Certificate(pem: given.certificate),
+            let old = Certificate(pem: own.certificate), new.subject == old.subject
+        {
+            // A rollback of the secret must not bring back a certificate that ends sooner.
+            self =
+                given.certificate != own.certificate && new.expiry >= old.expiry ? .renewal : .same
         } else {
             self = .other
         }
