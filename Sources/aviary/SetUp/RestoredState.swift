@@ -54,11 +54,16 @@ struct RestoredState {
     }
 
     private mutating func compare(with own: DataTree) {
+        let last = LastWrite(in: own)
+        if let source = Lineage(in: tree), let earlier = Lineage(in: own),
+            source.family.contains(where: earlier.family.contains)
+        {
+            losesWrites = last.zxid > tree.lastApplied || !source.has(last.zxid)
+        }
         guard let name = Lineage(in: tree)?.ensemble, let lineage = Lineage(in: own),
             ([lineage.ensemble] + lineage.replaced).contains(name),
             own.lastApplied > tree.lastApplied
         else { return }
-        losesWrites = LastWrite(in: own).zxid > tree.lastApplied
         warnings.append(
             name != lineage.ensemble
                 ? "WARNING: this node's ensemble was restored before. The writes since that restore are lost."
