@@ -4,16 +4,22 @@
 
 {{- define "aviary.declared" -}}
 {{- range until (int .Values.members) -}}
-{{ if . }},{{ end }}{{ $.Release.Name }}-{{ add1 . }}.{{ $.Release.Name }}-members.{{ $.Release.Namespace }}.svc
+{{ if . }},{{ end }}{{ $.Release.Name }}-{{ add1 . }}.{{ $.Release.Name }}-members.$(POD_NAMESPACE).svc
 {{- end -}}
 {{- end }}
 
-{{/* The usual names of the clients' Service and of the pod. Kubernetes replaces $(AVIARY_MYID). */}}
+{{/* An id has at most 64 characters. Kubernetes cannot shorten a variable, so a longer id is fixed text. */}}
+{{- define "aviary.id" -}}
+{{- $id := print .Release.Name "." .Release.Namespace -}}
+{{- if gt (len $id) 64 }}{{ trunc 64 $id }}{{ else }}{{ .Release.Name }}.$(POD_NAMESPACE){{ end -}}
+{{- end }}
+
+{{/* The usual names of the clients' Service and of the pod. Kubernetes replaces the variables. */}}
 {{- define "aviary.hosts" -}}
 {{- $hosts := .Values.aliases | default list -}}
 {{- if kindIs "string" $hosts }}{{ $hosts = list $hosts }}{{ end -}}
 {{- range list .Release.Name (printf "%s-$(AVIARY_MYID).%s-members" .Release.Name .Release.Name) -}}
-{{- $name := printf "%s.%s" . $.Release.Namespace -}}
+{{- $name := print . ".$(POD_NAMESPACE)" -}}
 {{- $hosts = concat $hosts (list . $name (print $name ".svc") (print $name ".svc." $.Values.clusterDomain)) -}}
 {{- end -}}
 {{ join "," $hosts }}

@@ -57,8 +57,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            # A copy of this StatefulSet in another namespace must get names of its own.
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
             - { name: AVIARY_CLUSTER_DECLARED, value: {{ include "aviary.declared" . | quote }} }
-            - { name: AVIARY_CLUSTER_ID, value: {{ print .Release.Name "." .Release.Namespace | trunc 64 | quote }} }
+            - { name: AVIARY_CLUSTER_ID, value: {{ include "aviary.id" . | quote }} }
             - { name: AVIARY_CLUSTER_CA, value: /etc/aviary/ca }
             - { name: AVIARY_BACKUP_DIRECTORY, value: /var/backups/aviary }
             - { name: AVIARY_HTTP_HOSTS, value: {{ include "aviary.hosts" . | quote }} }
