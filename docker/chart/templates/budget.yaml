@@ -5,5 +5,7 @@ metadata:
   labels: {{ include "aviary.labels" . }}
 spec:
   maxUnavailable: 1
+  # Without a quorum no pod is ready, and the default would let each drain hang.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{ include "aviary.labels" . }}

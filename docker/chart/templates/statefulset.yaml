@@ -97,6 +97,10 @@ spec:
             httpGet: { scheme: HTTPS, port: https, path: /readyz }
             periodSeconds: 2
             timeoutSeconds: 2
+          # Proxies may still send new connections to a pod that is being deleted.
+          lifecycle:
+            preStop:
+              sleep: { seconds: 5 }
           resources: {{ toJson .Values.resources }}
           securityContext:
             allowPrivilegeEscalation: false
