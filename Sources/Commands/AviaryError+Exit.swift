@@ -24,6 +24,7 @@ extension AviaryError {
         EXIT STATUS:
           0   done
           1   `diff` has found a difference; `status`: something needs attention
+              `recovery`: a held node cannot be read
           64  wrong arguments
           65  conflict: the znode exists, has children, or has another version
           66  the znode does not exist

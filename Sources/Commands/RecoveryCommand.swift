@@ -1,5 +1,6 @@
 import ArgumentParser
 import AviaryKit
+import Foundation
 import JSON
 import Jute
 
@@ -66,10 +67,8 @@ struct RecoveryCommand: AdministrativeCommand {
         }
         for node in nodes where node.state == "held" { _ = try await showReport(of: node.client) }
         let referrals = try await referrals(beyond: nodes)
-        if !areAll, !referrals.isEmpty {
-            throw AviaryError(.other, referrals.joined(separator: " "))
-        }
         for referral in referrals { note(referral) }
+        if !areAll, !referrals.isEmpty { Foundation.exit(1) }
     }
 
     /// Names the held nodes that have not answered. After a start, they cannot check a login.
