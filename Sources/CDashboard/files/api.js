@@ -234,13 +234,26 @@ const isLoopback = url => /^(127\.[\d.]+|localhost|\[::1\])$/.test(new URL(url).
  */
 const isSafe = url => (!isLoopback(url) || isLoopback(home)) && (url.startsWith('https:') || home.startsWith('http:'))
 
+/**
+ * Where this page reaches a member. A browser that has come by a web name may not trust the ensemble's CA,
+ * so it takes the member's web name, if possible one that leads to no other member.
+ */
+function urlOf(member, members) {
+  const webURLsOf = each => each.addresses.web ?? []
+  const all = members.flatMap(webURLsOf)
+  if (!all.some(url => new URL(url).hostname === location.hostname)) return member.addresses.url
+  const own = webURLsOf(member)
+  return own.find(url => all.indexOf(url) === all.lastIndexOf(url)) ?? own[0] ?? member.addresses.url
+}
+
 function noteURLs({ cluster, node, nodeID }) {
   urls.set(nodeID, node)
   // Another machine may get the address of a removed member.
   for (const id of urls.keys()) {
     if (!cluster.members.some(member => member.id === id)) urls.delete(id)
   }
-  for (const { id, addresses } of cluster.members) {
-    if (addresses.url && isSafe(addresses.url) && urls.get(id) !== home) urls.set(id, addresses.url)
+  for (const member of cluster.members) {
+    const url = urlOf(member, cluster.members)
+    if (url && isSafe(url) && urls.get(member.id) !== home) urls.set(member.id, url)
   }
 }

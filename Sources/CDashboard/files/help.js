@@ -6,10 +6,11 @@ import { failure, h, render, row, table } from './dom.js'
 const pages = ['recovery', 'members', 'disks']
 
 /**
- * Turns the names of these pages into links.
+ * Turns the names of these pages into links, and commands into code.
  * @param {string} text
  */
-export const withLinks = text => text.split(/(docs\/operations\/\w+\.md|dashboard, Recovery)/).map((part, n) => {
+export const withLinks = text => text.split(/(docs\/operations\/\w+\.md|dashboard, Recovery|`[^`]+`)/).map((part, n) => {
+  if (n % 2 && part.startsWith('`')) return h('code', part.slice(1, -1))
   const page = pages.find(each => part.endsWith(`/${each}.md`))
   if (n % 2 && page) return h('a', { href: '#/help/' + page }, `the manual’s page on ${page}`)
   return part === 'dashboard, Recovery' ? h('a', { href: '#/recovery' }, 'Recovery') : part

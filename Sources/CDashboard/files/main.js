@@ -16,7 +16,7 @@ import { tokenIn } from './login-code.js'
 /** Each page gets its element, a signal that ends it, and the rest of the address. */
 const pages = { ensemble: showEnsemble, tree: showTree, services: showServices, live: showLive, access: showAccess, recovery: showRecovery, api: showReference, help: showHelp }
 
-const waitingForNode = 'Connecting… A node that has had no leader since its start cannot check the ensemble’s tokens. Its admin-token always works.'
+const waitingForNode = 'Connecting… A node that has had no leader since its start cannot check the ensemble’s tokens. Its admin-token always works. So do “sudo aviary status” and “sudo aviary recovery” on its machine.'
 
 const main = document.querySelector('main')
 const account = document.getElementById('account')

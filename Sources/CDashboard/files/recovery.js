@@ -1,12 +1,12 @@
 // Why a node is not healthy, what a held node would lose, and the administrator's decision.
 
-import { hasRole, may, repeat, request, state, urls } from './api.js'
+import { hasRole, may, news, ownToken, repeat, request, state, urls } from './api.js'
 import { curlButton } from './curl.js'
 import { ask, button, facts, field, h, render, row, table } from './dom.js'
 import { plural, size, time } from './format.js'
 import { download } from './transfer.js'
 
-const levels = { healthy: 'good', repairing: 'warning', stranded: 'critical', held: 'critical' }
+const levels = { healthy: 'good', repairing: 'warning', stranded: 'critical', held: 'critical', down: 'critical', foreign: 'critical', unknown: 'warning' }
 
 const causes = {
   electing: 'The node looks for a leader.',
@@ -21,13 +21,7 @@ const causes = {
 }
 
 export function showRecovery(main, signal) {
-  const cards = state.cluster.members.map(({ id }) => {
-    const card = h('section.card.recovering')
-    const heading = (level, label) => h('header', h('h2', `Node ${id}`), h(`span.pill.${level}`, label))
-    repeat(signal, 1500, async () => render(card, await nodeView(id, heading, signal)), error => render(card,
-      heading('critical', 'unknown'), h('p', error.message, ' ', urls.has(id) && h('a', { href: `${urls.get(id)}/#/recovery` }, 'Open its own dashboard'))))
-    return card
-  })
+  const cards = state.cluster.members.map(({ id }) => nodeCard(id, signal))
   main.append(
     h('section.summary', h('div', h('h1', 'Recovery'),
       h('p', 'Nodes repair themselves. A node is held, and waits for you, only if a repair would discard too much. ', h('a', { href: '#/help/recovery' }, 'Read the manual'))),
@@ -35,26 +29,86 @@ export function showRecovery(main, signal) {
     h('div.stack', cards))
 }
 
-async function nodeView(id, heading, pageSignal) {
-  // Another program could listen at the address of a dead node, and would get the token.
-  const { role, up } = state.cluster.members.find(member => member.id === id)
-  if (role === 'down' && !up) throw new Error('The node does not answer.')
+/** The state comes from the page's own node. The member itself only adds details, if it can be asked. */
+function nodeCard(id, signal) {
+  const card = h('section.card.recovering')
+  let details = {}
+  const draw = () => render(card, nodeView(id, details))
+  repeat(signal, 1500, async () => {
+    // Sending a refused token again and again would count as guessing.
+    if (details.refused !== ownToken()) details = await readDetails(id, signal)
+    draw()
+  }, error => {
+    details = [401, 403].includes(error.status) ? { refused: ownToken() } : {}
+    draw()
+  })
+  news.addEventListener('change', draw, { signal })
+  draw()
+  return card
+}
+
+/** A member's state and its cause, as far as /v1/cluster tells them. */
+function reportedStatus(id) {
+  const member = state.cluster.members.find(each => each.id === id)
+  if (!state.isConnected) return { state: 'unknown', cause: 'This page reaches no node.' }
+  if (!member) return { state: 'down', cause: 'The node is no longer a member.' }
+  if (id === state.nodeID) return state.cluster.recovery
+  const { role, phase, up, foreign, alarms } = member
+  if (role === 'down' && !up) return { state: 'down', cause: `The node does not answer node ${state.nodeID}.` }
+  if (alarms.includes('held')) return { state: 'held', cause: 'The node is excluded, because joining would discard data.' }
+  if (foreign) return { state: 'foreign', cause: 'other-ensemble' }
+  if (role === 'down') return { state: 'unknown', cause: `The node runs, but has not told its state to node ${state.nodeID}.` }
+  if (role !== 'looking') return (phase ?? 'broadcast') === 'broadcast' ? { state: 'healthy' } : { state: 'repairing', cause: 'synchronizing' }
+  if (alarms.includes('no-space')) return { state: 'stranded', cause: 'no-space' }
+  const lacksQuorum = state.cluster.recovery.cause === 'no-quorum'
+  return { state: lacksQuorum ? 'stranded' : 'repairing', cause: alarms.includes('lost-data') ? 'lost-data' : 'electing' }
+}
+
+/** Another program could listen at the address of a dead or foreign node, and would get the token. */
+const needsDetails = id => state.isConnected && !['healthy', 'down', 'foreign'].includes(reportedStatus(id).state)
+
+async function readDetails(id, pageSignal) {
+  if (!needsDetails(id)) return {}
+  const options = { signal: AbortSignal.any([pageSignal, AbortSignal.timeout(3000)]) }
+  if (!hasRole('admin')) return { status: (await requestAt(id, 'cluster', options)).json.recovery }
+  const { json: status } = await requestAt(id, 'recovery', options)
+  if (status.state !== 'held') return { status }
+  return { status, report: (await requestAt(id, 'recovery/report', options)).json }
+}
+
+/** Sends a request that only this member can answer. */
+async function requestAt(id, target, options) {
   if (!urls.has(id)) throw new Error('This node’s HTTP address is not known.')
-  const options = { node: urls.get(id), signal: AbortSignal.any([pageSignal, AbortSignal.timeout(3000)]) }
-  const { json, headers } = await request(hasRole('admin') ? 'recovery' : 'cluster', options)
-  if (Number(headers.get('Aviary-Node')) !== id) throw new Error('Another node has answered in its place, probably through a load balancer.')
-  const status = hasRole('admin') ? json : json.recovery
+  const answer = await request(target, { ...options, node: urls.get(id) })
+  if (Number(answer.headers.get('Aviary-Node')) !== id) throw new Error('Another node has answered in its place, probably through a load balancer.')
+  return answer
+}
+
+const commandsFor = id => [
+  h('p', `On the machine of node ${id} or in its pod, these commands show what it would lose, rescue these writes, and discard its data. `,
+    'Use ', h('code', 'sudo'), ' for the package, or ', h('code', '--dir'), ' for a node in a folder of its own.'),
+  h('pre.value', 'aviary recovery\naviary recovery rescue\naviary recovery approve'),
+]
+
+/** Throws the error again, with the command that does the same work. */
+function referToCommand(error, id, action) {
+  throw new Error(`This page cannot do that. Run “aviary recovery ${action}” on the machine of node ${id}, or in its pod. (${error.message})`)
+}
+
+function nodeView(id, details) {
+  const { status = reportedStatus(id), report, refused } = needsDetails(id) ? details : {}
   const received = status.progress?.receivedBytes
   const held = state.cluster.members.find(member => member.id !== id && member.alarms.includes('held'))
   const takesPart = 'The node takes part in the ensemble.' + (held ? ` It may lack writes that only node ${held.id} has.` : '')
   const view = [
-    heading(levels[status.state], status.state),
+    h('header', h('h2', `Node ${id}`), h(`span.pill.${levels[status.state]}`, status.state)),
     h('p', causes[status.cause] ?? status.cause ?? takesPart, received && ` It has received ${size(received)}.`),
   ]
   if (status.state !== 'held') return view
   const signIn = h('p.notice.warning', 'Sign in as an administrator to decide.')
-  if (!hasRole('admin')) return [view, signIn]
-  const { json: report } = await request('recovery/report', options)
+  if (!hasRole('admin')) return [view, signIn, commandsFor(id)]
+  const ownPage = refused !== undefined && h('p', 'It does not accept your token. ', h('a', { href: `${urls.get(id)}/#/recovery` }, 'Open its own dashboard'))
+  if (!report) return [view, ownPage, commandsFor(id)]
   const lost = report.transactions.filter(each => each.paths.length).reverse()
   return [
     view,
@@ -66,22 +120,22 @@ async function nodeView(id, heading, pageSignal) {
     lost.length > 0 && h('div.versions', table(['Transaction', 'Time', 'Znodes'], lost.map(
       each => row(each.zxid, h('code', each.zxid), time(each.time), h('code', each.paths.join(', ')))))),
     may('admin') ? h('div.actions',
-      button('Rescue these writes', () => askToRescue(id), { class: 'primary' }),
+      button('Rescue these writes', () => askToRescue(id).catch(error => referToCommand(error, id, 'rescue')), { class: 'primary' }),
       button('Discard…', () => askToReplace(id, report), { class: 'risky', 'data-key': report.digest })) : signIn,
   ]
 }
 
 /** Creates the znodes that only the held node has, and overwrites nothing. */
 async function askToRescue(id) {
-  const healthy = state.cluster.members.find(member => member.id !== id && member.phase === 'broadcast' && urls.has(member.id))
-  const command = 'Use the command aviary recovery rescue.'
-  if (!healthy) throw new Error(`This page reaches no healthy node. ${command}`)
-  const { text: body } = await request('recovery/tree', { node: urls.get(id), patience: 600_000 })
+  const candidates = state.cluster.members.filter(member => member.id !== id && !member.foreign && member.phase === 'broadcast' && urls.has(member.id))
+  const healthy = candidates.find(member => member.id === state.nodeID) ?? candidates[0]
+  if (!healthy) throw new Error('It reaches no healthy node.')
+  const { text: body } = await requestAt(id, 'recovery/tree', { patience: 600_000 })
   const send = (query, headers) => request('tree/', {
     node: urls.get(healthy.id), method: 'PUT', body, headers, onlyReads: query.dryRun, patience: 600_000, query: { onConflict: 'skip', ...query },
   })
   const { json: { counts, create, kept, fits }, tag } = await send({ dryRun: true }).catch(error => {
-    throw error.status === 401 ? new Error(`Node ${healthy.id} does not know your token. ${command} It takes two tokens.`) : error
+    throw error.status === 401 ? new Error(`Node ${healthy.id} does not know your token.`) : error
   })
   const conflicts = counts.kept > 0 && h('p.notice.warning', `${plural(counts.kept, 'znode')} with another value in the ensemble will not be overwritten. `,
     button('Download the held node’s values', () => download(`node-${id}.ndjson`, body)))
@@ -110,8 +164,8 @@ function askToReplace(id, report) {
     ],
     action: 'Discard',
     isDangerous: true,
-    submit: ({ reason }) => request('recovery/flag', {
-      node: urls.get(id), method: 'PUT', headers: { 'If-Match': `"${report.digest}"` }, body: { reason: reason.value },
-    }),
+    submit: ({ reason }) => requestAt(id, 'recovery/flag', {
+      method: 'PUT', headers: { 'If-Match': `"${report.digest}"` }, body: { reason: reason.value },
+    }).catch(error => referToCommand(error, id, 'approve')),
   })
 }
