@@ -23,8 +23,7 @@ extension AviaryError {
     static let help = """
         EXIT STATUS:
           0   done
-          1   `diff` has found a difference; `status`: something needs attention
-              `recovery`: a held node cannot be read
+          1   `diff`: a difference; `status`, `recovery`: something needs attention
           64  wrong arguments
           65  conflict: the znode exists, has children, or has another version
           66  the znode does not exist
