@@ -42,7 +42,7 @@ def _is_free(port):
 
 @pytest.mark.parametrize(
     "page",
-    ["docs/operations/recovery.md", "docs/operations/members.md", "docs/internals/members.md"],
+    ["Tests/Integration/recovery/open_nodes.md", "docs/operations/members.md", "docs/internals/members.md"],
 )
 def test_the_commands_of_a_page(page, tmp_path):
     http, quorum, election = (_four_in_a_row() for _ in range(3))
