@@ -9,6 +9,7 @@ from harness.waiting import eventually
 
 from .machines import wait_for_status
 from .managed import Node
+from .recommended import RecommendedEnsemble
 
 
 @pytest.fixture
@@ -61,3 +62,9 @@ def three(founded):
     b.start()
     c.start().wait_for_voters(1, 2, 3)
     return founded
+
+
+@pytest.fixture
+def recommended(nodes, tmp_path):
+    """The ensemble for tests of commands: three managed members, and an administrator's login."""
+    return RecommendedEnsemble(nodes[:3], tmp_path / "alice").found()

@@ -67,6 +67,14 @@ class Node:
             folder.name, command, f"{folder}.log", env=aviary.environment(), cwd=folder
         )
 
+    @property
+    def number(self):
+        return int((self.data / "myid").read_text())
+
+    def configure(self, settings):
+        with (self.folder / "aviary.cfg").open("a") as file:
+            file.writelines(f"{key}={value}\n" for key, value in settings.items())
+
     def attempt(self, *arguments):
         words = (*map(str, arguments), "--dir", self.folder)
         return aviary.run(*words, executable=self.process.command[0])
@@ -82,6 +90,9 @@ class Node:
     def get(self, target, token=None):
         with self.client(token) as client:
             return client.get(target)
+
+    def cluster(self):
+        return self.get("/v1/cluster").expect(200).json
 
     def start(self):
         self.process.start()
@@ -107,6 +118,12 @@ class Node:
         """Unlike /readyz, this cannot be answered under a leader that has been replaced."""
         target = "/v1/znodes/?consistency=linearizable"
         eventually(lambda: self.get(target).expect(200), "it has the present leader")
+
+    def wait_for_notice(self, text):
+        def find():
+            return next(each for each in self.cluster()["notices"] if text in each["problem"])
+
+        return eventually(find, text, pause=0.2)
 
     def wait_for_log(self, text):
         eventually(lambda: text in self.process.output(), text)

@@ -1,0 +1,94 @@
+"""The set-up that the manual recommends: three members from `init` and `join`, and a login."""
+
+import shutil
+import subprocess
+
+from harness import aviary
+from harness.client import znode
+from harness.waiting import eventually
+
+from .managed import NO_DISK_ALARM, code_in, succeeded
+
+
+def start(*nodes):
+    """Starts all before it waits, because each may need the others for a quorum."""
+    for node in nodes:
+        node.process.start()
+    for node in nodes:
+        node.wait_until_current()
+
+
+class RecommendedEnsemble:
+    """`run` and `attempt` use the login of the administrator alice, as from her own machine."""
+
+    def __init__(self, members, home):
+        self.members = members
+        self.login_variables = {"HOME": str(home), "XDG_CONFIG_HOME": str(home)}
+        self.token = None
+
+    def found(self, prepare=lambda node: None):
+        """`prepare` can change a member's files before its first start."""
+        founder = self.members[0]
+        for node in self.members:
+            if node is founder:
+                node.run("init", *node.place, "--name", "prod")
+            else:
+                node.run("join", founder.invitation(), *node.place)
+            node.configure(NO_DISK_ALARM)
+            prepare(node)
+            node.start()
+        founder.wait_for_voters(1, 2, 3)
+        eventually(
+            lambda: all(each["addresses"]["url"] for each in founder.cluster()["members"]),
+            "the login can name all members",
+        )
+        self.run("login", code_in(founder.run("access", "add", "alice", "admin", "--login")))
+        self.token = self.run("context", "run", "--", "printenv", "AVIARY_TOKEN")
+        return self
+
+    def attempt(self, *arguments):
+        return aviary.run(*map(str, arguments), env=self.login_variables)
+
+    def run(self, *arguments):
+        return succeeded(self.attempt(*arguments))
+
+    def leader(self):
+        return eventually(
+            lambda: next(node for node in self.members if node.cluster()["leader"] == node.number),
+            "a member leads",
+        )
+
+    def diverge(self, survivor, paths):
+        """Writes "paid" to the paths, and resets the other members to a copy from before.
+
+        They then serve without these writes, and `survivor` starts with them.
+        """
+        others = [node for node in self.members if node is not survivor]
+        self._copy_data(others)
+        for path in paths:
+            target = znode(path, parents=True)
+            eventually(lambda t=target: self._write(survivor, t), f"{path} is written")
+        lost_epoch = survivor.cluster()["epoch"]
+        survivor.process.terminate()
+        for node in others:
+            node.process.kill()
+            shutil.rmtree(node.data / "version-2")
+            (node.folder / "copy").rename(node.data / "version-2")
+        start(*others)
+        while others[0].cluster()["epoch"] <= lost_epoch:
+            for node in others:
+                node.process.kill()
+            start(*others)
+        survivor.process.start()
+
+    def _write(self, node, target):
+        with node.client(self.token) as client:
+            return client.put(target, "paid").expect(200, 201)
+
+    def _copy_data(self, nodes):
+        """Like a snapshot of running virtual machines."""
+        for node in nodes:
+            node.wait_until_current()
+            node.process.pause()
+            subprocess.run(["cp", "-a", node.data / "version-2", node.folder / "copy"], check=True)
+            node.process.resume()
