@@ -1,0 +1,60 @@
+"""The notice about writes that were set aside, and the import of their folder."""
+
+import shlex
+import shutil
+
+import pytest
+from harness.waiting import eventually
+
+from .administrator import commands_in
+from .recommended import RecommendedEnsemble
+
+
+def follow_notice(node, lost_path):
+    notice = node.wait_for_notice("has set aside committed writes")
+    bring_back, end_notice = map(shlex.split, commands_in(notice["action"]))
+    node.wait_until_current()
+    node.get(f"/v1/znodes{lost_path}").expect(404)
+    node.run(*bring_back[1:])
+    assert node.run("get", lost_path) == "paid"
+    assert not list(node.data.rglob("*.import-*"))
+
+    place = end_notice[-1]
+    node.run("set", lost_path, "changed")
+    node.run("import", lost_path, place, "--on-conflict", "replace")
+    assert node.run("get", lost_path) == "paid"
+    shutil.rmtree(place)
+    eventually(lambda: notice not in node.cluster()["notices"], "the notice ends")
+
+
+@pytest.mark.parametrize("has_log_disk", [False, True])
+def test_a_restore_and_a_join_over_newer_writes(nodes, tmp_path, has_log_disk):
+    def options(node):
+        log_disk = ("--data-log-dir", node.folder / "log") if has_log_disk else ()
+        # A debug build is slow to read the unused end of a large log.
+        return ("--pre-alloc-size", 1024, *log_disk)
+
+    a, b, *_ = nodes
+    a.run("init", *a.place, *options(a))
+    b.join(a.start(), *options(b)).wait_for_voters(1, 2)
+    a.run("snapshot", tmp_path / "backup")
+    b.run("set", "/late", "paid")
+    for node in (b, a):
+        node.process.kill()
+    a.run("restore", tmp_path / "backup", "--yes")
+    follow_notice(a.start(), "/late")
+    a.run("rm", "/late")
+    b.join(a).wait_for_voters(1, 2)
+    follow_notice(b, "/late")
+
+
+def test_a_small_divergence_with_a_log_disk(nodes, tmp_path):
+    survivor = nodes[2]
+
+    def prepare(node):
+        if node is survivor:
+            node.configure({"dataLogDir": node.folder / "log"})
+
+    ensemble = RecommendedEnsemble(nodes[:3], tmp_path / "alice").found(prepare)
+    ensemble.diverge(survivor, ["/first", "/second", "/late"])
+    follow_notice(survivor, "/late")
