@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import ssl
 import subprocess
 import sys
 import threading
@@ -12,9 +13,10 @@ import pytest
 from harness import CANNOT, aviary, documents, earlier, tls
 from harness.waiting import eventually
 from playwright.sync_api import expect
-from tools.test_dashboard import examine, sign_in
+from tools.test_dashboard import examine, press, sign_in
 
-from .managed import refused, succeeded
+from .managed import NO_DISK_ALARM, refused, succeeded
+from .recommended import RecommendedEnsemble
 
 GUIDE = "docs/guides/web-pages.md"
 NAMES = "subjectAltName=DNS:*.web.example.org"
@@ -90,6 +92,102 @@ def test_a_page_follows_a_flag_and_a_person_signs_in(three, public, page, site, 
     examine(page, "clients")
     with pytest.raises(Exception, match="ERR_CERT_AUTHORITY_INVALID"):
         page.goto(f"https://127.0.0.1:{other.port}/")
+
+
+def web_name(node):
+    return f"{node.folder.name}.web.example.org"
+
+
+def open_recovery(page, node, token):
+    page.goto(f"https://{web_name(node)}:{node.port}/#/recovery")
+    expect(page.get_by_role("dialog")).to_be_visible()
+    sign_in(page, token)
+
+
+def test_the_dashboard_shows_a_held_node_and_moves_to_a_web_name(nodes, public, page, tmp_path):
+    a, b, held, _ = nodes
+    ensemble = RecommendedEnsemble([a, b, held], tmp_path / "alice")
+    ensemble.found(lambda node: add_certificate(node, public, web_name(node)))
+    held.configure({"recovery.maxLostTransactions": 1})
+    ensemble.diverge(held, [f"/order-{number}" for number in range(5)])
+    eventually(lambda: "held" in a.cluster()["alarms"], "the node is held")
+    eventually(lambda: web_name(b) in a.get("/").headers["Content-Security-Policy"], "b is known")
+    errors = []
+    page.on("pageerror", lambda error: errors.append(error))
+    states = page.locator(".recovering .pill")
+
+    # The held node's own token shows the report, but no other member accepts it.
+    open_recovery(page, held, (held.data / "admin-token").read_text().strip())
+    expect(page.get_by_text("/order-4")).to_be_visible()
+    expect(states).to_have_text(["healthy", "healthy", "held"])
+    press(page, "Rescue these writes")
+    expect(page.get_by_role("dialog")).to_contain_text("aviary recovery rescue")
+
+    # As behind a forwarded port, the browser reaches only one node.
+    def is_elsewhere(url):
+        return web_name(a) not in url
+
+    page.route(is_elsewhere, lambda route: route.abort())
+    open_recovery(page, a, ensemble.token)
+    expect(states).to_have_text(["healthy", "healthy", "held"])
+    commands = page.locator(".recovering pre").inner_text().splitlines()
+    examine(page, "recovery-commands")
+    page.unroute(is_elsewhere)
+    for command in commands:
+        held.run(*command.split()[1:], "--yes")
+    expect(states).to_have_text(["healthy"] * 3)
+
+    a.process.kill()
+    expect(states).to_have_text(["down", "healthy", "healthy"])
+    expect(page.get_by_role("status")).not_to_contain_text("via node 1")
+    page.get_by_role("link", name="Ensemble").click()
+    expect(page.locator(".notice code").filter(has_text="aviary import")).to_be_visible()
+    examine(page, "lost-writes")
+    assert not errors
+
+
+def use_wrong_key(public):
+    public.issue("other", NAMES)
+    shutil.copy(public.folder / "other.key", public.folder / "web.key")
+
+
+def test_a_bad_certificate_costs_only_the_web_names(nodes, public):
+    node = nodes[0]
+    node.run("init", *node.place)
+    node.configure(NO_DISK_ALARM)
+    add_certificate(node, public, web_name(node))
+    use_wrong_key(public)
+    node.start().run("set", "/kept", "one")
+    node.wait_for_notice("cannot use the files of http.web.certificate")
+    assert "aviary config check" in node.run("status")
+    context = public.context()
+    context.server_name = web_name(node)
+    with pytest.raises(ssl.SSLCertVerificationError):
+        tls.shown_certificate(node.port, context)
+
+    repaired = tls.certificate_in(public.issue("web", NAMES))
+    eventually(lambda: tls.shown_certificate(node.port, context) == repaired, "it is in use")
+    eventually(lambda: not node.cluster()["notices"], "the notice ends")
+
+
+def test_the_check_names_what_browsers_would_refuse(nodes, public):
+    node = nodes[0]
+    node.run("init", *node.place)
+    add_certificate(node, public, web_name(node))
+
+    def check(is_usable):
+        ended = aviary.run("config", "check", node.folder / "aviary.cfg")
+        assert (ended.returncode == 0) == is_usable, ended.stderr
+        return ended.stdout + ended.stderr
+
+    assert "has no chain" in check(is_usable=True)
+    with (public.folder / "web.crt").open("a") as chain:
+        chain.write(public.ca.read_text())
+    assert "http.web.certificate" not in check(is_usable=True)
+    public.issue("web", NAMES, days=-1)
+    assert "has expired" in check(is_usable=True)
+    use_wrong_key(public)
+    assert "web.key" in check(is_usable=False)
 
 
 def test_the_certificate_reloads_and_leaves_members_alone(founded, public):
