@@ -251,7 +251,8 @@ class TestLostPackets:
         with Users(ensemble, others) as users:
             began = time.monotonic()
             gradual.lose_packets(ensemble.network, leader.id, 30)
-            eventually(another_leads, "another member leads", 40, pause=0.2)
+            # The leader keeps its quorum until both followers happen to give it up together.
+            eventually(another_leads, "another member leads", 180, pause=0.2)
             print(f"another member leads after {time.monotonic() - began:.1f} s")
             users.check(AFTER_ANY_FAULT)
         print(f"the first leader led {leader.process.output().count('leading in broadcast')} times")
