@@ -6,7 +6,7 @@ imagePullSecrets: []
 members: 3
 
 # The name of a secret with your own CA, in tls.crt and tls.key. By default, the chart makes one.
-# It must last for many years: the members keep their first copy, and ignore a renewal.
+# Required with Argo CD or `helm template`. A renewal must keep the key and the subject.
 caSecret: ""
 
 # Gives the pods a service account without roles, whose token `aviary access trust --kubernetes` needs
