@@ -20,14 +20,20 @@ from .control_plane import TOOLS
 # `exec` and `cp` need a kubelet. With -it, the operator answers yes on a terminal.
 KUBECTL = """
 kubectl() {
-    [[ $1 != -n ]] || shift 2
+    local namespace=default
+    if [[ $1 == -n ]]; then
+        namespace=$2
+        shift 2
+    fi
+    local ending=.$namespace
+    ending=${ending%.default}
     case "$1 $2" in
-    "exec -it") echo y | script -qec "sh enter-$3 ${*:5}" /dev/null ;;
-    exec*) sh enter-$2 "${@:4}" ;;
+    "exec -it") echo y | script -qec "sh enter-$3$ending ${*:5}" /dev/null ;;
+    exec*) sh enter-$2$ending "${@:4}" ;;
     cp*:*) mkdir $3; sh enter-${2%:*} sh -c "cd ${2#*:}; tar -c [!l]*" | tar -C $3 -x ;;
     cp*) tar -C $2 -c . | sh enter-${3%:*} sh -c "mkdir ${3#*:} && tar -C ${3#*:} -x" ;;
-    rollout*) command kubectl "$@" --timeout=3m ;;
-    *) command kubectl "$@" ;;
+    rollout*) command kubectl -n $namespace "$@" --timeout=3m ;;
+    *) command kubectl -n $namespace "$@" ;;
     esac
 }
 """
@@ -60,8 +66,8 @@ class Cluster:
         assert ended.returncode == 0, script + ended.stdout + ended.stderr
         return ended.stdout.strip()
 
-    def aviary(self, words, pod=1):
-        return self.run(f"kubectl exec aviary-{pod} -- aviary {words}")
+    def aviary(self, words, pod=1, namespace="default"):
+        return self.run(f"kubectl -n {namespace} exec aviary-{pod} -- aviary {words}")
 
     def follow(self, heading, image="aviary:first", lines=slice(None)):
         (block,) = blocks("docs/operations/kubernetes.md", heading, "sh")
@@ -80,9 +86,12 @@ class Cluster:
 
         eventually(is_whole, f"{count} voters", 120, 0.5)
 
-    def wait_for_reason(self, pod, text):
-        check = f"kubectl exec aviary-{pod} -- aviary health"
+    def wait_for_reason(self, pod, text, namespace="default"):
+        check = f"kubectl -n {namespace} exec aviary-{pod} -- aviary health"
         eventually(lambda: text in self.attempt(check).stderr, text, 120, 0.5)
+
+    def status(self):
+        return self.attempt("kubectl exec aviary-1 -- aviary status").stdout
 
     def request(self, method, target, host="aviary", token=None):
         """As the program of "Connecting a program". Returns the status and the JSON."""

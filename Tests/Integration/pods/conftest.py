@@ -1,4 +1,5 @@
 import contextlib
+import os
 import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -10,6 +11,7 @@ from harness.faults.networks import Network
 from .cluster import Cluster, Writer
 from .control_plane import ControlPlane
 from .kubelet import Kubelet
+from .pod import EARLIER_IMAGE
 
 
 @contextlib.contextmanager
@@ -23,19 +25,30 @@ def running(worker):
             work.result()
 
 
+def install(executable, folder):
+    command = [aviary.ROOT / "scripts/portable", "--fast", executable, folder]
+    archive = subprocess.check_output(command, text=True).strip()
+    subprocess.run(["tar", "-xf", archive, "-C", folder], check=True)
+
+
 @pytest.fixture(scope="session")
 def root(tmp_path_factory):
     """The pods' files: the portable folder and BusyBox."""
     root = tmp_path_factory.mktemp("root")
     root.chmod(0o755)
-    for name in ("bin", "dev", "etc", "opt", "proc"):
+    for name in ("bin", "dev", "etc", "proc"):
         (root / name).mkdir()
-    command = [aviary.ROOT / "scripts/portable", "--fast", aviary.binary(), root]
-    archive = subprocess.check_output(command, text=True).strip()
-    subprocess.run(["tar", "-xf", archive, "-C", root / "opt"], check=True)
+    install(aviary.binary(), root / "opt")
     shutil.copy(shutil.which("busybox"), root / "bin")
     subprocess.run([root / "bin/busybox", "--install", root / "bin"], check=True)
     return root
+
+
+@pytest.fixture(scope="session")
+def earlier_image(root):
+    """The image of version 0.5, whose executable `make test-kubernetes` builds."""
+    install(os.environ["AVIARY_OLD_BINARY"], root / "earlier")
+    return EARLIER_IMAGE
 
 
 @pytest.fixture

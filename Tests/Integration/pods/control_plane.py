@@ -67,9 +67,9 @@ class ControlPlane:
         for process in self._processes:
             process.kill()
 
-    def call(self, method, path, body=None):
+    def call(self, method, path, body=None, namespace="default"):
         """None if the object is missing or was replaced. A relative path is in the namespace."""
-        target = path if path.startswith("/") else f"/api/v1/namespaces/default/{path}"
+        target = path if path.startswith("/") else f"/api/v1/namespaces/{namespace}/{path}"
         kind = "merge-patch+json" if method == "PATCH" else "json"
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": f"application/{kind}"}
         context = ssl.create_default_context(cafile=self.certificate)
@@ -85,6 +85,10 @@ class ControlPlane:
             return None
         assert response.status < 300, answer
         return answer
+
+    def volumes_of(self, owner):
+        """The folder for the volumes of a claim or a pod."""
+        return self.folder / "volumes" / owner["metadata"]["uid"]
 
     def _run(self, name, options):
         inside = ["ip", "netns", "exec", self.network.namespace("switch")]
