@@ -111,11 +111,16 @@ def test_the_ca_outlasts_an_uninstall_and_another_secret(cluster, writer):
 
     cluster.run(f"kubectl delete secret aviary-ca; {UPGRADE} --set image=other; {ROLLOUT}")
     writer.check()
-    assert "not the ensemble's CA" in cluster.kubelet.pods["aviary-1"].process.output()
+    notice = "does not find the ensemble's CA"
+    eventually(lambda: notice in cluster.status(), notice, pause=0.5)
     cluster.follow("A lost volume")
     cluster.wait_for_reason(2, "If the secret has changed")
-    cluster.plane.call("PATCH", "secrets/aviary-ca", {"data": secret})
-    lose_one_volume(cluster, writer)
+    cluster.follow("Repairing the secret")
+    cluster.wait_for_members(3)
+    eventually(lambda: notice not in cluster.status(), "the notice ends", pause=0.5)
+    cluster.run(UPGRADE)
+    assert cluster.plane.call("GET", "secrets/aviary-ca")["data"] == secret
+    writer.check()
 
 
 def test_moving_to_an_installation_with_an_own_ca(installed):
@@ -130,4 +135,10 @@ def test_moving_to_an_installation_with_an_own_ca(installed):
     assert "caSecret" in refused(cluster.attempt("helm upgrade aviary docker/chart --set image=x"))
     cluster.follow("Moving from another ensemble")
     cluster.wait_for_members(3)
+    assert cluster.request("GET", "/v1/znodes/app")[1]["text"] == "kept"
+
+    cluster.follow("Renewing the CA certificate")
+    renewed = (cluster.folder / "renewed.pem").read_text().strip()
+    show = "kubectl exec aviary-1 -- cat ca/ca.pem"
+    eventually(lambda: cluster.run(show) == renewed, "the pod takes the renewal", pause=0.5)
     assert cluster.request("GET", "/v1/znodes/app")[1]["text"] == "kept"
