@@ -145,15 +145,21 @@ test-fresh: build release ## The simulation, the fuzzer and the random tests, wi
 	$(INTEGRATION) $(WORKERS) $(CORES) -m 'not timing and not applications' \
 		$$(grep -lE 'harness\.seed|random\.(random|uniform)\(' Tests/Integration/*/test_*.py)
 
+# Builds the release with this commit, and names its executable in AVIARY_OLD_BINARY.
+define use-release
+folder="$(CURDIR)/.build/earlier/$(1)"
+mkdir -p "$$folder"
+git archive "$(1)" | tar -x -C "$$folder"
+$(BUILD_PLAIN) --product aviary --package-path "$$folder"
+export AVIARY_OLD_BINARY="$$folder/$(RELEASE)"
+endef
+
 .PHONY: test-upgrade
 test-upgrade: release ## Build each release, and replace its nodes one by one under load.
 	@scripts/install-dependencies test
 	for commit in $(RELEASES); do
-		folder="$(CURDIR)/.build/earlier/$$commit"
-		mkdir -p "$$folder"
-		git archive "$$commit" | tar -x -C "$$folder"
-		$(BUILD_PLAIN) --product aviary --package-path "$$folder"
-		AVIARY_OLD_BINARY="$$folder/$(RELEASE)" $(INTEGRATION) -m old_binary Tests/Integration
+		$(call use-release,$$commit)
+		$(INTEGRATION) -m old_binary Tests/Integration
 	done
 
 .PHONY: test-applications
@@ -179,6 +185,7 @@ test-image: ## Build docker/Dockerfile with buildah, and run three nodes from it
 test-kubernetes: release ## The Helm chart on a real API server, and the workflows. Needs root and micromamba.
 	@scripts/install-dependencies test
 	scripts/install-applications kubernetes
+	$(call use-release,38845cf0)
 	$(INTEGRATION) -m kubernetes -o faulthandler_timeout=900 Tests/Integration/pods
 
 .PHONY: test-clean
