@@ -355,12 +355,11 @@ import Testing
         #expect(server.pass(7_000).notifications(to: 2).last?.standing?.canLead == true)
     }
 
-    /// Perhaps its network is so slow that it loses each quorum again.
-    @Test func `a leader that loses its quorum twice in a row lets others lead`() {
+    @Test func `a leader that loses its role twice in a row lets others lead`() {
         var server = PeerHarness(id: 3)
         for canLead in [true, false] {
-            let follower = server.lead(with: [1])[0]
-            server.step(.learnerClosed(follower))
+            _ = server.lead(with: [1])
+            server.step(.resign(reason: "any"))
             #expect(server.drain().notifications(to: 2).map(\.standing?.canLead) == [canLead])
         }
     }
