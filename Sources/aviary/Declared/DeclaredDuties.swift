@@ -58,13 +58,10 @@ final class DeclaredDuties: Sendable {
     /// Dismisses this member if its ensemble must give way to another one.
     func lookForRivals() async {
         guard !areAllPresent, declaration.members[node.id] != nil else { return }
-        managed.learnFamily(from: node)
-        guard let own = managed.management.standing(with: node.status), let ensemble = own.ensemble
-        else { return }
         do {
-            guard try await declaration.census(own: own).rivalry.mustGiveWay(ensemble) else {
-                return
-            }
+            // A rival that returns in the middle of a census answers up to 2 s later than the others,
+            // which may have become a majority meanwhile. So a second census must agree.
+            for _ in 0..<2 { guard try await mustGiveWay() else { return } }
             logger.warning(
                 "other declared nodes have an ensemble from another restore, so this node joins that one"
             )
@@ -72,6 +69,13 @@ final class DeclaredDuties: Sendable {
         } catch {
             logger.warning("this node cannot ask the other declared nodes: \(error)")
         }
+    }
+
+    private func mustGiveWay() async throws -> Bool {
+        managed.learnFamily(from: node)
+        guard let own = managed.management.standing(with: node.status), let ensemble = own.ensemble
+        else { return false }
+        return try await declaration.census(own: own).rivalry.mustGiveWay(ensemble)
     }
 
     /// Whether each declared node answers as a member of this generation.
