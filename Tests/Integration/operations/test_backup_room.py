@@ -10,7 +10,7 @@ from harness.waiting import eventually
 from .managed import NO_DISK_ALARM
 
 MIB = 1 << 20
-SETTINGS = {"backup.interval": "1s", "disk.reserve": "1MiB", "preAllocSize": 1024}
+SETTINGS = {"backup.interval": "1s", "disk.reserve": "2MiB", "preAllocSize": 1024}
 
 
 @pytest.fixture
