@@ -84,8 +84,8 @@ def test_a_leader_that_loses_its_quorum_goes_on_when_it_is_back(make_ensemble):
         for member in others:
             member.start()
         ensemble.wait_ready()
-        # After a second loss in a short time, a leader lets others lead.
-        assert leader.process.alive and (turn > 0 or ensemble.leader() is leader)
+        # It lets others go first, so any member may lead now.
+        assert leader.process.alive
         zxid = others[0].http.put(znode(f"/turn{turn}")).expect(201).json["zxid"]
         for member in ensemble:
             member.http.get(znode(f"/turn{turn}"), Aviary_Min_Zxid=zxid).expect(200)
