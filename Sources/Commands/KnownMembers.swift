@@ -4,8 +4,19 @@ import JSON
 /// What `aviary recovery` learns from one node's answer to `/v1/cluster`.
 struct KnownMembers {
     private let members: [JSONValue]
+    private let hasLeader: Bool
 
-    init(_ cluster: JSONValue) { members = cluster[all: "members"] }
+    init(_ cluster: JSONValue) {
+        members = cluster[all: "members"]
+        hasLeader = cluster["healthy"] == .bool(true)
+    }
+
+    /// Whether the members that are not held cannot elect a leader. Approving does not help then,
+    /// because a node without data does not vote.
+    var areTooManyHeld: Bool {
+        let held = members.count(where: Self.isHeld)
+        return !hasLeader && held > 1 && 2 * held >= members.count
+    }
 
     /// For each held member that is not among `asked`: a sentence with the command to run there.
     func referrals(to command: String, except asked: Set<String>) -> [String] {

@@ -145,6 +145,7 @@ struct RecoveryCommand: AdministrativeCommand {
     /// - Returns: The report's digest.
     private func showReport(of node: EnsembleClient) async throws(AviaryError) -> String {
         let report = try await node.send(Request(.GET, "/v1/recovery/report")).json()
+        let areTooManyHeld = try await members(knownTo: node).areTooManyHeld
         if format.json {
             output(json: report)
         } else {
@@ -161,12 +162,17 @@ struct RecoveryCommand: AdministrativeCommand {
                 }
             output(line: "The newest writes that it would lose:")
             output(table: rows)
-            if action == .show {
+            if action == .show, !areTooManyHeld {
                 let options = connection.dir == nil ? "" : ", each with the same --dir"
                 output(
                     line:
                         "Next: `aviary recovery rescue`, then `aviary recovery approve`\(options).")
             }
+        }
+        if areTooManyHeld {
+            note(
+                "warning: half or more of the members are held, so do not approve: no quorum would be left. Stop the members that are not held, and restart the held ones. Then follow \"Most nodes are held\" in docs/operations/recovery.md"
+            )
         }
         return report[cell: "digest"]
     }

@@ -22,6 +22,15 @@ import Testing
         #expect(members.referrals(to: "aviary recovery", except: ["3"]).isEmpty)
     }
 
+    @Test(arguments: [(1, false, false), (2, false, true), (2, true, false)])
+    func `a held majority without a leader cannot approve`(
+        held: Int, isHealthy: Bool, areTooMany: Bool
+    ) throws {
+        let list = (0..<3).map { $0 < held ? #"{"alarms":["held"]}"# : "{}" }.joined(separator: ",")
+        let text = #"{"healthy":\#(isHealthy),"members":[\#(list)]}"#
+        #expect(try KnownMembers(JSONParser.parse(Array(text.utf8))).areTooManyHeld == areTooMany)
+    }
+
     @Test func `a member without a known URL is tried at the usual port`() {
         #expect(members.otherURLs(usualPort: 7181) == ["https://a:8000", "https://[fd00::2]:7181"])
     }
