@@ -229,7 +229,7 @@ extension BackupFolder {
     }
 
     /// The paths of the backups that `keepNewestAhead` has moved.
-    func keptAhead() throws(StorageError) -> [String] {
+    package func keptAhead() throws(StorageError) -> [String] {
         guard try disk.exists(aheadFolder) else { return [] }
         return try disk.names(in: aheadFolder).filter(FileNames.isSnapshot).sorted().map {
             aheadFolder + "/" + $0

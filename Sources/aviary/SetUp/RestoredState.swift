@@ -47,6 +47,13 @@ struct RestoredState {
             into: []) { all, server in
                 if !all.contains(where: { $0.addresses == server.addresses }) { all.append(server) }
             }
+        if let folder = backup == nil ? present.configuration.backup.directory : path {
+            // A restore must work even if the disk of the backups is gone.
+            let ahead = (try? BackupFolder(folder, on: disk).keptAhead()) ?? []
+            warnings += ahead.filter { $0 != path }.map {
+                "WARNING: the backup \($0) has writes that the ensemble has lost. To restore it instead, name that file."
+            }
+        }
         // Damaged data of this node are a usual reason for a restore.
         if !isOwn, let own = try? present.data()?.readableTree(skippingDamage: true) {
             compare(with: own)
