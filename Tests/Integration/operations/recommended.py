@@ -65,21 +65,47 @@ class RecommendedEnsemble:
         """
         others = [node for node in self.members if node is not survivor]
         self._copy_data(others)
-        for path in paths:
-            target = znode(path, parents=True)
-            eventually(lambda t=target: self._write(survivor, t), f"{path} is written")
+        self._pay(survivor, paths)
         lost_epoch = survivor.cluster()["epoch"]
         survivor.process.terminate()
+        self._reset_to_copy(others)
+        self._restart_past(lost_epoch, others)
+        survivor.process.start()
+
+    def diverge_majority(self, survivor, its_paths, their_paths):
+        """Like `diverge`, but the others take writes too, and `survivor` wins the next election."""
+        others = [node for node in self.members if node is not survivor]
+        self._copy_data(others)
+        self._restart_past(survivor.cluster()["epoch"] + 3, self.members)
+        self._pay(survivor, its_paths)
+        survivor.process.terminate()
+        self._reset_to_copy(others)
+        self._pay(others[0], their_paths)
+        others[1].wait_until_current()
         for node in others:
+            node.process.terminate()
+        survivor.process.start()
+        for node in others:
+            node.process.start()
+            eventually(lambda n=node: n.cluster()["recovery"]["state"] == "held", "it is held")
+
+    def _reset_to_copy(self, nodes):
+        for node in nodes:
             node.process.kill()
             shutil.rmtree(node.data / "version-2")
             (node.folder / "copy").rename(node.data / "version-2")
-        start(*others)
-        while others[0].cluster()["epoch"] <= lost_epoch:
-            for node in others:
+        start(*nodes)
+
+    def _restart_past(self, epoch, nodes):
+        while nodes[0].cluster()["epoch"] <= epoch:
+            for node in nodes:
                 node.process.kill()
-            start(*others)
-        survivor.process.start()
+            start(*nodes)
+
+    def _pay(self, node, paths):
+        for path in paths:
+            target = znode(path, parents=True)
+            eventually(lambda t=target: self._write(node, t), f"{path} is written")
 
     def _write(self, node, target):
         with node.client(self.token) as client:

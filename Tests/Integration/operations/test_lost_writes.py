@@ -7,7 +7,7 @@ import pytest
 from harness.waiting import eventually
 
 from .administrator import commands_in
-from .recommended import RecommendedEnsemble
+from .recommended import RecommendedEnsemble, start
 
 
 def follow_notice(node, lost_path):
@@ -58,3 +58,21 @@ def test_a_small_divergence_with_a_log_disk(nodes, tmp_path):
     ensemble = RecommendedEnsemble(nodes[:3], tmp_path / "alice").found(prepare)
     ensemble.diverge(survivor, ["/first", "/second", "/late"])
     follow_notice(survivor, "/late")
+
+
+def test_the_runbook_keeps_both_sides_when_most_nodes_are_held(recommended, tmp_path):
+    *held, survivor = recommended.members
+    orders = [f"/orders/{number}" for number in range(120)]
+    recommended.diverge_majority(survivor, ["/late"], orders)
+    eventually(lambda: "do not approve" in held[0].attempt("recovery").stderr, "it warns")
+
+    for node in (survivor, *held):
+        node.process.terminate()
+    start(*held)
+    recommended.run("data", "restore", survivor.data, "--output", tmp_path / "saved")
+    (snapshot,) = tmp_path.glob("saved/version-2/snapshot.*")
+    recommended.run("import", "/", snapshot, "--on-conflict", "skip")
+    (survivor.data / "version-2").rename(tmp_path / "moved")
+    start(survivor)
+    assert survivor.run("get", "/late") == "paid"
+    assert survivor.run("get", orders[-1]) == "paid"
