@@ -76,3 +76,14 @@ def test_the_runbook_keeps_both_sides_when_most_nodes_are_held(recommended, tmp_
     start(survivor)
     assert survivor.run("get", "/late") == "paid"
     assert survivor.run("get", orders[-1]) == "paid"
+
+
+def test_a_restore_names_a_backup_that_is_ahead(nodes, tmp_path):
+    node = nodes[0]
+    ahead = tmp_path / "backups/ahead/snapshot.100000100"
+    ahead.parent.mkdir(parents=True)
+    node.run("init", *node.place)
+    node.configure({"backup.directory": tmp_path / "backups"})
+    node.start().run("snapshot", ahead)
+    node.process.terminate()
+    assert f"WARNING: the backup {ahead} has writes" in node.attempt("restore").stdout
