@@ -92,6 +92,9 @@ struct SlowEnsemble {
                 throw BrokenPromise("\(situation), and no write succeeds for \(limit) ms")
             }
             try probe.write(through: followers.filter(\.isRunning))
+            // Slow disks with tiny log files cannot keep up with the probe, so that each write is
+            // committed only after its timeout. The probe then backs off, as a client does.
+            if probe.outage > 30_000 { try world.run(for: 2_000) }
         }
     }
 
