@@ -109,8 +109,8 @@ extension DataTree {
         while let number = pending.popLast() {
             guard number != ZnodeRecord.none else { continue }
             let goesOn = body(number)
-            pending.append(store[number].right)
-            pending.append(store[number].left)
+            pending.append(store[linksOf: number].right)
+            pending.append(store[linksOf: number].left)
             if goesOn { pending.append(store[number].children) }
         }
     }

@@ -50,7 +50,7 @@ import Testing
         for number in 0..<1_000 {
             applied.apply(.delete(path: ZnodePath("/n\(number)"), container: false))
         }
-        let record = MemoryLayout<ZnodeRecord>.stride + 8
+        let record = ZnodeStore.countedBytes
         #expect(applied.tree.liveBytes == empty + 1_000 * record / 2)
     }
 

@@ -68,9 +68,9 @@ package struct SnapshotSerializer: Sendable {
                 path.append(ZnodeStore.slash)
                 path.append(contentsOf: view.store.name(of: next.number))
                 write(next.number, to: &writer)
-                let record = view.store[next.number]
-                pushFirst(of: record.right, parentPathLength: next.parentPathLength)
-                pushFirst(of: record.children, parentPathLength: path.count)
+                let larger = view.store[linksOf: next.number].right
+                pushFirst(of: larger, parentPathLength: next.parentPathLength)
+                pushFirst(of: view.store[next.number].children, parentPathLength: path.count)
             case .done:
                 return writer.bytes
             }
@@ -84,7 +84,7 @@ package struct SnapshotSerializer: Sendable {
         var number = treap
         while number != ZnodeRecord.none {
             pending.append((number, parentPathLength))
-            number = view.store[number].left
+            number = view.store[linksOf: number].left
         }
     }
 

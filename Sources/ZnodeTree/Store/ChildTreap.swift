@@ -1,12 +1,11 @@
 /// The children of a znode in the order of their names. They form a treap: a search tree that is
-/// kept balanced by random priorities. Its links are in the children's records, and the priorities
-/// are the hashes of the children's paths.
+/// kept balanced by random priorities. Its links are the children's `SiblingLinks`.
 ///
 /// Adding, removing and finding a child take logarithmic time. So it is fast to read a page of
 /// children from the middle of a million siblings.
 extension ZnodeStore {
-    /// A field of a record that refers to a child: `children` of the parent, or `left` or `right`
-    /// of another child.
+    /// A link that refers to a child: `children` of the parent, or `left` or `right` of another
+    /// child.
     private enum Slot {
         case children(of: UInt32)
         case left(of: UInt32)
@@ -17,22 +16,34 @@ extension ZnodeStore {
         get {
             switch slot {
             case .children(let node): self[node].children
-            case .left(let node): self[node].left
-            case .right(let node): self[node].right
+            case .left(let node): self[linksOf: node].left
+            case .right(let node): self[linksOf: node].right
             }
         }
         set {
             switch slot {
             case .children(let node): self[node].children = newValue
-            case .left(let node): self[node].left = newValue
-            case .right(let node): self[node].right = newValue
+            case .left(let node): self[linksOf: node].left = newValue
+            case .right(let node): self[linksOf: node].right = newValue
             }
         }
     }
 
-    /// The number decides between equal hashes.
-    @inline(__always) private func priority(of child: UInt32) -> UInt64 {
-        UInt64(self[child].hash) << 32 | UInt64(child)
+    /// The name of the child that is added or removed, with its prefix.
+    private struct SoughtName {
+        let bytes: UnsafeRawBufferPointer
+        let prefix: UInt32
+    }
+
+    @inline(__always) private func soughtName(of child: UInt32) -> SoughtName {
+        SoughtName(bytes: name(of: child), prefix: self[linksOf: child].namePrefix)
+    }
+
+    /// Reads the sibling's record and name only if the prefixes are equal.
+    @inline(__always) private func isName(_ sought: SoughtName, before sibling: UInt32) -> Bool {
+        let prefix = self[linksOf: sibling].namePrefix
+        if sought.prefix != prefix { return sought.prefix < prefix }
+        return NameOrder.isLess(sought.bytes, name(of: sibling))
     }
 
     private func isAbove(_ first: UInt32, _ second: UInt32) -> Bool {
@@ -42,14 +53,14 @@ extension ZnodeStore {
     /// Follows a name down the treap while `goesOn` is true.
     @inline(__always)
     private func descend(
-        to name: UnsafeRawBufferPointer, under parent: UInt32, while goesOn: (UInt32) -> Bool
+        to name: SoughtName, under parent: UInt32, while goesOn: (UInt32) -> Bool
     ) -> Slot {
         var slot = Slot.children(of: parent)
         var rest = self[parent].children
         while rest != ZnodeRecord.none, goesOn(rest) {
-            let left = self[rest].left
-            let right = self[rest].right
-            let isLeft = NameOrder.isLess(name, self.name(of: rest))
+            let left = self[linksOf: rest].left
+            let right = self[linksOf: rest].right
+            let isLeft = isName(name, before: rest)
             slot = isLeft ? .left(of: rest) : .right(of: rest)
             rest = isLeft ? left : right
         }
@@ -57,7 +68,7 @@ extension ZnodeStore {
     }
 
     mutating func link(_ child: UInt32, under parent: UInt32) {
-        let ownName = name(of: child)
+        let ownName = soughtName(of: child)
         let ownPriority = priority(of: child)
         let slot = descend(to: ownName, under: parent) { priority(of: $0) > ownPriority }
         var rest = self[slot]
@@ -67,14 +78,14 @@ extension ZnodeStore {
         var smaller = Slot.left(of: child)
         var larger = Slot.right(of: child)
         while rest != ZnodeRecord.none {
-            if NameOrder.isLess(name(of: rest), ownName) {
+            if !isName(ownName, before: rest) {
                 self[smaller] = rest
                 smaller = .right(of: rest)
-                rest = self[rest].right
+                rest = self[linksOf: rest].right
             } else {
                 self[larger] = rest
                 larger = .left(of: rest)
-                rest = self[rest].left
+                rest = self[linksOf: rest].left
             }
         }
         self[smaller] = ZnodeRecord.none
@@ -89,29 +100,29 @@ extension ZnodeStore {
         var rest = self[slot]
         while rest != ZnodeRecord.none, isAbove(rest, child) {
             slot = .right(of: rest)
-            rest = self[rest].right
+            rest = self[linksOf: rest].right
         }
-        self[child].left = rest
-        self[child].right = ZnodeRecord.none
+        self[linksOf: child].left = rest
+        self[linksOf: child].right = ZnodeRecord.none
         self[slot] = child
         self[parent].childCount += 1
     }
 
     mutating func unlink(_ child: UInt32) {
         let parent = self[child].parent
-        var slot = descend(to: name(of: child), under: parent) { $0 != child }
+        var slot = descend(to: soughtName(of: child), under: parent) { $0 != child }
         precondition(self[slot] == child, "a child is missing in its parent")
-        var left = self[child].left
-        var right = self[child].right
+        var left = self[linksOf: child].left
+        var right = self[linksOf: child].right
         while left != ZnodeRecord.none, right != ZnodeRecord.none {
             if isAbove(left, right) {
                 self[slot] = left
                 slot = .right(of: left)
-                left = self[left].right
+                left = self[linksOf: left].right
             } else {
                 self[slot] = right
                 slot = .left(of: right)
-                right = self[right].left
+                right = self[linksOf: right].left
             }
         }
         self[slot] = left == ZnodeRecord.none ? right : left
@@ -130,20 +141,20 @@ extension ZnodeStore {
             var node = store[parent].children
             while node != ZnodeRecord.none {
                 if let name, !NameOrder.isLess(name, store.name(of: node)) {
-                    node = store[node].right
+                    node = store[linksOf: node].right
                 } else {
                     pending.append(node)
-                    node = store[node].left
+                    node = store[linksOf: node].left
                 }
             }
         }
 
         mutating func next(in store: ZnodeStore) -> UInt32? {
             guard let child = pending.popLast() else { return nil }
-            var node = store[child].right
+            var node = store[linksOf: child].right
             while node != ZnodeRecord.none {
                 pending.append(node)
-                node = store[node].left
+                node = store[linksOf: node].left
             }
             return child
         }

@@ -1,4 +1,5 @@
-/// A znode in 104 bytes. Its name and data are in the `PayloadArena`.
+/// A znode in 96 bytes. Its name and data are in the `PayloadArena`, and its place among its
+/// siblings is in `SiblingLinks`.
 ///
 /// Links are numbers of other records. Record 0 is the root. Only `parent` can refer to the root,
 /// so 0 means "none" in all other links.
@@ -20,14 +21,9 @@ struct ZnodeRecord: BitwiseCopyable, Sendable {
     /// The number of the ACL in the `ACLTable`.
     var acl: UInt32 = 0
     var parent: UInt32 = 0
-    /// The link to siblings with smaller names, in the treap of the parent's children. In a free
-    /// record, the link to the next free record.
-    var left: UInt32 = 0
-    /// The link to siblings with larger names.
-    var right: UInt32 = 0
     private var firstLink: UInt32 = 0
     private var secondLink: UInt32 = 0
-    /// The hash of the whole path. It is also the priority in the treap.
+    /// The hash of the whole path.
     var hash: UInt32 = 0
     /// The reference to name and data in the `PayloadArena`. Not valid if both are empty.
     var payload: UInt32 = 0

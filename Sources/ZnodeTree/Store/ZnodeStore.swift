@@ -6,9 +6,14 @@ import Jute
 struct ZnodeStore: Sendable {
     static let root: UInt32 = 0
     static let slash = UInt8(ascii: "/")
+    /// What `liveBytes` counts for a znode's record, links and entry in the index. If this number
+    /// grew, a tree that fits before an upgrade could be refused further writes after it.
+    static let countedBytes: Int = 112
 
     private let seed: UInt64
     private var records = PagedArray<ZnodeRecord>()
+    /// Has the same numbers as `records`.
+    private var links: PagedArray<SiblingLinks> = PagedArray()
     private var payloads: PayloadArena
     private var index = PathIndex()
     /// The first of the free records, which are linked by `left`.
@@ -26,11 +31,24 @@ struct ZnodeStore: Sendable {
         root.flags = .inUse
         root.dataLength = 0
         records.append(root)
+        links.append(SiblingLinks())
     }
 
     subscript(number: UInt32) -> ZnodeRecord {
         unsafeAddress { records.address(of: Int(number)) }
         _modify { yield &records[Int(number)] }
+    }
+
+    subscript(linksOf number: UInt32) -> SiblingLinks {
+        unsafeAddress { links.address(of: Int(number)) }
+        _modify { yield &links[Int(number)] }
+    }
+
+    /// A znode's priority in its treap. It needs no read of memory. Different numbers have
+    /// different priorities, and the seed hides their order from clients.
+    @inline(__always) func priority(of number: UInt32) -> UInt64 {
+        let mixed = (UInt64(number) ^ seed) &* 0x9E37_79B9_7F4A_7C15
+        return (mixed ^ mixed >> 32) &* 0xD6E8_FEB8_6659_FD93
     }
 
     /// Builds the index again, with the znodes that were inserted with `isInOrder`.
@@ -136,6 +154,7 @@ struct ZnodeStore: Sendable {
         if let data { (block.bytes + name.count).copyMemory(from: data) }
         record.payload = block.reference
         self[number] = record
+        self[linksOf: number] = SiblingLinks(namePrefix: SiblingLinks.prefix(of: name))
 
         if isInOrder {
             linkLast(number, under: record.parent)
@@ -184,9 +203,8 @@ struct ZnodeStore: Sendable {
         let record = self[number]
         index.remove(number, hash: record.hash, in: records)
         payloads.free(record.payload, length: record.payloadLength)
-        var free = ZnodeRecord()
-        free.left = firstFree
-        self[number] = free
+        self[number] = ZnodeRecord()
+        self[linksOf: number] = SiblingLinks(left: firstFree)
         firstFree = number
         nodeCount -= 1
         dataBytes -= Int(max(0, record.dataLength))
@@ -217,8 +235,9 @@ struct ZnodeStore: Sendable {
 
     var memory: MemoryFigures {
         MemoryFigures(
-            recordBytes: records.allocatedBytes, payloadBytes: payloads.capacityBytes,
-            payloadLiveBytes: payloads.liveBytes, indexBytes: index.allocatedBytes)
+            recordBytes: records.allocatedBytes + links.allocatedBytes,
+            payloadBytes: payloads.capacityBytes, payloadLiveBytes: payloads.liveBytes,
+            indexBytes: index.allocatedBytes)
     }
 
     /// The memory of the records, of their entries in the index, and of names and data.
@@ -227,17 +246,18 @@ struct ZnodeStore: Sendable {
     /// values could fill the same room a second time. If it counted fully, deleting small znodes
     /// would not make room.
     var liveBytes: Int {
-        (nodeCount + records.count) * (MemoryLayout<ZnodeRecord>.stride + 8) / 2
+        (nodeCount + records.count) * Self.countedBytes / 2
             + payloads.liveBytes + payloads.paddingBytes
     }
 
     private mutating func freshRecord() -> UInt32 {
         guard firstFree != ZnodeRecord.none else {
             records.append(ZnodeRecord())
+            links.append(SiblingLinks())
             return UInt32(records.count - 1)
         }
         let number = firstFree
-        firstFree = self[number].left
+        firstFree = self[linksOf: number].left
         return number
     }
 
