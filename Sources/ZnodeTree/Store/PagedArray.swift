@@ -39,7 +39,7 @@ struct PagedArray<Element: BitwiseCopyable & Sendable>: Sendable {
         _modify {
             assert(index < count)
             let (page, element) = Self.place(of: index)
-            if !isKnownUniquelyReferenced(&pages[page]) {
+            if !isKnownUniquelyReferenced(&pages[page].owner) {
                 pages[page] = Page(copying: pages[page], capacity: Self.pageSize)
             }
             yield &pages[page].elements[element]
@@ -51,18 +51,33 @@ struct PagedArray<Element: BitwiseCopyable & Sendable>: Sendable {
     }
 
     /// Sendable because it is only written while a single array refers to it.
-    private final class Page: @unchecked Sendable {
+    private struct Page: @unchecked Sendable {
+        /// The same address as in `owner`, so that a read does not wait for that object's memory.
         let elements: UnsafeMutablePointer<Element>
+        var owner: PageOwner
 
         init(capacity: Int) {
-            elements = .allocate(capacity: capacity)
+            owner = PageOwner(capacity: capacity)
+            elements = owner.elements
             UnsafeMutableRawPointer(elements).initializeMemory(
                 as: UInt8.self, repeating: 0, count: capacity * MemoryLayout<Element>.stride)
         }
 
         init(copying other: Page, capacity: Int) {
+            owner = PageOwner(capacity: capacity)
+            elements = owner.elements
+            withExtendedLifetime(other.owner) {
+                elements.initialize(from: other.elements, count: capacity)
+            }
+        }
+    }
+
+    /// Frees a page when no array refers to it any more.
+    private final class PageOwner {
+        let elements: UnsafeMutablePointer<Element>
+
+        init(capacity: Int) {
             elements = .allocate(capacity: capacity)
-            elements.initialize(from: other.elements, count: capacity)
         }
 
         deinit {
