@@ -37,6 +37,33 @@ import Testing
         #expect(applied.tree.names(below: "/p", after: Array("zz".utf8)) == [])
     }
 
+    @Test func `prefixes that differ have the order of their names`() {
+        let letters: [UInt8] = [0x01, 0x61, 0x80, 0xF4]
+        var names: [[UInt8]] = [[]]
+        for _ in 0..<5 { names = [[]] + letters.flatMap { first in names.map { [first] + $0 } } }
+        let prefixes = names.sorted { $0.lexicographicallyPrecedes($1) }
+            .map { $0.withUnsafeBytes(SiblingLinks.prefix(of:)) }
+        #expect(prefixes == prefixes.sorted())
+        #expect(Set(prefixes).count == names.count { $0.count <= 4 })
+    }
+
+    @Test(arguments: [0, 1, 0x5EED, UInt64.max])
+    func `children that come in order form a shallow treap`(seed: UInt64) throws {
+        var options = DataTree.Options()
+        options.hashSeed = seed
+        var tree = DataTree(options: options)
+        for number in 100_000..<110_000 {
+            tree.place(ZnodePath("/n\(number)"), .persistent, data: [], acl: ACL.open)
+        }
+        func height(_ top: UInt32) -> Int {
+            if top == ZnodeRecord.none { return 0 }
+            let links = tree.store[linksOf: top]
+            return 1 + max(height(links.left), height(links.right))
+        }
+        // A random search tree of this size has a height of about 31.
+        #expect(height(tree.store[ZnodeStore.root].children) < 45)
+    }
+
     @Test func `of a deleted znode only half the record counts, and ACLs count four times`() {
         var applied = AppliedTree()
         let empty = applied.tree.liveBytes
