@@ -37,7 +37,12 @@ import Testing
             let expected = transactions.filter(subject.concerns).map(\.zxid)
             #expect(Set(index.places(of: subject).map(\.place.zxid)) == Set(expected), "\(path)")
         }
-        let keys = index.sortedLists.map(\.key)
+        var keys: [HistoryKey] = []
+        index.forEachSortedList { key, places in
+            keys.append(key)
+            guard !key.isOfChildren else { return }
+            #expect(places == index.places(of: HistorySubject(key.path, .node)).map(\.place))
+        }
         #expect(keys == Set(keys).sorted())
         #expect(Self.paths.dropFirst().allSatisfy { keys.contains(HistoryKey($0)) })
     }

@@ -63,10 +63,17 @@ struct HistoryIndex: Sendable {
         records.remove(place)
     }
 
-    /// The transactions of all keys, in the order of the keys.
-    var sortedLists: [List] {
-        // The sort only merges the records, which are in order already.
-        (records.lists(within: .root) + places.map { ($0, $1) }).sorted { $0.key < $1.key }
+    /// Calls `body` with the transactions of each key, in the order of the keys.
+    func forEachSortedList(_ body: (HistoryKey, [RecordPlace]) -> Void) {
+        var others = places.sorted { $0.key < $1.key }[...]
+        records.forEachSortedList { record, places in
+            while let other = others.first, other.key < record {
+                body(other.key, other.value)
+                others.removeFirst()
+            }
+            body(record, places)
+        }
+        for other in others { body(other.key, other.value) }
     }
 
     /// The positions of the transactions that concern a subject, in their order. A transaction with

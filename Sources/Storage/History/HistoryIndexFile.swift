@@ -41,8 +41,8 @@ struct HistoryIndexFile: Sendable {
         of index: HistoryIndex, about segment: HistorySegment, size: Int
     ) -> [UInt8] {
         var blocks: [Block] = []
-        let lists = index.sortedLists
-        var body = JuteWriter(reserving: 80 * lists.count)
+        // Enough even if each transaction has the record of an idempotency key.
+        var body = JuteWriter(reserving: size / 4)
         var start = 0
         var first: HistoryKey?
         func endBlock(_ body: JuteWriter) {
@@ -54,7 +54,7 @@ struct HistoryIndexFile: Sendable {
             start = body.bytes.count
             first = nil
         }
-        for (key, places) in lists {
+        index.forEachSortedList { key, places in
             if first == nil { first = key }
             body.write(buffer: key.bytes)
             body.write(vector: places) { writer, place in

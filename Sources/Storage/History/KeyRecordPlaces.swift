@@ -28,15 +28,12 @@ struct KeyRecordPlaces: Sendable {
             }
         }
 
-        var key: HistoryKey {
-            let path = [UInt8](reserving: Self.folder.count + Self.length) { path in
-                path.put(bytes: Self.folder)
-                path.put(bigEndian: words.0)
-                path.put(bigEndian: words.1)
-                path.put(bigEndian: words.2)
-                path.put(bigEndian: words.3)
-            }
-            return HistoryKey(bytes: path)
+        /// Replaces the content of `path` with the path of the record.
+        func spell(into path: inout [UInt8]) {
+            path.removeAll(keepingCapacity: true)
+            path.append(contentsOf: Self.folder)
+            let name = (words.0.bigEndian, words.1.bigEndian, words.2.bigEndian, words.3.bigEndian)
+            withUnsafeBytes(of: name) { path.append(bytes: $0) }
         }
 
         static func == (left: Name, right: Name) -> Bool { left.words == right.words }
@@ -59,23 +56,32 @@ struct KeyRecordPlaces: Sendable {
 
     /// The transactions of each record at or below a path, in the order of the keys.
     func lists(within top: ZnodePath) -> [HistoryIndex.List] {
-        if SystemPath.outcomes.isAtOrBelow(top) { return Self.grouped(entries) }
-        guard let name = Name(top) else { return [] }
-        return Self.grouped(entries.filter { $0.name == name })
-    }
-
-    private static func grouped(_ entries: [Entry]) -> [HistoryIndex.List] {
         var lists: [HistoryIndex.List] = []
-        var previous: Entry?
-        // The sort is stable, so the places of one name stay in their order.
-        for entry in entries.sorted(by: { $0.name < $1.name }) {
-            if entry.name != previous?.name {
-                lists.append((entry.name.key, [entry.place]))
-            } else if entry.place != previous?.place {
-                lists[lists.count - 1].places.append(entry.place)
-            }
-            previous = entry
+        if SystemPath.outcomes.isAtOrBelow(top) {
+            forEachSortedList { lists.append(($0, $1)) }
+        } else if let name = Name(top) {
+            Self.group(entries.filter { $0.name == name }) { lists.append(($0, $1)) }
         }
         return lists
+    }
+
+    /// Calls `body` with the transactions of each record, in the order of the keys.
+    func forEachSortedList(_ body: (HistoryKey, [RecordPlace]) -> Void) {
+        Self.group(entries, body)
+    }
+
+    /// Unless `body` keeps its arguments, all calls use the same two buffers.
+    private static func group(_ entries: [Entry], _ body: (HistoryKey, [RecordPlace]) -> Void) {
+        // The sort is stable, so the places of one name stay in their order.
+        let sorted = entries.sorted { $0.name < $1.name }
+        var path: [UInt8] = []
+        var places: [RecordPlace] = []
+        for (index, entry) in sorted.enumerated() {
+            if places.last != entry.place { places.append(entry.place) }
+            if index + 1 < sorted.count, sorted[index + 1].name == entry.name { continue }
+            entry.name.spell(into: &path)
+            body(HistoryKey(bytes: path), places)
+            places.removeAll(keepingCapacity: true)
+        }
     }
 }
