@@ -21,9 +21,14 @@ package struct SnapshotSerializer: Sendable {
     /// The path of the znode that was written last.
     private var path: [UInt8] = []
 
+    /// The digest of the znodes that were written so far, computed again from their bytes; nil
+    /// unless it was asked for. At the end, it equals `DataTree.recomputedDigest`.
+    package private(set) var recomputedDigest: UInt64?
+
     @export(interface)
-    package init(view: DataTree) {
+    package init(view: DataTree, recomputesDigest: Bool = false) {
         self.view = view
+        recomputedDigest = recomputesDigest ? 0 : nil
         sessions = view.sessions[...]
         acls = view.acls.used[...]
     }
@@ -88,7 +93,7 @@ package struct SnapshotSerializer: Sendable {
         }
     }
 
-    private func write(_ number: UInt32, to writer: inout JuteWriter) {
+    private mutating func write(_ number: UInt32, to writer: inout JuteWriter) {
         let record = view.store[number]
         writer.write(buffer: path)
         let data = view.store.data(of: number)
@@ -96,5 +101,7 @@ package struct SnapshotSerializer: Sendable {
         if let data { writer.write(raw: data) }
         writer.write(long: record.acl == ACLTable.open ? -1 : Int64(record.acl))
         record.stat.writePersisted(to: &writer)
+        guard let sum = recomputedDigest else { return }
+        recomputedDigest = sum &+ path.withUnsafeBytes { record.digest(path: $0, data: data) }
     }
 }
