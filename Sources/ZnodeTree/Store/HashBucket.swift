@@ -10,6 +10,8 @@ final class HashBucket: @unchecked Sendable {
     /// How many leading bits of the hash are the same in all entries.
     let depth: Int
     private var count = 0
+    /// The start of the bucket's memory. `tags` follow in the same allocation, so a search usually
+    /// touches one page.
     private let numbers: UnsafeMutablePointer<UInt32>
     private let tags: UnsafeMutablePointer<UInt8>
 
@@ -17,25 +19,21 @@ final class HashBucket: @unchecked Sendable {
     init(capacity: Int, depth: Int) {
         self.capacity = capacity
         self.depth = depth
-        numbers = .allocate(capacity: capacity)
-        numbers.initialize(repeating: 0, count: capacity)
-        tags = .allocate(capacity: capacity)
-        tags.initialize(repeating: 0, count: capacity)
+        let memory = UnsafeMutableRawPointer.allocate(byteCount: 5 * capacity, alignment: 4)
+        numbers = memory.initializeMemory(as: UInt32.self, repeating: 0, count: capacity)
+        tags = (memory + 4 * capacity).initializeMemory(
+            as: UInt8.self, repeating: 0, count: capacity)
     }
 
-    init(copying other: HashBucket) {
-        capacity = other.capacity
-        depth = other.depth
+    convenience init(copying other: HashBucket) {
+        self.init(capacity: other.capacity, depth: other.depth)
         count = other.count
-        numbers = .allocate(capacity: capacity)
-        numbers.initialize(from: other.numbers, count: capacity)
-        tags = .allocate(capacity: capacity)
-        tags.initialize(from: other.tags, count: capacity)
+        numbers.update(from: other.numbers, count: capacity)
+        tags.update(from: other.tags, count: capacity)
     }
 
     deinit {
-        numbers.deallocate()
-        tags.deallocate()
+        UnsafeMutableRawPointer(numbers).deallocate()
     }
 
     /// Full when 13 of 16 places are used.

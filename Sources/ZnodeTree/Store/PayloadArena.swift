@@ -8,10 +8,18 @@ import Synchronization
 /// store empties chunks that are partly unused: `nextToMove` returns the blocks of such a chunk,
 /// and the store moves those that are still in use.
 struct PayloadArena: Sendable {
-    private struct Entry {
-        var chunk: Chunk
+    /// Sendable for the same reason as `Chunk`.
+    private struct Entry: @unchecked Sendable {
+        let chunk: Chunk
+        /// The same address as in `chunk`, so that a read does not wait for that object's memory.
+        let base: UnsafeMutableRawPointer
         var used: UInt32 = 0
         var live: UInt32 = 0
+
+        init(chunk: Chunk) {
+            self.chunk = chunk
+            base = chunk.base
+        }
     }
 
     private static let chunkSize = 1 << 16
@@ -81,7 +89,7 @@ struct PayloadArena: Sendable {
         liveBytes += size
         if size >= Self.dedicatedSize { paddingBytes += Self.pageSize }
         let reference = UInt32(index) << Self.offsetBits | UInt32(offset / Self.unit)
-        let start = entries[index].chunk.base + offset
+        let start = entries[index].base + offset
         start.storeBytes(of: UInt32(size), as: UInt32.self)
         start.storeBytes(of: owner, toByteOffset: 4, as: UInt32.self)
         return (reference, start + Self.headerSize)
@@ -111,7 +119,7 @@ struct PayloadArena: Sendable {
         }
         guard let index = victim else { return nil }
         let reference = UInt32(index) << Self.offsetBits | UInt32(victimOffset / Self.unit)
-        let start = UnsafeRawPointer(entries[index].chunk.base + victimOffset)
+        let start = UnsafeRawPointer(entries[index].base + victimOffset)
         let size = Int(start.load(as: UInt32.self))
         victimOffset += size
         return (reference, start.load(fromByteOffset: 4, as: UInt32.self), size)
@@ -123,7 +131,7 @@ struct PayloadArena: Sendable {
 
     private func start(of reference: UInt32) -> UnsafeMutableRawPointer {
         let offset = Int(reference & (1 << Self.offsetBits - 1)) * Self.unit
-        return entries[Int(reference >> Self.offsetBits)].chunk.base + offset
+        return entries[Int(reference >> Self.offsetBits)].base + offset
     }
 
     /// Claims room for a block in the chunk `head`, and returns this chunk. Opens a new one if it is
