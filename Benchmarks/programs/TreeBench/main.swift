@@ -165,28 +165,6 @@ let preparing = clock.measure {
 }
 report("prepare and apply setData", count: paths.count, preparing)
 
-/// A name that is unrelated to the names of the numbers beside it, like that of a key's record.
-func scatteredPath(_ number: Int) -> ZnodePath {
-    let mixed = UInt64(number) &* 0x9E37_79B9_7F4A_7C15
-    return ZnodePath("/scattered/" + String(mixed ^ mixed >> 29, radix: 16) + "0123456789abcdef")
-}
-
-let scattered: Int = 300_000
-zxid += 1
-_ = tree.apply(record(zxid, create("/scattered")))
-for number in 0..<scattered {
-    zxid += 1
-    _ = tree.apply(record(zxid, create(scatteredPath(number))))
-}
-let replacing: Duration = clock.measure {
-    for number in 0..<scattered {
-        zxid += 2
-        _ = tree.apply(record(zxid - 1, create(scatteredPath(scattered + number))))
-        _ = tree.apply(record(zxid, .delete(path: scatteredPath(number), container: false)))
-    }
-}
-report("create and delete among 300,000 scattered names", count: scattered, replacing)
-
 let children = 1_000_000
 zxid += 1
 _ = tree.apply(record(zxid, create("/wide")))
@@ -224,3 +202,25 @@ let paging = clock.measure {
     }
 }
 report("page of 100 out of a million children", count: 1000, paging)
+
+/// A name that is unrelated to the names of the numbers beside it, like that of a key's record.
+func scatteredPath(_ number: Int) -> ZnodePath {
+    let mixed = UInt64(number) &* 0x9E37_79B9_7F4A_7C15
+    return ZnodePath("/scattered/" + String(mixed ^ mixed >> 29, radix: 16) + "0123456789abcdef")
+}
+
+let scattered: Int = 300_000
+zxid += 1
+_ = tree.apply(record(zxid, create("/scattered")))
+for number in 0..<scattered {
+    zxid += 1
+    _ = tree.apply(record(zxid, create(scatteredPath(number))))
+}
+let replacing: Duration = clock.measure {
+    for number in 0..<scattered {
+        zxid += 2
+        _ = tree.apply(record(zxid - 1, create(scatteredPath(scattered + number))))
+        _ = tree.apply(record(zxid, .delete(path: scatteredPath(number), container: false)))
+    }
+}
+report("create and delete among 300,000 scattered names", count: scattered, replacing)
