@@ -255,9 +255,11 @@ extension DataTree {
     package func recomputedDigest() -> UInt64 {
         var sum: UInt64 = 0
         forEachDescendant(of: ZnodeStore.root) { number in
-            sum &+= store.path(of: number).withUnsafeBytes {
-                store[number].digest(path: $0, data: store.data(of: number))
+            var record = store[number]
+            record.contentCRC = store.path(of: number).withUnsafeBytes {
+                ZnodeStore.contentCRC(path: $0, data: store.data(of: number))
             }
+            sum &+= record.digest
         }
         return sum
     }

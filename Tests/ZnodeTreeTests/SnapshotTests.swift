@@ -1,7 +1,6 @@
 import Jute
 import Testing
-
-@testable import ZnodeTree
+import ZnodeTree
 
 /// docs/internals/files.md, "Snapshots" and "Fuzzy snapshots".
 @Suite struct SnapshotTests {
@@ -232,31 +231,6 @@ import Testing
             #expect(NaiveModel(of: view) == model)
             #expect(snapshotBytes(of: view) == bytes)
             #expect(view.digest == view.recomputedDigest())
-        }
-    }
-
-    @Test func `the serializer notices damage in memory`() throws {
-        func digestOfWritten(_ tree: DataTree) -> UInt64? {
-            var serializer = SnapshotSerializer(view: tree, recomputesDigest: true)
-            while serializer.next(maxBytes: 100) != nil {}
-            return serializer.recomputedDigest
-        }
-        var applied = AppliedTree()
-        for name in ["/a", "/a/b", "/c", "/d"] { applied.create(ZnodePath(name), "value") }
-        applied.apply(.setData(path: "/", data: [1], version: 1))
-        applied.tree.setConfig(text: [2], mtime: 3)
-        let tree = applied.tree
-        #expect(digestOfWritten(tree) == tree.digest)
-
-        let number = try #require(tree.find("/a")).number
-        let damages: [(inout ZnodeRecord) -> Void] = [
-            { $0.stat.mtime ^= 1 }, { $0.dataLength ^= 1 }, { $0.children = ZnodeRecord.none },
-        ]
-        for damage in damages {
-            var damaged = tree
-            damage(&damaged.store[number])
-            #expect(digestOfWritten(damaged) != damaged.digest)
-            #expect(digestOfWritten(damaged) == damaged.recomputedDigest())
         }
     }
 

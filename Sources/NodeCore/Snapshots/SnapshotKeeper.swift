@@ -136,13 +136,14 @@ final class SnapshotKeeper: Sendable {
     }
 
     private func write(_ view: DataTree, _ ends: EpochEnds) throws(StorageError) {
-        var writer = try directory.snapshots.begin(view.lastApplied)
         // If a bit has flipped in memory, the older snapshots and the log still have the right
         // state. So a snapshot of the damaged state must not replace them.
-        guard try writer.appendChecking(view) else {
+        guard view.recomputedDigest() == view.digest else {
             state.withLock { $0.damagedViews += 1 }
             throw .refused("the state in memory is damaged")
         }
+        var writer = try directory.snapshots.begin(view.lastApplied)
+        try writer.append(view)
         let digest = SnapshotDigest(zxid: view.lastApplied, digest: view.digest)
         try writer.seal(digest: view.lastApplied > .zero ? digest : nil)
         // When a node starts from this snapshot, it does not replay the transactions before the

@@ -9,16 +9,6 @@ extension SnapshotWriter {
         var serializer = SnapshotSerializer(view: tree)
         while let chunk = serializer.next() { try append(chunk) }
     }
-
-    /// Like `append`, and computes the tree's digest again in the same pass.
-    ///
-    /// - Returns: False if the digest differs, because the tree is damaged in memory.
-    /// - Throws: `.disk`.
-    package mutating func appendChecking(_ tree: DataTree) throws(StorageError) -> Bool {
-        var serializer = SnapshotSerializer(view: tree, recomputesDigest: true)
-        while let chunk = serializer.next() { try append(chunk) }
-        return serializer.recomputedDigest == tree.digest
-    }
 }
 
 extension SnapshotStore {

@@ -21,14 +21,9 @@ package struct SnapshotSerializer: Sendable {
     /// The path of the znode that was written last.
     private var path: [UInt8] = []
 
-    /// The digest of the znodes that were written so far, computed again from their bytes; nil
-    /// unless it was asked for. At the end, it equals `DataTree.recomputedDigest`.
-    package private(set) var recomputedDigest: UInt64?
-
     @export(interface)
-    package init(view: DataTree, recomputesDigest: Bool = false) {
+    package init(view: DataTree) {
         self.view = view
-        recomputedDigest = recomputesDigest ? 0 : nil
         sessions = view.sessions[...]
         acls = view.acls.used[...]
     }
@@ -93,7 +88,7 @@ package struct SnapshotSerializer: Sendable {
         }
     }
 
-    private mutating func write(_ number: UInt32, to writer: inout JuteWriter) {
+    private func write(_ number: UInt32, to writer: inout JuteWriter) {
         let record = view.store[number]
         writer.write(buffer: path)
         let data = view.store.data(of: number)
@@ -101,7 +96,5 @@ package struct SnapshotSerializer: Sendable {
         if let data { writer.write(raw: data) }
         writer.write(long: record.acl == ACLTable.open ? -1 : Int64(record.acl))
         record.stat.writePersisted(to: &writer)
-        guard let sum = recomputedDigest else { return }
-        recomputedDigest = sum &+ path.withUnsafeBytes { record.digest(path: $0, data: data) }
     }
 }

@@ -93,10 +93,4 @@ struct ZnodeRecord: BitwiseCopyable, Sendable {
     var digest: UInt64 {
         flags.contains(.system) ? 0 : stat.digest(contentCRC: contentCRC)
     }
-
-    /// Like `digest`, but computed from these bytes instead of `contentCRC`.
-    func digest(path: UnsafeRawBufferPointer, data: UnsafeRawBufferPointer?) -> UInt64 {
-        if flags.contains(.system) { return 0 }
-        return stat.digest(contentCRC: ZnodeStore.contentCRC(path: path, data: data))
-    }
 }
