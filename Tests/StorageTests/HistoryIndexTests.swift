@@ -41,7 +41,10 @@ import Testing
         index.forEachSortedList { key, places in
             keys.append(key)
             guard !key.isOfChildren else { return }
-            #expect(places == index.places(of: HistorySubject(key.path, .node)).map(\.place))
+            let expected = transactions.enumerated()
+                .filter { $0.element.changes[0].path == key.path }
+                .map { RecordPlace(zxid: $0.element.zxid, offset: 2 * $0.offset) }
+            #expect(places == expected, "\(key.path)")
         }
         #expect(keys == Set(keys).sorted())
         #expect(Self.paths.dropFirst().allSatisfy { keys.contains(HistoryKey($0)) })
