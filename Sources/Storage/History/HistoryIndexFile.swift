@@ -41,7 +41,7 @@ struct HistoryIndexFile: Sendable {
         of index: HistoryIndex, about segment: HistorySegment, size: Int
     ) -> [UInt8] {
         var blocks: [Block] = []
-        // Enough even if each transaction has the record of an idempotency key.
+        // An estimate that suffices for writes with idempotency keys.
         var body = JuteWriter(reserving: size / 4)
         var start = 0
         var first: HistoryKey?

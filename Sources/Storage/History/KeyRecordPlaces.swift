@@ -29,7 +29,7 @@ struct KeyRecordPlaces: Sendable {
         }
 
         /// Replaces the content of `path` with the path of the record.
-        func spell(into path: inout [UInt8]) {
+        func writePath(into path: inout [UInt8]) {
             path.removeAll(keepingCapacity: true)
             path.append(contentsOf: Self.folder)
             let name = (words.0.bigEndian, words.1.bigEndian, words.2.bigEndian, words.3.bigEndian)
@@ -79,7 +79,7 @@ struct KeyRecordPlaces: Sendable {
         for (index, entry) in sorted.enumerated() {
             if places.last != entry.place { places.append(entry.place) }
             if index + 1 < sorted.count, sorted[index + 1].name == entry.name { continue }
-            entry.name.spell(into: &path)
+            entry.name.writePath(into: &path)
             body(HistoryKey(bytes: path), places)
             places.removeAll(keepingCapacity: true)
         }

@@ -16,7 +16,7 @@ struct ZnodeStore: Sendable {
     private var links: PagedArray<SiblingLinks> = PagedArray()
     private var payloads: PayloadArena
     private var index = PathIndex()
-    /// The first of the free records, which are linked by `left`.
+    /// The first of the free records, which are linked by `SiblingLinks.left`.
     private var firstFree = ZnodeRecord.none
 
     private(set) var nodeCount = 1
