@@ -4,8 +4,8 @@
 /// that it changes. Appending never moves elements.
 ///
 /// 14 KiB is the largest size of the allocator's small blocks. A page has as many elements as fit
-/// into this size. This number is not rounded down to a power of two, because memory would be
-/// wasted: 128 znodes need only 12 KiB, but the allocator would use 14 KiB for them.
+/// into this size. This number is not rounded down to a power of two, because the allocator could
+/// then round the page's size up, and waste the difference.
 struct PagedArray<Element: BitwiseCopyable & Sendable>: Sendable {
     private var pages: [Page] = []
     private(set) var count = 0
