@@ -12,7 +12,7 @@ from harness.ports import free_port
 from harness.processes import Process
 from harness.waiting import eventually
 from playwright.sync_api import expect
-from tools.test_dashboard import examine
+from tools.test_dashboard import examine, type_value
 
 
 def button(page, name):
@@ -51,8 +51,7 @@ def test_refusals_are_explained_and_an_edit_outlasts_its_token(node, issuer, pag
     issuer.person = {"seconds": 20}
     button(page, "Sign in with corp").click()
     button(page, "Edit").click()
-    page.keyboard.press("Control+a")
-    page.keyboard.type("green")
+    type_value(page, "green")
     expect(page.get_by_role("dialog", name="Sign in")).to_contain_text("expired", timeout=60_000)
     issuer.person = {}
     button(page, "Sign in with corp").click()
