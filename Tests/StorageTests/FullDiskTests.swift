@@ -158,6 +158,26 @@ import Testing
         #expect(restarted.directory.room?.isLow == false)
     }
 
+    /// With two disks, a node does not wait for room on the log's disk if a snapshot would free it.
+    @Test(arguments: Array(stride(from: 0, to: 10_000, by: 500)), [false, true])
+    func `a start succeeds on the disk that the log has filled`(free: Int, rolls: Bool) throws {
+        let member = member()
+        var log = try member.recover().log()
+        member.disk.freeBytes = free
+        #expect {
+            for first in stride(from: UInt32(1), to: 1_000, by: 5) {
+                try log.write((first..<first + 5).map { Proposal(zxid(1, $0), size: 2_000) })
+                if rolls { try log.roll() }
+            }
+        } throws: { ($0 as? StorageError)?.isLackOfSpace == true }
+
+        member.disk.restart()
+        member.disk.freeBytes = 0
+        let restarted = try member.recover()
+        #expect(restarted.zxids.starts(with: zxids(1, 1...log.lastSynced.counter)))
+        #expect(restarted.state.loss == nil)
+    }
+
     @Test func `a sync without room has failed for good, whatever the reserve holds`() throws {
         let member = member()
         let found = try member.recover()

@@ -100,12 +100,13 @@ extension DataDirectory {
             mayHaveGap: !outcome.unprovenJumps.isEmpty)
     }
 
-    /// Opens the log for writing.
+    /// Opens the log for writing. This ends the start, so the reserves keep a part for the next one.
     ///
     /// - Parameter state: The result of `recover`. The log must not have changed after `recover`.
     /// - Returns: The log. Nothing else may write to its files.
     package func openLog(after state: RecoveredState) -> TransactionLog {
         precondition(!isReadOnly, "a directory opened for reading is not written")
+        for reserve in room?.reserves ?? [] { reserve.keepPartForNextStart() }
         return TransactionLog(in: self, after: state)
     }
 

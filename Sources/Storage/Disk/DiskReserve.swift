@@ -11,6 +11,8 @@ package final class DiskReserve: Sendable {
     /// The size of the file now. Can be read without waiting for the lock of `file`.
     private let held = Atomic(0)
     private let full: Atomic<Int>
+    /// `release` leaves this much; see `keepPartForNextStart`.
+    private let kept: Atomic<Int> = Atomic(0)
 
     private let disk: any Disk
     private let file = Mutex<(any DiskFile)?>(nil)
@@ -98,16 +100,21 @@ package final class DiskReserve: Sendable {
             || path.split(separator: "/").dropLast() == folder.split(separator: "/").dropLast()
     }
 
+    /// From now on, a sixteenth of the configured size is not released. A node may have to restart
+    /// on the disk that its log has filled, and a start writes markers and repairs the log.
+    func keepPartForNextStart() { kept.store(leastBytes / 16, ordering: .releasing) }
+
     /// Releases disk space.
     ///
     /// - Parameter bytes: How much is needed. At least 128 KiB are released, so that `release` is
     ///   not called for each small write.
-    /// - Returns: False if nothing was left to release.
+    /// - Returns: False if nothing was left, apart from the part for the next start.
     /// - Throws: `.disk`.
     func release(_ bytes: Int) throws(StorageError) -> Bool {
         try file.withLock { file throws(StorageError) in
-            guard let file, heldBytes > 0 else { return false }
-            let rest = max(0, heldBytes - max(bytes, DiskReserve.smallestPiece))
+            let keptBytes = kept.load(ordering: .acquiring)
+            guard let file, heldBytes > keptBytes else { return false }
+            let rest = max(keptBytes, heldBytes - max(bytes, DiskReserve.smallestPiece))
             try file.resize(to: rest)
             held.store(rest, ordering: .releasing)
             return true
