@@ -113,8 +113,7 @@ def test_each_name_of_a_provider_has_its_own_rules(node, issuer):
     node.start()
     # A new leader fetches the keys once. That fetch must not bring the third key, below.
     for name in "corp", "jobs":
-        line = f"the issuer {name} now has 2 keys"
-        eventually(lambda line=line: line in node.process.output(), line)
+        node.wait_for_log(f"the issuer {name} now has 2 keys")
     assert "jobs:billing" in node.run("whoami", "--token", program)
     node.get(COLOR, program).expect(200)
     node.get(COLOR, issuer.token()).expect(200)
