@@ -71,7 +71,7 @@ TABLE = [
     # The outcome of a write.
     Row("create", "lost>node", "ok", writes=1),
     Row("create", "dropped>node", "ok", writes=1),
-    Row("create", "down", "unavailable", timeout=3),
+    Row("create", "down", "unavailable", timeout=1),
     Row("create", "electing", "unavailable", timeout=3),
     Row("create", "dropped>judging", "unavailable", timeout=3),
     Row("create", "lost>judging", "applied", writes=1, timeout=3),
