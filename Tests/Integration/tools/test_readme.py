@@ -198,6 +198,15 @@ def test_the_loop_that_follows_events(make_ensemble, start, shell):
     eventually(lambda: [v for v in values() if v != "first"] == wanted, "it tells of everything")
 
 
+def test_the_loop_stops_at_a_cursor_that_is_no_longer_valid(make_ensemble, start):
+    ensemble = make_ensemble().wait_sessions()
+    (shown,) = documents.blocks(WATCHES, "Events and their cursors", "sh")
+    loop = shown.text.replace("since=now url", "since=0000000100000001.z.0badbeef url")
+    process = start("loop", ["sh", "-c", documents.on(ensemble, loop)])
+    process.wait(20)
+    assert "read the state again" in process.output()
+
+
 class Page:
     """A page of another origin, and what its browser reports."""
 
