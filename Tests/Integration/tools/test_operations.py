@@ -183,6 +183,11 @@ class TestMonitoring:
             for name in (word for word in words if word.startswith("aviary_")):
                 assert f"\n{name}" in text or "certificate" in name, name
 
+    def test_the_manual_lists_every_alert(self):
+        page = (aviary.ROOT / "docs/operations/monitoring.md").read_text()
+        for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]:
+            assert f"`{rule['alert']}`" in page
+
     def test_the_alerts_fire(self):
         promtool("test", "rules", aviary.ROOT / "Tests/Integration/tools/alerts_test.yml")
 
