@@ -198,18 +198,20 @@ def test_a_backup_is_restored_at_a_new_address(founded, tmp_path):
     assert json.loads(b.attempt("status", "--json").stdout)["id"] == "prod"
 
 
-def test_a_restore_raises_zxids_and_refuses_newer_cursors(founded, tmp_path):
+def test_a_restore_raises_zxids_and_refuses_old_cursors(founded, tmp_path):
     a, *_, d = founded
+    before_backup = a.get("/v1/events?path=/kept").json["next"]
     a.run("snapshot", tmp_path / "backup")
     a.run("set", "/kept", "two")
     old_zxid = a.get("/v1/znodes/kept").zxid
-    old_cursor = a.get("/v1/events?path=/kept").json["next"]
+    after_backup = a.get("/v1/events?path=/kept").json["next"]
     a.process.kill()
     d.run("restore", tmp_path / "backup", *d.place, "--ca", a.data / "ca", "-y")
     d.start().run("set", "/kept", "three")
     new_zxid = d.get("/v1/znodes/kept").zxid
     assert int(new_zxid, 16) > int(old_zxid, 16)
-    d.get(f"/v1/events?path=/kept&since={old_cursor}").expect(410)
+    for cursor in (before_backup, after_backup):
+        d.get(f"/v1/events?path=/kept&since={cursor}").problem(410, "cursor-diverged")
 
 
 def test_a_tokens_file_and_a_separate_log(nodes, tmp_path):
