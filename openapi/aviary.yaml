@@ -974,6 +974,7 @@ paths:
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Busy'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -4226,6 +4227,7 @@ components:
         used key gets 422 `key-reused`. A key is kept for at least ten minutes.
         If a member has a shorter `idempotency.retention`, each response states the shortest one in
         `Aviary-Key-Retention-Ms`. Stop repeating a write after half of the retention.
+        A success can offer the key for another write, in `Aviary-Key-Next`; you can ignore that.
       schema: {$ref: '#/components/schemas/IdempotencyKey'}
     message:
       name: Aviary-Message
@@ -4350,6 +4352,11 @@ components:
     replayed:
       description: Present if the write was applied earlier, with the same `Idempotency-Key`.
       schema: {type: string, enum: ['true']}
+    keyNext:
+      description: |
+        The number with which the write's `Idempotency-Key` can be used again, as a slot. Aviary's
+        libraries do that; other clients can ignore it.
+      schema: {type: integer}
     etag:
       description: |
         For a znode as bytes, `"<mzxid>"`; as JSON, `"<mzxid>.<pzxid>.<aversion>"`. For children,
@@ -4407,6 +4414,7 @@ components:
         ETag: {$ref: '#/components/headers/etag'}
         Aviary-Condition: {$ref: '#/components/headers/condition'}
         Idempotency-Replayed: {$ref: '#/components/headers/replayed'}
+        Aviary-Key-Next: {$ref: '#/components/headers/keyNext'}
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Written'}
@@ -4417,6 +4425,7 @@ components:
         ETag: {$ref: '#/components/headers/etag'}
         Location: {$ref: '#/components/headers/location'}
         Idempotency-Replayed: {$ref: '#/components/headers/replayed'}
+        Aviary-Key-Next: {$ref: '#/components/headers/keyNext'}
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Written'}
@@ -4427,6 +4436,7 @@ components:
       headers:
         Aviary-Zxid: {$ref: '#/components/headers/zxid'}
         Idempotency-Replayed: {$ref: '#/components/headers/replayed'}
+        Aviary-Key-Next: {$ref: '#/components/headers/keyNext'}
     Quota:
       description: The quota.
       headers:
@@ -4928,7 +4938,8 @@ components:
         stat: {$ref: '#/components/schemas/Stat'}
     IdempotencyKey:
       type: string
-      pattern: '^[!-~]{1,255}$'
+      description: A key. The later writes of a slot add their number and a nonce.
+      pattern: '^[!-~]{1,255}( [1-9][0-9]{0,8} [0-9a-fA-F]{16})?$'
     Outcome:
       type: object
       required: [state, zxid]
@@ -5790,6 +5801,7 @@ components:
         - already-committed
         - key-cancelled
         - key-reused
+        - slot-lost
         - no-quota
         - quota-overlap
         - too-stale

@@ -37,7 +37,8 @@ package struct Problem: Error, Sendable {
         self.zxid = zxid
         self.members = members.map { ($0.key, $0.value) }
         self.etag = etag
-        outcome = code == .outcomeUnknown || code == .internalError ? .unknown : .notApplied
+        let isUnknown = code == .outcomeUnknown || code == .internalError || code == .slotLost
+        outcome = isUnknown ? .unknown : .notApplied
     }
 
     package var status: Int { code.status }

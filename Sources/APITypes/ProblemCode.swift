@@ -113,6 +113,12 @@ package final class ProblemCode: Equatable, Sendable {
     package static let keyReused = ProblemCode(
         "key-reused", 422, "Key belongs to another request",
         "Another request has used this idempotency key. Use a new key for each write.")
+    package static let slotLost: ProblemCode = ProblemCode(
+        "slot-lost", 409, "Slot is lost",
+        """
+        The slot of this idempotency key has expired, was restored to an earlier state, or is used by \
+        another process. The write is not applied now, but an earlier copy may have been. Check the data.
+        """)
     package static let noQuota = ProblemCode(
         "no-quota", 404, "No such quota", "This subtree has no quota of its own.")
     package static let quotaOverlap = ProblemCode(
@@ -363,7 +369,8 @@ extension ProblemCode: CaseIterable {
         badRequest, badParameter, badZxid, badPath, badSession, badACL, unauthenticated, forbidden,
         noRoute, noNode, noParent, methodNotAllowed, requestTimeout, abandoned, nodeExists,
         notEmpty, ephemeralParent, modeMismatch, owned, contended, noOutcome, alreadyCommitted,
-        keyCancelled, keyReused, noQuota, quotaOverlap, tooStale, held, snapshotRunning, noSnapshot,
+        keyCancelled, keyReused, slotLost, noQuota, quotaOverlap, tooStale, held, snapshotRunning,
+        noSnapshot,
         badSnapshot, notHeld, noReport, noDetachment, noRestore, restoreRunning, replaced,
         fenceLost, failedDependency, sessionExpired, sessionMoved,
         notEnabled, noMember, memberExists, badMembers, staticMembers, changeInProgress,

@@ -159,7 +159,7 @@ final class ClusterStateProvider: Sendable {
         return view
     }
 
-    private func updateKeyRetention() {
+    private func updateKeyRules() {
         let announcements = node.served.read { members.announcements(in: $0) }
         let present =
             announcements.values.compactMap(\.keyRetentionMs) + [options.keyRetention.milliseconds]
@@ -167,6 +167,7 @@ final class ClusterStateProvider: Sendable {
             $0.retentionToAnnounce(of: present, now: .now - context.startedAt)
         }
         context.keyRetentionMs.store(shortest, ordering: .relaxed)
+        context.offersSlots.store(announcements.values.allSatisfy(\.hasSlots), ordering: .relaxed)
     }
 
     /// Checks whether the state of the cluster has changed. If so, wakes the requests that wait for
@@ -174,7 +175,7 @@ final class ClusterStateProvider: Sendable {
     /// report changes.
     func checkForClusterChange() {
         members.updateHealth()
-        updateKeyRetention()
+        updateKeyRules()
         let state = clusterState()
         past.withLock { $0.record(state.view, at: node.wallClock) }
         gate.note(members: state.view.members)

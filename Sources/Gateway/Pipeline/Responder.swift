@@ -75,6 +75,7 @@ final class Responder: Sendable {
             {
                 try call.requireCurrentRights()
             }
+            if call.key != nil { outcomes.offerSlot(in: &response, to: call) }
             finish(&response, call)
             return response
         } catch {

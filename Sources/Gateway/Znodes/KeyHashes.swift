@@ -14,12 +14,12 @@ extension IdempotencyKey {
     init(text: ArraySlice<UInt8>, of credentials: Credentials) throws(Problem) {
         let quote = UInt8(ascii: "\"")
         let isQuoted = text.count >= 2 && text.first == quote && text.last == quote
-        let key = isQuoted ? text.dropFirst().dropLast() : text
+        let (key, slotWrite) = SlotWrite.split(isQuoted ? text.dropFirst().dropLast() : text)
         guard (1...255).contains(key.count), key.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw Problem(
                 .badRequest, "An idempotency key has 1 to 255 ASCII characters, and no spaces.")
         }
-        self.init(Array(key), owner: credentials.keyOwner)
+        self.init(Array(key), owner: credentials.keyOwner, slotWrite: slotWrite)
     }
 
     /// Reads the header `Idempotency-Key`; nil if it is missing.
@@ -30,6 +30,29 @@ extension IdempotencyKey {
             throw Problem(.badRequest, "A request can have only one Idempotency-Key.")
         }
         return try Self(text: value, of: credentials)
+    }
+}
+
+extension IdempotencyKey.SlotWrite {
+    /// Splits `KEY NUMBER NONCE`. Any other text is returned whole.
+    fileprivate static func split(_ text: ArraySlice<UInt8>) -> (key: ArraySlice<UInt8>, Self?) {
+        let space = UInt8(ascii: " ")
+        guard let first = text.firstIndex(of: space), let last = text.lastIndex(of: space),
+            first < last
+        else { return (text, nil) }
+        let digits = text[(first + 1)..<last]
+        let hexDigits = text[(last + 1)...]
+        guard digits.count <= 9, digits.allSatisfy(isDigit), hexDigits.count == 16 else {
+            return (text, nil)
+        }
+        let number = digits.reduce(0) { 10 * $0 + Int32($1 - UInt8(ascii: "0")) }
+        var nonce: UInt64 = 0
+        for digit in hexDigits {
+            guard let value = hexValue(digit) else { return (text, nil) }
+            nonce = nonce << 4 | UInt64(value)
+        }
+        guard numbers.contains(number) else { return (text, nil) }
+        return (text[..<first], Self(number: number, nonce: nonce))
     }
 }
 

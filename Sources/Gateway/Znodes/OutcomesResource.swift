@@ -17,14 +17,11 @@ struct OutcomesResource: Sendable {
 
     /// Answers a request if this node knows that its key is used.
     ///
-    /// - Returns: False if the request has no key, or if this node has no record of the key.
+    /// - Returns: Nil if the request has no key, or if this node has no record of its write.
     func replayIfDuplicate(_ call: Call) -> Reply? {
-        guard let key = call.key, let record = node.served.read({ key.record(in: $0) }) else {
-            return nil
-        }
+        guard let key = call.key, case .used(let record) = state(of: key) else { return nil }
         call.isKeyChecked.store(true, ordering: .relaxed)
-        // The fingerprint of a long body takes long.
-        return .lane(.parsing, isBegun: true) { () throws(Problem) in try replay(record, call) }
+        return replayOnLane(record, call)
     }
 
     /// Delays the refusal of a request with a key until it is certain that the key is unused. An
@@ -34,13 +31,33 @@ struct OutcomesResource: Sendable {
     /// - Returns: That check; nil if the refusal is final.
     func deferRefusalUntilKeyChecked(_ problem: Problem, _ call: Call) -> Reply? {
         let dependsOnState = !problem.code.isRetryable || problem.code == .contended
-        guard call.key != nil, dependsOnState, problem.outcome == .notApplied,
+        guard let key = call.key, dependsOnState, problem.outcome == .notApplied,
             !call.isKeyChecked.exchange(true, ordering: .relaxed)
         else { return nil }
         return .current { () throws(Problem) in
-            guard let replay = replayIfDuplicate(call) else { throw problem }
-            return replay
+            switch state(of: key) {
+            case .unused: throw problem
+            case .lost: throw Problem(.slotLost)
+            case .used(let record): return replayOnLane(record, call)
+            }
         }
+    }
+
+    /// Offers the slot's next number in the successful response to a write.
+    func offerSlot(in response: inout HTTPResponse, to call: Call) {
+        guard let key = call.key, call.context.offersSlots.load(ordering: .relaxed),
+            let next = node.served.read({ key.nextNumber(in: $0) })
+        else { return }
+        response.headers.add("Aviary-Key-Next", atMost: 10) { $0.put(decimal: Int64(next)) }
+    }
+
+    private func state(of key: IdempotencyKey) -> IdempotencyKey.State {
+        node.served.read { key.state(in: $0) }
+    }
+
+    /// The fingerprint of a long body takes long.
+    private func replayOnLane(_ record: IdempotencyKey.Use, _ call: Call) -> Reply {
+        .lane(.parsing, isBegun: true) { () throws(Problem) in try replay(record, call) }
     }
 
     /// Repeats the answer that the first copy of a request has got.
@@ -143,15 +160,16 @@ struct OutcomesResource: Sendable {
     func readOutcome(_ call: Call) throws(Problem) -> Reply {
         let key = try key(in: call)
         return .current { () throws(Problem) in
-            guard let record = node.served.read({ key.record(in: $0) }) else {
-                throw Problem(.noOutcome)
-            }
-            if record.content.kind == .cancelled {
+            switch state(of: key) {
+            case .unused: throw Problem(.noOutcome)
+            case .lost: throw Problem(.slotLost)
+            case .used(let record) where record.content.kind == .cancelled:
                 return .now(
                     self.outcomeResponse("cancelled", zxid: record.zxid, receipt: nil, for: call))
-            }
-            return self.withReceipt(of: record, call) {
-                self.outcomeResponse("committed", zxid: record.zxid, receipt: $0, for: call)
+            case .used(let record):
+                return self.withReceipt(of: record, call) {
+                    self.outcomeResponse("committed", zxid: record.zxid, receipt: $0, for: call)
+                }
             }
         }
     }
@@ -179,10 +197,13 @@ struct OutcomesResource: Sendable {
         let caller = Caller(identities: [IdempotencyKey.systemIdentity])
         return .submit(key.cancellation, caller, timeout: call.timeLeft) {
             outcome throws(Problem) in
-            // It does not matter which request has created the record.
-            guard let record = node.served.read({ key.record(in: $0) }) else {
-                throw call.problem(outcome, nil)
+            let state = state(of: key)
+            // Only the leader's refusal has a zxid. After it, this node's record is current.
+            if case .lost = state, case .refused(let refusal) = outcome, refusal.zxid != nil {
+                throw Problem(.slotLost)
             }
+            // It does not matter which request has stored the record.
+            guard case .used(let record) = state else { throw call.problem(outcome, nil) }
             if record.content.kind == .cancelled { return .now(call.noContent(zxid: record.zxid)) }
             var problem = Problem(.alreadyCommitted, zxid: record.zxid)
             problem.outcome = .applied

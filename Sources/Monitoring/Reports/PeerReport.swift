@@ -114,6 +114,11 @@ package struct NodeAnnouncement: Equatable, Sendable {
     package var version: String?
     /// Nil unless `idempotency.retention` is below its default. Version 0.5 does not announce it.
     package var keyRetentionMs: Int64?
+    /// Whether the member accepts the slots of idempotency keys. Version 0.6 does not.
+    package var hasSlots: Bool
+
+    /// The JSON member for `hasSlots`.
+    package static let slotsMark: String = #""slots":true"#
 
     package init?(_ data: [UInt8]) {
         guard case .object(let object)? = try? JSONParser.parse(data),
@@ -123,6 +128,7 @@ package struct NodeAnnouncement: Equatable, Sendable {
         hasTLS = object["tls"] == .bool(true)
         version = object["version"]?.text
         keyRetentionMs = object["keyRetentionMs"]?.integer.map { max(0, $0) }
+        hasSlots = object["slots"] == .bool(true)
     }
 
     /// Whether the text is only a host and a port. Other text could make a URL lead to a different

@@ -36,7 +36,7 @@ extension Core {
         if now >= deadline { return complete(.unavailable(.busy)) }
         if let refusal = WriteAdmission.refusal(
             of: write, by: caller, participation, refusesGrowth: refusesGrowth,
-            refusesKey: caller.key != nil
+            refusesKey: caller.key.map { $0.name.slotWrite == nil } == true
                 && space.refusesKey(of: write, by: caller, in: replica.served))
         {
             return complete(refusal)

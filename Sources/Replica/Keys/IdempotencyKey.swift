@@ -4,17 +4,38 @@ package import ZnodeTree
 /// The name that a client has given to a write, so that the write is applied at most once.
 ///
 /// The write's transaction first creates a znode for the key, the key's *record*. Another copy of
-/// the write cannot create this znode again, so the leader refuses the whole copy.
+/// the write cannot create this znode again, so the leader refuses the whole copy. A later write of a
+/// *slot* raises the version of the record instead, which a copy cannot do again either.
 ///
 /// - Source: docs/internals/semantics.md, "Idempotency keys".
 package struct IdempotencyKey: Equatable, Sendable {
+    /// One of the writes that use a record again.
+    package struct SlotWrite: Equatable, Sendable {
+        package static let numbers: ClosedRange<Int32> = 1...999_999_999
+
+        /// The version that the write gives to the record.
+        package let number: Int32
+        /// Tells the write from that of a forked client, which has the same number.
+        package let nonce: UInt64
+
+        package init(number: Int32, nonce: UInt64) {
+            precondition(Self.numbers.contains(number), "the gateway checks the number")
+            self.number = number
+            self.nonce = nonce
+        }
+    }
+
     /// The path of the record.
     package let path: ZnodePath
+    /// Nil for an ordinary key, whose write creates the record.
+    package let slotWrite: SlotWrite?
 
     /// - Parameters:
     ///   - key: The client's text.
     ///   - owner: Identifies the client. The keys of different owners have different records.
-    package init(_ key: [UInt8], owner: Digest) {
+    ///   - slotWrite: Nil for an ordinary key.
+    package init(_ key: [UInt8], owner: Digest, slotWrite: SlotWrite? = nil) {
+        self.slotWrite = slotWrite
         var hash = SHA256()
         hash.update(owner.bytes)
         hash.update(key)
@@ -38,7 +59,8 @@ package struct IdempotencyKey: Equatable, Sendable {
     /// The ACL of the records and of their parent.
     package static let acl: [ACL] = ACL.ofKeyRecords
 
-    /// What all records add to `DataTree.liveBytes`. Their names and values have a fixed length.
+    /// What all records add to `DataTree.liveBytes`. Their names and values have a fixed length,
+    /// except that the few records of slots have eight bytes more.
     package static func recordBytes(in tree: borrowing DataTree) -> Int {
         176 * Int(tree.stat(of: SystemPath.outcomes)?.numChildren ?? 0)
     }
@@ -47,27 +69,63 @@ package struct IdempotencyKey: Equatable, Sendable {
     package struct Use: Sendable {
         package var path: ZnodePath
         package var content: KeyRecord
-        /// The transaction that has created the record.
+        /// The transaction of the write, or of its cancellation.
         package var zxid: Zxid
     }
 
-    /// The key's record; nil if the key is unused.
-    package func record(in tree: DataTree) -> Use? {
-        tree.find(path).map {
-            let content = KeyRecord(data: tree.data(of: $0) ?? [])
-            return Use(path: path, content: content, zxid: tree.stat(of: $0).czxid)
+    /// What a tree says about this key's write.
+    package enum State: Sendable {
+        /// The write could be applied now.
+        case unused
+        /// The write is applied or cancelled.
+        case used(Use)
+        /// The record says nothing about the write. If the tree is current, the slot has ended.
+        case lost
+    }
+
+    /// The version that the record has after this key's write.
+    private var version: Int32 { slotWrite?.number ?? 0 }
+
+    package func state(in tree: DataTree) -> State {
+        guard let record = tree.find(path) else { return slotWrite == nil ? .unused : .lost }
+        let stat = tree.stat(of: record)
+        guard stat.version == version else { return stat.version == version - 1 ? .unused : .lost }
+        let content = KeyRecord(data: tree.data(of: record) ?? [], hasNonce: slotWrite != nil)
+        guard content.nonce == slotWrite?.nonce else { return .lost }
+        return .used(Use(path: path, content: content, zxid: stat.mzxid))
+    }
+
+    /// The number of the slot's next write; nil unless the tree has this key's write.
+    package func nextNumber(in tree: DataTree) -> Int32? {
+        guard case .used(let use) = state(in: tree), use.content.kind != .cancelled else {
+            return nil
         }
+        return SlotWrite.numbers.contains(version + 1) ? version + 1 : nil
+    }
+
+    /// The operation that stores a record, and fails for each copy of the write.
+    func operation(storing record: KeyRecord) -> Operation {
+        guard let slotWrite else {
+            return .create(CreateOperation(path: path, data: record.data, acl: Self.acl))
+        }
+        var record = record
+        record.nonce = slotWrite.nonce
+        return .setData(path: path, data: record.data, version: slotWrite.number - 1)
     }
 
     /// A write that uses up the key, so that no copy of the client's write is applied later.
     package var cancellation: Write {
-        .create(path, data: KeyRecord(kind: .cancelled).data, CreateOptions(acl: Self.acl))
+        let data = KeyRecord(kind: .cancelled, nonce: slotWrite?.nonce).data
+        guard let slotWrite else { return .create(path, data: data, CreateOptions(acl: Self.acl)) }
+        return .put(path, data: data, .version(slotWrite.number - 1), nil)
     }
 
-    /// Whether an operation creates a record.
-    static func createsRecord(_ operation: Operation) -> Bool {
-        guard case .create(let create) = operation else { return false }
-        return create.path.parent == SystemPath.outcomes
+    /// Whether an operation creates or changes a record.
+    static func storesRecord(_ operation: Operation) -> Bool {
+        switch operation {
+        case .create, .setData: operation.path?.parent == SystemPath.outcomes
+        default: false
+        }
     }
 }
 
@@ -83,22 +141,32 @@ package struct KeyRecord: Equatable, Sendable {
     package var usedVersionCheck = false
     /// A hash of the request. It shows whether a request with the same key is a copy.
     package var fingerprint: [UInt8] = []
+    /// That of a slot's write; nil for an ordinary key.
+    package var nonce: UInt64?
+
+    private static let nonceBytes: Int = MemoryLayout<UInt64>.size
 
     var data: [UInt8] {
-        [UInt8](reserving: 2 + fingerprint.count) { data in
+        [UInt8](reserving: 2 + fingerprint.count + Self.nonceBytes) { data in
             data.put(bigEndian: kind.rawValue)
             data.put(bigEndian: UInt8(usedVersionCheck ? 1 : 0))
             data.put(bytes: fingerprint)
+            if let nonce { data.put(bigEndian: nonce) }
         }
     }
 }
 
 extension KeyRecord {
     /// Data that cannot be read count as a cancellation, so nothing more is applied with this key.
-    init(data: [UInt8]) {
+    init(data: [UInt8], hasNonce: Bool) {
         kind = data.first.flatMap(Kind.init) ?? .cancelled
         usedVersionCheck = data.dropFirst().first == 1
-        fingerprint = Array(data.dropFirst(2))
+        var rest = data.dropFirst(2)
+        if hasNonce, rest.count >= Self.nonceBytes {
+            nonce = rest.suffix(Self.nonceBytes).reduce(0) { $0 << 8 | UInt64($1) }
+            rest.removeLast(Self.nonceBytes)
+        }
+        fingerprint = Array(rest)
     }
 }
 

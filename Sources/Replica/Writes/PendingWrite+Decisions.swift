@@ -107,9 +107,12 @@ extension PendingWrite {
         var refusal = WriteOutcome.Refusal(.noSpace, zxid: result.zxid)
         if error == .marshallingError {
             refusal.reason = RequestSize(compiled.operation).refusal
-        } else if failing == 0, compiled.isKeyed, error == .nodeExists || error == .noNode {
+        } else if failing == 0, compiled.isKeyed,
+            [.nodeExists, .badVersion, .noNode].contains(error)
+        {
             // The parent of the records is missing only just after an upgrade.
-            refusal.reason = error == .nodeExists ? .keyUsed : .contended
+            let lacksParent = error == .noNode && caller.key?.name.slotWrite == nil
+            refusal.reason = lacksParent ? .contended : .keyUsed
         } else if failing == compiled.fenceIndex, error == .noNode {
             refusal.reason = .fenceLost
         } else if error != .noSpace {

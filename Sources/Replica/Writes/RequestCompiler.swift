@@ -16,7 +16,7 @@ package struct RequestCompiler: Sendable {
         /// multi.
         var indices: [Int]?
         var usesVersionCheck = false
-        /// Whether the first operation creates the record of an idempotency key.
+        /// Whether the first operation stores the record of an idempotency key.
         var isKeyed = false
         /// The index of the operation that checks that the fence exists.
         var fenceIndex: Int?
@@ -53,15 +53,13 @@ package struct RequestCompiler: Sendable {
             return fenced
         }
 
-        /// This request with the creation of a key's record in front. The record comes first, so
+        /// This request with the operation for a key's record in front. The record comes first, so
         /// that a copy of an applied write fails because of the record, and for no other reason.
         func keyed(by caller: Caller, _ kind: KeyRecord.Kind) -> Compiled {
             guard let (key, fingerprint) = caller.key else { return self }
             let record = KeyRecord(
                 kind: kind, usedVersionCheck: usesVersionCheck, fingerprint: fingerprint)
-            var keyed = prepending(
-                .create(CreateOperation(path: key.path, data: record.data, acl: IdempotencyKey.acl))
-            )
+            var keyed = prepending(key.operation(storing: record))
             keyed.isKeyed = true
             return keyed
         }

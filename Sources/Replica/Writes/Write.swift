@@ -182,7 +182,7 @@ extension Operation {
         case .delete, .check, .createSession, .closeSession, .deleteContainer, .reconfig, .handOver:
             false
         case .multi(let operations):
-            operations.first.map(IdempotencyKey.createsRecord) == true
+            operations.first.map(IdempotencyKey.storesRecord) == true
                 ? Self.causesGrowth(operations.dropFirst(), isKeyed: true)
                 : Self.causesGrowth(operations, isKeyed: false)
         }
@@ -291,7 +291,7 @@ package enum WriteOutcome: Sendable {
         case sessionMoved
         /// The fence, a znode that must exist, does not exist.
         case fenceLost
-        /// The key of the write has a record already.
+        /// The record of the write's key is not in the state before this write.
         case keyUsed
         /// The write would create or change an entry of a lock.
         case lockEntry

@@ -73,7 +73,7 @@ extension NodeSettings {
         announcement = Array(
             """
             {"http":"\(configuration.http.address)",\(secure)\(retention)"version":"\(Aviary.version)",\
-            \(Replica.largeRecordsMark),\(AccessLevel.newest.jsonMarks)}
+            \(Replica.largeRecordsMark),\(NodeAnnouncement.slotsMark),\(AccessLevel.newest.jsonMarks)}
             """.utf8)
         waitLimit = configuration.http.waitLimit
         waitsPerAddress = configuration.http.waitLimitPerAddress

@@ -17,38 +17,49 @@ from harness.waiting import eventually
 
 WRITES = int(os.environ.get("AVIARY_KEYED_WRITES", 20_000))
 WRITERS = 16
+# So many writes take far less than the retention.
+SLOT_WRITES = 500
 
 
 class Writer:
-    """Creates sequential znodes, and raises the version of a znode of its own, in turn."""
+    """Creates sequential znodes, and raises the version of a znode of its own, in turn.
+
+    Every other writer uses its keys again, as slots.
+    """
 
     def __init__(self, number, ensemble, seed):
         self.number, self.random = number, random.Random(f"{seed}-{number}")
         self.clients = [member.client(timeout=1) for member in ensemble]
         self.names, self.sets, self.tally = {}, 0, Counter()
+        self.offer = None
 
     def run(self):
         for turn in range(WRITES // WRITERS):
             key = f"{self.number}-{turn}"
+            header = f"{self.offer} {self.random.randbytes(8).hex()}" if self.offer else key
             if turn % 2:
-                request = ("PUT", znode(f"/versions/{self.number}"), key)
+                request = ("PUT", znode(f"/versions/{self.number}"), key, header)
             else:
-                request = ("POST", znode("/items", name="n-", sequential=True), key)
+                request = ("POST", znode("/items", name="n-", sequential=True), key, header)
             answers = [self.send(*request) for _ in range(self.random.randint(1, 3))]
             assert len({answer.body for answer in answers}) == 1, answers
+            self.tally["through a slot"] += bool(self.offer)
+            number = answers[0].headers["Aviary-Key-Next"]
+            goes_on = self.number % 2 and number and int(number) < SLOT_WRITES
+            self.offer = f"{header.split()[0]} {number}" if goes_on else None
             if turn % 2:
                 self.sets += 1
                 assert answers[0].json["stat"]["version"] == self.sets
             else:
                 self.names[answers[0].json["path"].removeprefix("/items/")] = key
 
-    def send(self, method, target, key):
+    def send(self, method, target, key, header):
         """Sends one copy, and another one for each node that fails."""
         deadline = time.monotonic() + 120
         while time.monotonic() < deadline:
             try:
                 client = self.random.choice(self.clients)
-                answer = client.request(method, target, key, {"Idempotency-Key": key})
+                answer = client.request(method, target, key, {"Idempotency-Key": header})
             except (OSError, http.client.HTTPException):
                 self.tally["no answer"] += 1
                 time.sleep(0.01)
@@ -102,6 +113,7 @@ def test_every_write_is_applied_exactly_once(make_ensemble):
     tally = sum((writer.tally for writer in writers), Counter())
     print(f"{WRITES} writes, {faults} leaders killed or frozen, answers: {dict(tally)}")
     assert faults >= 2
+    assert tally["through a slot"] > WRITES / 4
 
     names = {name: key for writer in writers for name, key in writer.names.items()}
     assert len(names) + sum(writer.sets for writer in writers) == WRITES

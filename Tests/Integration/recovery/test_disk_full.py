@@ -94,8 +94,10 @@ def sessions_are_refused(member):
 def reads_and_deletes_go_on(member, numbers, others=()):
     for number in numbers:
         member.http.get(znode(f"/doomed/{number}", consistency="linearizable")).expect(200)
-    first, *rest = numbers
+    first, second, *rest = numbers
     zxid = member.http.delete(znode(f"/doomed/{first}"), Idempotency_Key=f"delete-{first}").expect(204).zxid
+    through_slot = f"delete-{first} 1 0123456789abcdef"
+    member.http.delete(znode(f"/doomed/{second}"), Idempotency_Key=through_slot).expect(204)
     operations = [{"op": "check", "path": "/doomed"}]
     operations += [{"op": "delete", "path": f"/doomed/{number}"} for number in rest]
     zxid = member.http.post("/v1/transactions", {"operations": operations}).expect(200).zxid
