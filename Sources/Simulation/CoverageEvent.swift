@@ -35,6 +35,7 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
     // Clients.
     case writeAcknowledged, writeDenied, writeUnknown, clientGaveUp
     case copyRecognized, conditionHeld, conditionFailed, transactionCommitted, deletion
+    case slotWriteAcknowledged, slotWriteCancelled, slotLost
     case sessionOpened, sessionClosed, sessionExpired, sessionMoved, sessionConfirmed
     case ephemeralCreated, ephemeralGoneWithSession
     case linearizableRead, localRead, localReadWithoutLeader

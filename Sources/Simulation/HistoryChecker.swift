@@ -38,6 +38,10 @@ struct HistoryChecker {
     private var denied: Set<Int> = []
     /// The number of each write with an idempotency key, by the path of the key's record.
     private var keyed: [ZnodePath: Int] = [:]
+    /// The later writes of each slot, by the number of the write that creates its record.
+    private var slotWrites: [Int: [Int]] = [:]
+    /// For each write of a slot, the last transaction that has created the slot's record anew.
+    private var revivals: [Int: Zxid] = [:]
     /// The session and process of each write that was sent in a session.
     private var sources: [Int: WriteAttempt.Source] = [:]
     /// The last write of each source that has taken effect.
@@ -195,7 +199,10 @@ struct HistoryChecker {
     // MARK: What clients are told
 
     mutating func recordStart(_ attempt: WriteAttempt, key: IdempotencyKey? = nil) {
-        if let key { keyed[key.path] = attempt.number }
+        if let key, key.slotWrite == nil { keyed[key.path] = attempt.number }
+        if let key, key.slotWrite != nil, let first = keyed[key.path] {
+            slotWrites[first, default: []].append(attempt.number)
+        }
         sources[attempt.number] = attempt.source
     }
 
@@ -211,6 +218,12 @@ struct HistoryChecker {
             throw PropertyViolation(
                 "write \(number) took effect at \(earlier) and again at \(zxid)")
         }
+        // A copy of write 0 that outlasts the retention begins its slot again.
+        for later in slotWrites[number] ?? [] {
+            effects[later] = nil
+            denied.remove(later)
+            revivals[later] = zxid
+        }
         guard let source = sources[number] else { return }
         for (other, last) in lastWritten
         where other.session == source.session && other != source && last > number {
@@ -224,6 +237,12 @@ struct HistoryChecker {
         if let zxid = effects[attempt.number] {
             throw PropertyViolation("write \(attempt.number) is denied, but is at \(zxid)")
         }
+    }
+
+    /// Called when a node says that a slot's write was cancelled in the transaction `zxid`.
+    mutating func recordCancelled(_ attempt: WriteAttempt, at zxid: Zxid) throws(PropertyViolation)
+    {
+        if zxid > revivals[attempt.number] ?? .zero { try recordNotApplied(attempt) }
     }
 
     /// Called when a node refuses a write because a condition does not hold. The node has applied

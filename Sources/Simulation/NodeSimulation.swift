@@ -30,6 +30,7 @@ package final class NodeSimulation {
     private(set) var haveAllComeBack = false
     private let hasWrongDigests: Bool
     private let hasKeys: Bool
+    private let hasSlots: Bool
     private let hasHandovers: Bool
     let hasPortClients: Bool
     /// When the port of some node first served in each epoch.
@@ -87,6 +88,7 @@ package final class NodeSimulation {
         hasWrongDigests = voters > 1 && seed % 4 == 3 && memberChanges == nil
         hasHandovers = memberChanges != nil || (seed % 17 == 8 && strangeDisk == nil)
         hasKeys = seed % 7 == 2
+        hasSlots = seed % 14 == 12
         hasPortClients = seed % 9 == 0
         self.keepsTrace = keepsTrace
         self.strangeDisk = voters > 1 ? strangeDisk : nil
@@ -131,6 +133,7 @@ package final class NodeSimulation {
         if hasWrongDigests { planWrongDigests() }
         if faults.reserveBytes > 0 { shareFullDisksPeriodically() }
         if hasKeys { writeWithKey() }
+        if hasSlots { beginSlot() }
         if hasPortClients {
             for isSteady in [false, false, true, true] {
                 SimulatedZooKeeperClient(environment: self, isSteady: isSteady).step()
