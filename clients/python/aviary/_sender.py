@@ -7,7 +7,6 @@ import logging
 import math
 import os
 import random
-import secrets
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field, replace
@@ -16,6 +15,7 @@ import httpx
 
 from ._connection import Connection, Request, finite
 from ._key import USUAL_RETENTION, Key
+from ._slots import Slots
 from ._tasks import Lifetime
 from ._time import Stopwatch, pause
 from ._token import LONGEST_TOKEN_WAIT
@@ -89,6 +89,7 @@ class Sender:
         self.token = connection.token
         self._heard: dict[str, Stopwatch] = {}
         self._tally = _Tally()
+        self._key_slots = Slots()
 
     @property
     def writes(self) -> int:
@@ -184,14 +185,21 @@ class Sender:
 
     async def once(self, request: Request) -> httpx.Response:
         """Sends a write with an idempotency key, and finds out its outcome if that is possible."""
-        text = secrets.token_hex(16)
-        key = Key(text)
+        slot = self._key_slots.take(owner=(os.getpid(), self.token.headers()))
+        text = slot.new_header()
+        answer = await self._send_keyed(request, text, Key(text, is_slot=slot.number > 0))
+        self._key_slots.keep_if_offered(slot, answer.headers)
+        return answer
+
+    async def _send_keyed(self, request: Request, text: str, key: Key) -> httpx.Response:
         age = Stopwatch()
         request = replace(request, headers={**request.headers, "Idempotency-Key": text}, key=key)
         timeout = min(self.timeout, _LONGEST_WRITE)
         try:
             return await self.send(request, timeout)
         except AviaryError as error:
+            if error.code == "slot-lost":
+                raise
             key.note_lost_copy(age)
             key.use_reserve()
             # The last attempt may have used a second of the allowance.
@@ -338,7 +346,13 @@ class Sender:
     async def _ask(
         self, node: str, request: Request, patience: float, limit: float
     ) -> httpx.Response:
-        answer = await self._connection.exchange(node, request, patience, limit)
+        try:
+            answer = await self._connection.exchange(node, request, patience, limit)
+        except AviaryError as error:
+            if request.key and request.key.is_unreadable_for_node(error):
+                # A proxy may have passed the write on to a newer node before.
+                raise AviaryError("unavailable", "it went back to 0.6", outcome="unknown") from None
+            raise
         self._heard[node] = Stopwatch()
         # A node without a leader learns of no changes.
         if answer.headers.get("Aviary-Role") == "looking":
@@ -359,4 +373,6 @@ def _shuffled(nodes: list[str]) -> list[str]:
 def _is_temporary(error: AviaryError, repeatable: bool) -> bool:
     if error.outcome == "not-applied":
         return bool(error.problem.get("retryable")) and error.code not in _LASTING
+    if error.code == "slot-lost":
+        return False
     return repeatable and (error.outcome == "unknown" or error.code == "node-behind")

@@ -1,0 +1,55 @@
+"""Lets a busy client use its idempotency keys again. See docs/internals/semantics.md, "Slots"."""
+
+import secrets
+from collections import deque
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+
+from ._key import retention_in
+from ._time import Stopwatch
+
+# In seconds. A slower client makes few keys, and its slot might not outlast a restore.
+_MAX_IDLE = 1
+
+
+@dataclass(frozen=True)
+class Slot:
+    """A key, and the number of its next write."""
+
+    owner: object
+    """The process and the credentials that may use the slot."""
+    key: str = field(default_factory=lambda: secrets.token_hex(16))
+    number: int = 0
+    age: Stopwatch = field(default_factory=Stopwatch)
+    max_age: float = 0
+    idle: Stopwatch = field(default_factory=Stopwatch)
+
+    def new_header(self) -> str:
+        """The `Idempotency-Key` for all copies of one write."""
+        return f"{self.key} {self.number} {secrets.token_hex(8)}" if self.number else self.key
+
+    def is_usable_by(self, owner: object) -> bool:
+        is_fresh = self.idle.elapsed < _MAX_IDLE and self.age.elapsed < self.max_age
+        return is_fresh and self.owner == owner
+
+
+class Slots:
+    """The slots that no write is using. Several threads may share them."""
+
+    def __init__(self) -> None:
+        self._free: deque[Slot] = deque()
+
+    def take(self, owner: object) -> Slot:
+        with suppress(IndexError):
+            while True:
+                if (slot := self._free.pop()).is_usable_by(owner):
+                    return slot
+        return Slot(owner)
+
+    def keep_if_offered(self, slot: Slot, headers: Mapping[str, str]) -> None:
+        """`headers` are those of the successful answer to the slot's write."""
+        number = slot.number + 1
+        if headers.get("Aviary-Key-Next") == str(number):
+            max_age = retention_in(headers) / 10
+            self._free.append(replace(slot, number=number, max_age=max_age, idle=Stopwatch()))
