@@ -170,6 +170,9 @@ static const unsigned char client_idle_sessions_js[] = {
 static const unsigned char client_json_js[] = {
 #embed "../../clients/javascript/client/json.js"
 };
+static const unsigned char client_key_slots_js[] = {
+#embed "../../clients/javascript/client/key-slots.js"
+};
 static const unsigned char client_options_js[] = {
 #embed "../../clients/javascript/client/options.js"
 };
@@ -336,6 +339,7 @@ static const struct {
     {"/client/exchange.js", client_exchange_js, sizeof client_exchange_js},
     {"/client/idle-sessions.js", client_idle_sessions_js, sizeof client_idle_sessions_js},
     {"/client/json.js", client_json_js, sizeof client_json_js},
+    {"/client/key-slots.js", client_key_slots_js, sizeof client_key_slots_js},
     {"/client/options.js", client_options_js, sizeof client_options_js},
     {"/client/patch.js", client_patch_js, sizeof client_patch_js},
     {"/client/platform.js", client_platform_js, sizeof client_platform_js},

@@ -347,7 +347,8 @@ export class Aviary {
     const content = enveloped(body, isValue ? acl : undefined)
     if (acl && !isValue) query = { ...query, acl: JSON.stringify(acl) }
     const headers = { 'If-Match': ifMatch, 'Aviary-Fence': fence, ...session?.headers, ...content.headers }
-    const { json, zxid } = await this.request('/v1/' + target, { method, body: content.body, query, headers, signal, once: true })
+    const request = { method, body: content.body, query, headers, signal, once: true, mayUseSlot: true }
+    const { json, zxid } = await this.request('/v1/' + target, request)
     return { ...json, zxid }
   }
 }

@@ -26,6 +26,7 @@ import { following } from './time.js'
  * @property {boolean} [spreads] Asks the nodes in the client's random order.
  * @property {Shortcut} [shortcut]
  * @property {import('./retries.js').Key} [key] The idempotency key that it sends, cancels or asks about.
+ * @property {boolean} [mayUseSlot] With `once`: its headers name no other credentials, so it may use a key again.
  * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
  * @property {() => void} [onAttempt] Is called before each copy is sent.
  * @property {() => void} [onRefusedToken] Is called before the wait for a new token.

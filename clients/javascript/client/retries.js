@@ -9,6 +9,15 @@ export const longestWrite = usualRetention / 2
 /** The time after a limit in which a call may learn an outcome, or leave a queue. */
 export const allowance = 3000
 
+/**
+ * For how long keys are kept, according to a node's answer.
+ * @param {Headers} headers
+ */
+export function retentionIn(headers) {
+  const stated = parseInt(headers.get('Aviary-Key-Retention-Ms') ?? '')
+  return stated < usualRetention ? stated : usualRetention
+}
+
 /** @param {number} round Counts from 0. @param {number} chance From 0 to 1. */
 export const pauseAfter = (round, chance = Math.random()) => Math.min(100 * 2 ** round, 2000) * (1 - chance / 2)
 
@@ -37,6 +46,7 @@ export const isOfOneAddress = code => code === 'certificate' || code === 'origin
  * @param {boolean} repeatable
  */
 export function isTemporary({ code, outcome, problem }, repeatable) {
+  if (code === 'slot-lost') return false
   if (outcome !== 'not-applied') return repeatable && (outcome === 'unknown' || code === 'node-behind')
   return isOfOneAddress(code) || Boolean(problem.retryable) && !['held', 'no-space', 'too-many-keys'].includes(code)
 }
@@ -44,8 +54,10 @@ export function isTemporary({ code, outcome, problem }, repeatable) {
 /** Decides whether an idempotency key may still be sent. All requests of one call share it. */
 export class Key {
   /** @param {string} text */
-  constructor(text) {
+  constructor(text, { isSlot = false } = {}) {
     this.target = '/v1/outcomes/' + encodeURIComponent(text)
+    /** @private */
+    this.isSlot = isSlot
     /** @private No copy that may have been applied is older. */
     this.age = stopwatch()
     /** @private The time since a node has stated the retention. */
@@ -77,9 +89,14 @@ export class Key {
   noteAnswer(headers) {
     if (!headers.has('Aviary-Node')) return
     this.confirmed = stopwatch()
-    const stated = parseInt(headers.get('Aviary-Key-Retention-Ms') ?? '')
-    if (stated < this.retention) this.retention = stated
+    this.retention = Math.min(this.retention, retentionIn(headers))
   }
+
+  /**
+   * Whether a node of version 0.6 has refused a slot. It has not looked at the write.
+   * @param {import('./error.js').AviaryError} error
+   */
+  isUnreadableForNode({ code, message }) { return this.isSlot && code === 'bad-request' && message.startsWith('An idempotency key has 1 to 255') }
 
   /**
    * The key's age counts from the first attempt whose outcome is unknown.

@@ -1,5 +1,6 @@
 import { AviaryError, expecting } from './error.js'
 import { exchange } from './exchange.js'
+import { KeySlots, newHeader, newKey } from './key-slots.js'
 import { warnOfUnknown } from './options.js'
 import { environment, loadCrypto } from './platform.js'
 import { allowance, isOfOneAddress, isTemporary, isWorthTrying, Key, longestWrite, patienceIn, pauseAfter } from './retries.js'
@@ -92,6 +93,8 @@ export class Sender {
     this.heard = new Map()
     /** @private */
     this.slots = new Slots(64)
+    /** @private */
+    this.keySlots = new KeySlots()
     /** @private Subscriptions read at the same moment. Many handshakes at once would all time out. */
     this.subscriptionSlots = new Slots(6)
     /** @private @type {Map<string, AviaryError>} Why a subscription's round has last failed at all nodes. */
@@ -119,15 +122,30 @@ export class Sender {
       return this.rounds(target, ownKey ? { ...request, key: new Key(ownKey) } : request)
     }
     const random = globalThis.crypto ?? await loadCrypto()
-    const text = random.getRandomValues(new Uint32Array(4)).join('-')
-    const key = new Key(text)
+    if (!request.mayUseSlot) return this.sendKeyed(target, request, newKey(random))
+    if (this.tokenFile) this.token = await readToken(this.tokenFile, this.token)
+    const slot = this.keySlots.take(this.token, random)
+    const answer = await this.sendKeyed(target, request, newHeader(slot, random), { isSlot: slot.number > 0 })
+    this.keySlots.keepIfOffered(slot, answer.headers)
+    return answer
+  }
+
+  /**
+   * Sends a write with the idempotency key `text`, and finds out its outcome if that is possible.
+   * @private
+   * @param {string} target
+   * @param {Request} request
+   * @param {string} text
+   */
+  async sendKeyed(target, request, text, { isSlot = false } = {}) {
+    const key = new Key(text, { isSlot })
     const timeout = Math.min(request.timeout ?? this.timeout, longestWrite)
     const keyed = { ...request, key, timeout, repeatable: true, headers: { ...request.headers, 'Idempotency-Key': text } }
     const age = stopwatch()
     try {
       return await this.rounds(target, keyed)
     } catch (error) {
-      if (!(error instanceof AviaryError) || error.outcome !== 'unknown' || request.signal?.aborted) throw error
+      if (!(error instanceof AviaryError) || error.outcome !== 'unknown' || error.code === 'slot-lost' || request.signal?.aborted) throw error
       key.noteLostCopy(age)
       key.useReserve()
       const limit = age() + Math.min(allowance, key.remaining)
@@ -416,7 +434,11 @@ export class Sender {
   /** @private @param {string} node @param {string} target @param {Request} request */
   async ask(node, target, request) {
     const headers = { Authorization: this.token && `Bearer ${this.token}`, ...request.headers }
-    const answer = await exchange(node, target, { credentials: this.credentials, ...request, headers })
+    const answer = await exchange(node, target, { credentials: this.credentials, ...request, headers }).catch(error => {
+      if (!request.key?.isUnreadableForNode(error)) throw error
+      // A proxy may have passed the write on to a newer node before.
+      throw new AviaryError('unavailable', 'it went back to 0.6', { outcome: 'unknown' })
+    })
     // A node without a leader learns of no changes.
     if (answer.headers.get('Aviary-Role') === 'looking') this.leave(node)
     else this.heard.set(node, stopwatch())

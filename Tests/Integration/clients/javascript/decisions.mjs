@@ -1,9 +1,11 @@
 // The client's decisions, without a node.
 
 import assert from 'node:assert/strict'
+import { webcrypto } from 'node:crypto'
 import { test } from 'node:test'
 import { newestFirst } from '../../../../clients/javascript/client/cache.js'
 import { LongNumber, parse, stringify } from '../../../../clients/javascript/client/json.js'
+import { KeySlots, newHeader } from '../../../../clients/javascript/client/key-slots.js'
 import { RenewalPlan } from '../../../../clients/javascript/client/renewal-plan.js'
 import { isTemporary, pauseAfter } from '../../../../clients/javascript/client/retries.js'
 import { expiryOf, sharedCalls } from '../../../../clients/javascript/client/token.js'
@@ -81,4 +83,30 @@ test('a failed token function names its cause', async () => {
     [() => ({ token: 'a' }), /no text/],
     [() => 'two\nlines', /one line/],
   ]) await assert.rejects(sharedCalls(getToken)(), { code: 'unauthenticated', message })
+})
+
+test('a slot is used again only while it is offered, fresh and the client\'s own', context => {
+  let now = Date.now()
+  context.mock.method(Date, 'now', () => now)
+  context.mock.method(performance, 'now', () => now)
+  for (const [offer, retention, age, idle, token, isUsedAgain] of [
+    ['1', '', 0, 999, 'a', true],
+    ['1', '', 0, 1000, 'a', false],
+    ['1', '', 59_999, 0, 'a', true],
+    ['1', '', 60_000, 0, 'a', false],
+    ['1', '60000', 6000, 0, 'a', false],
+    ['1', '', 0, 0, 'b', false],
+    ['2', '', 0, 0, 'a', false],
+    ['', '', 0, 0, 'a', false],
+  ]) {
+    const slots = new KeySlots()
+    const first = slots.take('a', webcrypto)
+    now += age
+    slots.keepIfOffered(first, new Headers({ 'Aviary-Key-Next': offer, 'Aviary-Key-Retention-Ms': retention }))
+    now += idle
+    const header = newHeader(slots.take(token, webcrypto), webcrypto)
+    assert.equal(new RegExp(`^${first.key} 1 [0-9a-f]{16}$`).test(header), isUsedAgain)
+    assert.equal(header.startsWith(first.key), isUsedAgain)
+    assert.equal(slots.take(token, webcrypto).number, 0)
+  }
 })

@@ -39,6 +39,7 @@ export function exchange(node: string, target: string, request: Request & Intern
  * @property {boolean} [spreads] Asks the nodes in the client's random order.
  * @property {Shortcut} [shortcut]
  * @property {import('./retries.js').Key} [key] The idempotency key that it sends, cancels or asks about.
+ * @property {boolean} [mayUseSlot] With `once`: its headers name no other credentials, so it may use a key again.
  * @property {boolean} [isCleanup] Skips the queue, and is sent also after `close()`.
  * @property {() => void} [onAttempt] Is called before each copy is sent.
  * @property {() => void} [onRefusedToken] Is called before the wait for a new token.
@@ -116,6 +117,10 @@ export type Internals = {
      * The idempotency key that it sends, cancels or asks about.
      */
     key?: import("./retries.js").Key | undefined;
+    /**
+     * With `once`: its headers name no other credentials, so it may use a key again.
+     */
+    mayUseSlot?: boolean | undefined;
     /**
      * Skips the queue, and is sent also after `close()`.
      */

@@ -28,6 +28,8 @@ export class Sender {
     private heard;
     /** @private */
     private slots;
+    /** @private */
+    private keySlots;
     /** @private Subscriptions read at the same moment. Many handshakes at once would all time out. */
     private subscriptionSlots;
     /** @private @type {Map<string, AviaryError>} Why a subscription's round has last failed at all nodes. */
@@ -45,6 +47,14 @@ export class Sender {
     close(): Promise<void>;
     /** @param {string} target @param {Request} request @returns {Promise<Answer>} */
     send(target: string, request?: Request): Promise<Answer>;
+    /**
+     * Sends a write with the idempotency key `text`, and finds out its outcome if that is possible.
+     * @private
+     * @param {string} target
+     * @param {Request} request
+     * @param {string} text
+     */
+    private sendKeyed;
     /**
      * If a node has no room for the wait, waits here instead, and then asks without a wait.
      * @private
