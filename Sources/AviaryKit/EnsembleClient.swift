@@ -26,6 +26,7 @@ public final class EnsembleClient: Sendable {
     /// The node that has last served a write, and when.
     private let lastWrite: Mutex<(endpoint: Endpoint, time: ContinuousClock.Instant)?> = Mutex(nil)
     let writes: WriteCount
+    private let keySlots: KeySlots = KeySlots()
     private let hasReportedWarning: Atomic<Bool> = Atomic(false)
     private let hasReportedCrowd: Atomic<Bool> = Atomic(false)
     let spellings: NumberSpellings = NumberSpellings()
@@ -139,7 +140,9 @@ public final class EnsembleClient: Sendable {
         if let refusal = request.refusal { throw refusal }
         if request.isOfSubscription { return try await waitOrPoll(request, within: limit) }
         var (request, mayBeApplied) = (request, false)
-        if let key = request.key { request.keyExpiry = IdempotencyKeyExpiry(key, now: now) }
+        if let key = request.key {
+            request.keyExpiry = IdempotencyKeyExpiry(key, isOfSlot: request.isOfSlot, now: now)
+        }
         let isTooLong = request.key != nil && limit ?? timeout > Self.keyLifetime
         let limit = isTooLong ? Self.keyLifetime : limit
         var end = ContinuousClock.now + (limit ?? timeout) + Self.allowance
@@ -159,7 +162,9 @@ public final class EnsembleClient: Sendable {
             if mayBeApplied, error.outcome == .notApplied, request.method != .GET {
                 error.outcome = .unknown
             }
-            guard mayBeApplied, request.key != nil, let key = request.keyExpiry else { throw error }
+            guard mayBeApplied, request.key != nil, let key = request.keyExpiry,
+                error.code != "slot-lost"
+            else { throw error }
             key.extendForOutcomeLookup()
             error.outcome = .notApplied
             // The last attempt may have been one that is not cut short.
@@ -175,6 +180,14 @@ public final class EnsembleClient: Sendable {
             throw AviaryError(
                 .outcomeUnknown, "the write has happened, but \(error)", outcome: .applied)
         }
+    }
+
+    /// Like `send`, for a write of znodes that gets an idempotency key, or the next write of a slot.
+    func sendOnce(_ request: Request) async throws(AviaryError) -> Answer {
+        let slot = keySlots.take(token: tokenFile?.token, now: now())
+        let answer = try await send(request.once(through: slot))
+        keySlots.keepIfOffered(slot, in: answer, now: now())
+        return answer
     }
 
     /// If a node has no capacity for the wait, waits here instead, and then asks without a wait.
@@ -444,9 +457,7 @@ public final class EnsembleClient: Sendable {
         case .success(var answer):
             answer.endpoint = endpoint
             answer.sentAt = sentAt
-            if answer.isFromNode {
-                request.keyExpiry?.noteRetention(answer.header("Aviary-Key-Retention-Ms"))
-            }
+            if answer.isFromNode { request.keyExpiry?.noteRetention(in: answer) }
             if request.headers["Aviary-Message"] != nil,
                 let warning = answer.header("Aviary-Warning"),
                 !hasReportedWarning.exchange(true, ordering: .relaxed)
@@ -459,7 +470,15 @@ public final class EnsembleClient: Sendable {
                 throw AviaryError(foreign: answer, from: endpoint, to: request)
             }
             failure = AviaryError(answer, wording)
-            if failure.kind == .outcomeUnknown { failure.isTemporary = request.isRepeatable }
+            if failure.kind == .outcomeUnknown {
+                failure.isTemporary = request.isRepeatable && failure.code != "slot-lost"
+            }
+            if request.keyExpiry?.isOfSlot == true, KeySlots.isRefusalOfOlderNode(answer) {
+                // A proxy may have passed the write on to a newer node before.
+                failure = AviaryError(.unavailable, "it went back to 0.6", outcome: .unknown)
+                failure.isTemporary = true
+                failure.contact = .node
+            }
             // The write is applied, and another node has its answer.
             if request.key != nil, failure.code == "node-behind" { failure.isTemporary = true }
             if request.file != nil { failure.isTemporary = false }

@@ -20,10 +20,13 @@ final class IdempotencyKeyExpiry: Sendable {
 
     /// The address of the key's outcome.
     let target: String
+    /// Whether the key is a later write of a slot.
+    let isOfSlot: Bool
     private let now: @Sendable () -> ContinuousClock.Instant
     private let state: Mutex<State>
 
-    init(_ key: String, now: @escaping @Sendable () -> ContinuousClock.Instant) {
+    init(_ key: String, isOfSlot: Bool, now: @escaping @Sendable () -> ContinuousClock.Instant) {
+        self.isOfSlot = isOfSlot
         target = "/v1/outcomes/" + Request.escaped(key.utf8)
         self.now = now
         state = Mutex(State(start: now()))
@@ -47,11 +50,16 @@ final class IdempotencyKeyExpiry: Sendable {
         state.withLock { $0.mayBeUsed && $0.confirmed.map { now() - $0 > .seconds(1) } != false }
     }
 
-    /// Notes a node's answer. `milliseconds` is its `Aviary-Key-Retention-Ms`.
-    func noteRetention(_ milliseconds: String?) {
-        let stated = milliseconds.flatMap { UInt32($0) }.map { Duration.milliseconds($0) }
+    /// For how long keys are kept, according to a node's answer.
+    static func retention(in answer: Answer) -> Duration {
+        let stated = answer.header("Aviary-Key-Retention-Ms").flatMap { UInt32($0) }
+        return min(usualRetention, stated.map { .milliseconds($0) } ?? usualRetention)
+    }
+
+    /// Notes a node's answer.
+    func noteRetention(in answer: Answer) {
         state.withLock {
-            $0.retention = min($0.retention, stated ?? Self.usualRetention)
+            $0.retention = min($0.retention, Self.retention(in: answer))
             $0.confirmed = now()
         }
     }

@@ -18,6 +18,8 @@ public struct AviaryRequest: Sendable {
     public var patience: Duration?
     /// The idempotency key that the request sends, cancels or asks about.
     var keyExpiry: IdempotencyKeyExpiry?
+    /// Whether that key is a later write of a slot.
+    var isOfSlot: Bool = false
     /// Ends the call even if the request has its own `patience`.
     var deadline: ContinuousClock.Instant?
     var backoff: Backoff = Backoff()
@@ -136,10 +138,16 @@ public struct AviaryRequest: Sendable {
     }
 
     /// Gives a write of znodes a new idempotency key, so that it can be sent several times.
-    public func once() -> Self {
-        with(header: "Idempotency-Key", UUID().uuidString.lowercased().filter { $0 != "-" })
-            .repeatable()
+    public func once() -> Self { with(header: "Idempotency-Key", Self.newKey()).repeatable() }
+
+    /// Like `once`, with the next write of a slot.
+    func once(through slot: KeySlots.Slot) -> Self {
+        var request = with(header: "Idempotency-Key", slot.newHeader()).repeatable()
+        request.isOfSlot = slot.number > 0
+        return request
     }
+
+    static func newKey() -> String { UUID().uuidString.lowercased().filter { $0 != "-" } }
 
     /// Whether the node may be silent for longer than during an ordinary wait.
     var isSlow: Bool { patience ?? .zero > .seconds(60) }

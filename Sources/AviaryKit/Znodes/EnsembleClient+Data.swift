@@ -221,8 +221,8 @@ extension EnsembleClient {
         async throws(AviaryError) -> ZnodeWrite
     {
         struct Written: Decodable { let path: String? }
-        let answer = try await send(
-            request.with(header: "If-Match", tag).with(header: "Aviary-Fence", fence).once())
+        let answer = try await sendOnce(
+            request.with(header: "If-Match", tag).with(header: "Aviary-Fence", fence))
         guard let zxid = answer.zxid else {
             throw AviaryError(.outcomeUnknown, "the answer has no zxid; is it from an Aviary node?")
         }
