@@ -1,4 +1,5 @@
 import AviaryClient
+import Foundation
 
 /// Makes one call for Tests/Integration/client_contract/test_contract.py, and prints its result.
 @main struct ContractDriver {
@@ -18,12 +19,26 @@ import AviaryClient
         }
     }
 
+    private static func createMany(_ path: String, _ client: EnsembleClient) async {
+        let stop = ProcessInfo.processInfo.environment["TEST_STOP"] ?? "/"
+        for number in 0... {
+            if FileManager.default.fileExists(atPath: stop) { return }
+            do {
+                try await client.create(path + "/job", "\(number)", sequential: true)
+                print("applied")
+            } catch {
+                print("\(error.code ?? "unavailable"):\(error.outcome.rawValue)")
+            }
+        }
+    }
+
     private static func call(_ name: String, _ path: String, _ client: EnsembleClient) async throws
         -> String
     {
         switch name {
         case "get": if try await client.get(path)?.text != "value" { return "wrong-value" }
         case "create": try await client.create(path + "/job", sequential: true)
+        case "create-many": await createMany(path, client)
         case "live": for try await _ in client.live(path) { break }
         case "lock": try await client.withLock(path) { _ in }
         case "lock-within-1s": try await client.withLock(path, wait: .seconds(1)) { _ in }

@@ -1,5 +1,6 @@
 // Makes one call of test_contract.py with the JavaScript client.
 
+import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 import { Aviary } from '../../../clients/javascript/client.js'
@@ -13,6 +14,12 @@ const calls = {
     if ((await aviary.get(path)).text !== 'value') throw new Error('The value is wrong.')
   },
   create: () => aviary.create(`${path}/job`, 'x', { sequential: true }),
+  async 'create-many'() {
+    for (let number = 0; !existsSync(process.env.TEST_STOP); number++) {
+      const creation = aviary.create(`${path}/job`, `${number}`, { sequential: true })
+      console.log(await creation.then(() => 'applied', error => `${error.code}:${error.outcome}`))
+    }
+  },
   async live() {
     for await (const state of aviary.live(path)) return state['.']
   },

@@ -1,10 +1,22 @@
 """Makes one call with the Python client. test_contract.py describes the arguments."""
 
+import itertools
 import os
 import sys
 from pathlib import Path
 
 from aviary import Aviary, AviaryError
+
+
+def create_many(aviary: Aviary, path: str) -> None:
+    for number in itertools.count():
+        if os.path.exists(os.environ["TEST_STOP"]):
+            return
+        try:
+            aviary.create(f"{path}/job", str(number), sequential=True)
+            print("applied")
+        except AviaryError as error:
+            print(f"{error.code}:{error.outcome}")
 
 
 def make(aviary: Aviary, call: str, path: str) -> None:
@@ -13,6 +25,16 @@ def make(aviary: Aviary, call: str, path: str) -> None:
             assert aviary.get(path).text == "value"
         case "create":
             aviary.create(f"{path}/job", "x", sequential=True)
+        case "create-many":
+            create_many(aviary, path)
+        case "create-in-fork":
+            for value in ("a", "b"):
+                aviary.create(f"{path}/job", value, sequential=True)
+            if child := os.fork():
+                assert os.waitpid(child, 0)[1] == 0
+            aviary.create(f"{path}/job", "parent" if child else "child", sequential=True)
+            if not child:
+                os._exit(0)
         case "live":
             next(aviary.live(path))
         case "lock" | "lock-within-1s" | "lock-at-once":

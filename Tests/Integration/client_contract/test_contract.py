@@ -6,6 +6,8 @@ The calls are:
 
     get             reads PATH, whose value must be `value`
     create          creates the sequential znode PATH/job
+    create-many     creates such znodes with the values 0, 1, … until the file TEST_STOP exists,
+                    and first prints a line for each: `applied`, or `CODE:OUTCOME`
     live            waits for the first state of the document PATH
     lock            takes the lock PATH, and releases it
     lock-within-1s  does the same with a `wait` of one second
@@ -19,9 +21,7 @@ The calls are:
 import contextlib
 import ssl
 import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 from harness import aviary
@@ -29,15 +29,10 @@ from harness.client import children, znode
 from harness.libraries import compile_library
 from harness.waiting import eventually
 
+from .busy import DRIVERS, HERE
 from .script import HAND_OVERS, SHORT_RETENTION, TOKEN_CHANGES, Address
 from .table import TABLE
 
-HERE = Path(__file__).parent
-DRIVERS = {
-    "python": [sys.executable, HERE / "driver.py"],
-    "javascript": ["node", HERE / "driver.mjs"],
-    "swift": [aviary.ROOT / ".build/debug/ContractDriver"],
-}
 STATUSES = {"ok": 0, "unavailable": 69, "applied": 74, "unknown": 74, "lock-lost": 76}
 STATUSES |= {"unauthenticated": 77, "certificate": 77, "too-many-keys": 69}
 

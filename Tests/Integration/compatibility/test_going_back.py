@@ -1,9 +1,11 @@
 """Members go back to the previous minor version one by one, and keep all that was written."""
 
 import os
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+from client_contract.busy import BusyClient
 from harness import aviary, earlier
 from harness.client import znode
 from harness.load import Load
@@ -127,6 +129,40 @@ def test_members_that_never_ran_the_previous_release_go_back(tmp_path):
             managed.check(node, site.issuer, expected)
             with node.client() as http:
                 load.check(http)
+
+
+def test_busy_clients_lose_no_write_when_their_slots_end(tmp_path):
+    previous = previous_executable()
+    with managed.opened(tmp_path) as site, ExitStack() as stack:
+        members = site.nodes[:3]
+        managed.found(*members)
+        authority = str(members[0].folder / "ca.pem")
+        variables = {"AVIARY_CACERT": authority, "NODE_EXTRA_CA_CERTS": authority}
+        variables["AVIARY_TOKEN"] = f"@{members[0].data / 'admin-token'}"
+        urls = ",".join(f"https://127.0.0.1:{node.port}" for node in members)
+        clients = [
+            stack.enter_context(BusyClient(name, urls, f"/{name}", tmp_path, 60, variables))
+            for name in ("python", "javascript")
+        ]
+
+        def count(node, path):
+            return node.get(znode(path)).expect(200).json["stat"]["numChildren"]
+
+        def count_writes(node):
+            return sum(count(node, each.path) for each in clients)
+
+        eventually(
+            lambda: count_writes(members[0]) > count(members[0], "/aviary/outcomes") + 200,
+            "the clients use slots",
+        )
+        with Load(map(Writable, members), count=1) as load:
+            for node in members:
+                replace(node, previous, load)
+        for each in clients:
+            told = each.finish()
+            assert set(told) == {"applied"}
+            with members[0].client() as http:
+                assert each.stored(http) == list(range(len(told)))
 
 
 def test_declared_members_go_back(tmp_path):
