@@ -26,6 +26,17 @@ def _longest_idle(is_renewal: bool) -> float:
     return 50 if is_renewal else 5
 
 
+def _follow_gevent(tls: ssl.SSLContext) -> None:
+    """Gives a context the class that it would have if gevent had patched `ssl` before.
+
+    anyio uses any other class only in its worker threads. After such a late patch, those are
+    greenlets that share a real lock, so two handshakes at once would stop the loop for good.
+    """
+    current = ssl.SSLContext
+    if current.__module__.startswith("gevent.") and type(tls) is current.__base__:
+        tls.__class__ = current
+
+
 class Pool:
     """Each connection has its own transport, because the work of a shared one grows with the square
     of its connections. There is no limit, because a renewal must never queue behind waiting reads.
@@ -44,6 +55,7 @@ class Pool:
     @contextmanager
     def transport(self, url: httpx.URL, is_renewal: bool) -> Iterator[httpx.AsyncHTTPTransport]:
         """Unlike a client of httpx, a transport logs no requests and ignores HTTP_PROXY."""
+        _follow_gevent(self._tls)
         idle = self._idle[url.netloc, is_renewal]
         if idle:
             transport, _ = idle.pop()

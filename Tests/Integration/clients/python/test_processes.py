@@ -1,6 +1,7 @@
 """Forks, gevent, event loops, and what a program leaves behind."""
 
 import pytest
+from harness import access, tls
 
 PATCH = "from gevent import monkey; monkey.patch_all(ssl={})"
 FORK = """
@@ -61,6 +62,25 @@ except AviaryError as error:
 client.close()
 """
     )
+
+
+def test_handshakes_at_once_after_a_late_patch(run, make_ensemble, tmp_path):
+    authority = tls.Authority(tmp_path / "tls")
+    line = access.write_tokens(tmp_path / "tokens", app="read").read_text()
+    authority.tokens.write_text(authority.tokens.read_text() + line)
+    ensemble = tls.secure(make_ensemble(["aviary"], start=False), authority).start().wait_ready()
+    run(f"""
+import warnings
+from aviary import Aviary
+client = Aviary(
+    "127.0.0.1:{ensemble[1].seat.http}", cacert="{authority.ca}", token="{access.token_of("app")}"
+)
+warnings.filterwarnings("ignore", "Monkey-patching ssl")
+{PATCH.format(True)}
+import gevent
+assert all(each.get() for each in [gevent.spawn(client.get, "/") for _ in range(8)])
+client.close()
+""")
 
 
 def test_several_event_loops(run):
