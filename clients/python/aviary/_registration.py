@@ -40,7 +40,7 @@ class AsyncRegistration:
                         self._value = value
                         return
                     except AviaryError as error:
-                        if error.code not in ("session-expired", "unavailable"):
+                        if error.code not in ("session-expired", "unavailable", "slot-lost"):
                             raise
                         if not has_warned:
                             log.warning("Aviary keeps trying to change %s: %s", self._path, error)
