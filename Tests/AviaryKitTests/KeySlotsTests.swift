@@ -33,6 +33,18 @@ import Testing
         #expect(slots.take(token: row.token, now: now).number == 0)
     }
 
+    @Test(arguments: [(900, 5), (1_000, 1)])
+    func `a batch keeps all its slots unless its answers pause`(pause: Int, kept: Int) {
+        let slots = KeySlots()
+        var now = ContinuousClock.now
+        for slot in (0..<5).map({ _ in slots.take(token: nil, now: now) }) {
+            now += .milliseconds(pause)
+            let answer = AviaryAnswer(status: 200, headers: [("Aviary-Key-Next", "1")])
+            slots.keepIfOffered(slot, in: answer, now: now)
+        }
+        #expect((0..<5).count { _ in slots.take(token: nil, now: now).number == 1 } == kept)
+    }
+
     @Test func `each write of a slot has a new nonce of 16 digits`() {
         let slot = KeySlots.Slot(token: nil, key: "k", number: 7, start: .now)
         let headers = Set((0..<200).map { _ in slot.newHeader() })

@@ -20,14 +20,24 @@ final class KeySlots: Sendable {
         }
     }
 
-    /// A slower client makes few keys, and its slot might not outlast a restore.
+    private struct State {
+        var free: [(slot: Slot, expiry: ContinuousClock.Instant)] = []
+        var lastOffer: ContinuousClock.Instant?
+
+        mutating func dropAllIfIdle(now: ContinuousClock.Instant) {
+            if let lastOffer, now - lastOffer >= maxIdle { free = [] }
+        }
+    }
+
+    /// After so long without an offer, the ensemble may have been restored or downgraded.
     private static let maxIdle: Duration = .seconds(1)
 
-    private let free: Mutex<[(slot: Slot, expiry: ContinuousClock.Instant)]> = Mutex([])
+    private let state: Mutex<State> = Mutex(State())
 
     func take(token: String?, now: ContinuousClock.Instant) -> Slot {
-        let usable: Slot? = free.withLock { free in
-            while let (slot, expiry) = free.popLast() {
+        let usable: Slot? = state.withLock { state in
+            state.dropAllIfIdle(now: now)
+            while let (slot, expiry) = state.free.popLast() {
                 if slot.token == token, now < expiry { return slot }
             }
             return nil
@@ -40,9 +50,12 @@ final class KeySlots: Sendable {
         var next = slot
         next.number += 1
         guard answer.header("Aviary-Key-Next") == String(next.number) else { return }
-        let retention = IdempotencyKeyExpiry.retention(in: answer)
-        let expiry = min(now + Self.maxIdle, slot.start + retention / 10)
-        free.withLock { [next] in $0.append((next, expiry)) }
+        let expiry = slot.start + IdempotencyKeyExpiry.retention(in: answer) / 10
+        state.withLock { [next] state in
+            state.dropAllIfIdle(now: now)
+            state.lastOffer = now
+            state.free.append((next, expiry))
+        }
     }
 
     /// Whether a node of version 0.6 has refused a slot. Such a node has not looked at the write.

@@ -3,7 +3,7 @@ import ZnodeTree
 
 /// The part of a growing index that is about the records of idempotency keys.
 ///
-/// Each write of a client adds a record with a new name, and few records are ever looked up. So this
+/// Each write with a new key adds a record with a new name, and few are ever looked up. So this
 /// is a plain list in the order of the transactions, which needs no hashing and no allocation for a
 /// record.
 struct KeyRecordIndex: Sendable {

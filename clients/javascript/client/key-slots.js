@@ -3,7 +3,7 @@
 import { retentionIn } from './retries.js'
 import { stopwatch } from './time.js'
 
-/** A slower client makes few keys, and its slot might not outlast a restore. */
+/** After so long without an offer, the ensemble may have been restored or downgraded. */
 const maxIdle = 1000
 
 /**
@@ -31,8 +31,10 @@ export function newHeader({ key, number }, random) {
 /** The slots that no write is using. */
 export class KeySlots {
   constructor() {
-    /** @private @type {{ slot: KeySlot, maxAge: number, idle: () => number }[]} */
+    /** @private @type {{ slot: KeySlot, maxAge: number }[]} */
     this.free = []
+    /** @private */
+    this.idle = stopwatch()
   }
 
   /**
@@ -41,8 +43,9 @@ export class KeySlots {
    * @returns {KeySlot}
    */
   take(token, random) {
+    this.dropAllIfIdle()
     for (let each; (each = this.free.pop());) {
-      if (each.slot.token === token && each.idle() < maxIdle && each.slot.age() < each.maxAge) return each.slot
+      if (each.slot.token === token && each.slot.age() < each.maxAge) return each.slot
     }
     return { token, key: newKey(random), number: 0, age: stopwatch() }
   }
@@ -54,6 +57,13 @@ export class KeySlots {
   keepIfOffered(slot, headers) {
     const number = slot.number + 1
     if (headers.get('Aviary-Key-Next') !== `${number}`) return
-    this.free.push({ slot: { ...slot, number }, maxAge: retentionIn(headers) / 10, idle: stopwatch() })
+    this.dropAllIfIdle()
+    this.idle = stopwatch()
+    this.free.push({ slot: { ...slot, number }, maxAge: retentionIn(headers) / 10 })
+  }
+
+  /** @private */
+  dropAllIfIdle() {
+    if (this.idle() >= maxIdle) this.free = []
   }
 }

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from ._key import retention_in
 from ._time import Stopwatch
 
-# In seconds. A slower client makes few keys, and its slot might not outlast a restore.
+# After so many seconds without an offer, the ensemble may have been restored or downgraded.
 _MAX_IDLE = 1
 
 
@@ -23,15 +23,10 @@ class Slot:
     number: int = 0
     age: Stopwatch = field(default_factory=Stopwatch)
     max_age: float = 0
-    idle: Stopwatch = field(default_factory=Stopwatch)
 
     def new_header(self) -> str:
         """The `Idempotency-Key` for all copies of one write."""
         return f"{self.key} {self.number} {secrets.token_hex(8)}" if self.number else self.key
-
-    def is_usable_by(self, owner: object) -> bool:
-        is_fresh = self.idle.elapsed < _MAX_IDLE and self.age.elapsed < self.max_age
-        return is_fresh and self.owner == owner
 
 
 class Slots:
@@ -39,11 +34,14 @@ class Slots:
 
     def __init__(self) -> None:
         self._free: deque[Slot] = deque()
+        self._idle = Stopwatch()
 
     def take(self, owner: object) -> Slot:
+        self._drop_all_if_idle()
         with suppress(IndexError):
             while True:
-                if (slot := self._free.pop()).is_usable_by(owner):
+                slot = self._free.pop()
+                if slot.owner == owner and slot.age.elapsed < slot.max_age:
                     return slot
         return Slot(owner)
 
@@ -51,5 +49,10 @@ class Slots:
         """`headers` are those of the successful answer to the slot's write."""
         number = slot.number + 1
         if headers.get("Aviary-Key-Next") == str(number):
-            max_age = retention_in(headers) / 10
-            self._free.append(replace(slot, number=number, max_age=max_age, idle=Stopwatch()))
+            self._drop_all_if_idle()
+            self._idle = Stopwatch()
+            self._free.append(replace(slot, number=number, max_age=retention_in(headers) / 10))
+
+    def _drop_all_if_idle(self) -> None:
+        if self._idle.elapsed >= _MAX_IDLE:
+            self._free.clear()

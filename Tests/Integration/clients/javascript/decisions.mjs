@@ -110,3 +110,18 @@ test('a slot is used again only while it is offered, fresh and the client\'s own
     assert.equal(slots.take(token, webcrypto).number, 0)
   }
 })
+
+test('a batch keeps all its slots unless its answers pause', context => {
+  let now = Date.now()
+  context.mock.method(Date, 'now', () => now)
+  context.mock.method(performance, 'now', () => now)
+  for (const [pause, kept] of [[900, 5], [1000, 1]]) {
+    const slots = new KeySlots()
+    const takeFive = () => Array.from({ length: 5 }, () => slots.take('a', webcrypto))
+    for (const slot of takeFive()) {
+      now += pause
+      slots.keepIfOffered(slot, new Headers({ 'Aviary-Key-Next': '1' }))
+    }
+    assert.equal(takeFive().filter(slot => slot.number).length, kept)
+  }
+})

@@ -1,10 +1,12 @@
 """When a key is used again."""
 
+import asyncio
 import re
 from types import SimpleNamespace
 
 import pytest
-from aviary import _time
+from aviary import AviaryError, _time
+from aviary._registration import AsyncRegistration
 from aviary._slots import Slots
 
 
@@ -35,3 +37,30 @@ def test_a_slot_must_be_offered_fresh_and_own(
     assert bool(re.fullmatch(first.key + " 1 [0-9a-f]{16}", header)) == is_used_again
     assert header.startswith(first.key) == is_used_again
     assert slots.take(owner).number == 0
+
+
+@pytest.mark.parametrize(("pause", "kept"), [(0.9, 5), (1, 1)])
+def test_a_batch_keeps_all_its_slots_unless_its_answers_pause(monkeypatch, pause, kept):
+    now = 0
+    monkeypatch.setattr(_time, "time", SimpleNamespace(monotonic=lambda: now, time=lambda: now))
+    slots = Slots()
+    for slot in [slots.take("a") for _ in range(5)]:
+        now += pause
+        slots.keep_if_offered(slot, {"Aviary-Key-Next": "1"})
+    assert sum(slots.take("a").number for _ in range(5)) == kept
+
+
+def test_a_registration_writes_again_after_a_lost_slot():
+    errors = [AviaryError("slot-lost", "", outcome="unknown")]
+    written = []
+
+    async def once(request):
+        if errors:
+            raise errors.pop()
+        written.append(request.body)
+
+    sender = SimpleNamespace(once=once, lifetime=SimpleNamespace(is_over=False))
+    registration = AsyncRegistration(sender, "/a", "old", None)
+    registration._session = SimpleNamespace(ended=False, headers={})
+    asyncio.run(registration.set("new"))
+    assert written == ["new"]

@@ -7,8 +7,10 @@ export function newHeader({ key, number }: KeySlot, random: Pick<Crypto, 'getRan
 export function newKey(random: Pick<Crypto, 'getRandomValues'>): string;
 /** The slots that no write is using. */
 export class KeySlots {
-    /** @private @type {{ slot: KeySlot, maxAge: number, idle: () => number }[]} */
+    /** @private @type {{ slot: KeySlot, maxAge: number }[]} */
     private free;
+    /** @private */
+    private idle;
     /**
      * @param {string | null} token
      * @param {Pick<Crypto, 'getRandomValues'>} random
@@ -20,6 +22,8 @@ export class KeySlots {
      * @param {Headers} headers Those of the successful answer to the slot's write.
      */
     keepIfOffered(slot: KeySlot, headers: Headers): void;
+    /** @private */
+    private dropAllIfIdle;
 }
 /**
  * A key, and the number of its next write.
