@@ -424,7 +424,8 @@ public final class EnsembleClient: Sendable {
         _ request: Request, _ endpoint: Endpoint, attemptTimeout: Duration, mayRepeat: Bool = true
     ) async throws(AviaryError) -> Answer {
         guard request.headers["Authorization"] == nil, let tokenFile,
-            case let token = tokenFile.token, !token.isEmpty
+            case let token = request.keyExpiry?.token(newest: tokenFile.token) ?? tokenFile.token,
+            !token.isEmpty
         else { return try await transmit(request, endpoint, attemptTimeout: attemptTimeout) }
         do {
             let signed = request.with(header: "Authorization", "Bearer " + token)

@@ -16,6 +16,7 @@ final class IdempotencyKeyExpiry: Sendable {
         /// The part of the retention in which the key is sent.
         var share: Double = 0.5
         var mayBeUsed: Bool = false
+        var token: String?
     }
 
     /// The address of the key's outcome.
@@ -69,6 +70,14 @@ final class IdempotencyKeyExpiry: Sendable {
         state.withLock {
             if exchange(&$0.mayBeUsed, with: true) { return }
             $0.start = time
+        }
+    }
+
+    /// Keeps the token of a lost copy, because a token with another name has other keys.
+    func token(newest: String) -> String {
+        state.withLock {
+            if !$0.mayBeUsed { $0.token = newest }
+            return $0.token ?? newest
         }
     }
 

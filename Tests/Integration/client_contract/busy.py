@@ -60,16 +60,18 @@ class Request:
     target: str
     body: bytes
     key: str
+    authorization: str | None = None
 
     @property
     def number(self):
         """That of a slot's write; 0 for any other request."""
         return int(self.key.split()[1]) if " " in self.key else 0
 
-    def send(self, member, key=None, body=None):
+    def send(self, member, key=None):
         headers = {"Idempotency-Key": key or self.key} if self.key else {}
+        headers |= {"Authorization": self.authorization} if self.authorization else {}
         with member.client() as http:
-            return http.request(self.method, self.target, body or self.body, headers)
+            return http.request(self.method, self.target, self.body, headers)
 
 
 class Proxy(ThreadingHTTPServer):
@@ -90,7 +92,8 @@ class Proxy(ThreadingHTTPServer):
 class _Exchange(BaseHTTPRequestHandler):
     def exchange(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        request = Request(self.command, self.path, body, self.headers.get("Idempotency-Key", ""))
+        key = self.headers.get("Idempotency-Key", "")
+        request = Request(self.command, self.path, body, key, self.headers["Authorization"])
         if request.key:
             self.server.writes.append(request)
         if answer := self.server.act(request):

@@ -130,7 +130,7 @@ def test_an_older_node_refuses_a_copy_of_an_applied_write(node, play):
             cancellations.append(request)
         if play.is_victim(request) and not cancellations:
             request.send(node).expect(201)
-            # A node of 0.6 answers each key with spaces in this way.
+            # A node of 0.6 gives the beginning of this answer to each key with spaces.
             return request.send(node, key="a b").expect(400)
         return request.send(node)
 

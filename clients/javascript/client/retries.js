@@ -66,8 +66,19 @@ export class Key {
     this.retention = usualRetention
     /** @private The part of the retention in which the key is sent. */
     this.share = 0.5
-    /** @private */
+    /** Whether a copy with this key may have been applied. */
     this.mayBeUsed = false
+    /** @private @type {string | null | undefined} */
+    this.token = undefined
+  }
+
+  /**
+   * Keeps the token of a lost copy, because a token with another name has other keys.
+   * @param {string | null} newest
+   */
+  tokenFor(newest) {
+    if (!this.mayBeUsed || this.token === undefined) this.token = newest
+    return this.token
   }
 
   /** The milliseconds in which it may be sent. A short retention does not limit the first copy. */

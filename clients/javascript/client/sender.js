@@ -294,7 +294,7 @@ export class Sender {
    */
   withNewTokens(round, request, progress) {
     return round().catch(async error => {
-      if (error?.status !== 401 || !this.canGetToken || error.outcome === 'applied') throw error
+      if (error?.status !== 401 || !this.canGetToken || error.outcome === 'applied' || request.key?.mayBeUsed) throw error
       progress.isDoubtful = error.outcome !== 'not-applied'
       // Several good tokens can expire during one long poll. But a function can also return new tokens
       // without end, which are all refused. Only these share one wait.
@@ -433,7 +433,8 @@ export class Sender {
 
   /** @private @param {string} node @param {string} target @param {Request} request */
   async ask(node, target, request) {
-    const headers = { Authorization: this.token && `Bearer ${this.token}`, ...request.headers }
+    const token = request.key ? request.key.tokenFor(this.token) : this.token
+    const headers = { Authorization: token && `Bearer ${token}`, ...request.headers }
     const answer = await exchange(node, target, { credentials: this.credentials, ...request, headers }).catch(error => {
       if (!request.key?.isUnreadableForNode(error)) throw error
       // A proxy may have passed the write on to a newer node before.

@@ -146,7 +146,10 @@ class Connection:
         return _checked(answer)
 
     def _message(self, node: str, request: Request, patience: float) -> httpx.Request:
-        headers, body = _HEADERS | self.token.headers(), request.body
+        credentials = self.token.headers()
+        if request.key:
+            credentials = request.key.credentials(newest=credentials)
+        headers, body = _HEADERS | credentials, request.body
         if not isinstance(body, str | bytes | None):
             headers["Content-Type"], body = "application/json", dumps(body)
         # The node answers before the client gives up. It can then say that nothing has changed.

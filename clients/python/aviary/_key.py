@@ -28,6 +28,18 @@ class Key:
         self._retention: float = USUAL_RETENTION
         self._share = 0.5
         self._may_be_used = False
+        self._credentials: dict[str, str] | None = None
+
+    @property
+    def may_be_used(self) -> bool:
+        """Whether a copy with this key may have been applied."""
+        return self._may_be_used
+
+    def credentials(self, newest: dict[str, str]) -> dict[str, str]:
+        """Keeps those of a lost copy, because a token with another name has other keys."""
+        if not self._may_be_used or self._credentials is None:
+            self._credentials = newest
+        return self._credentials
 
     @property
     def left(self) -> float:

@@ -255,6 +255,8 @@ class Sender:
                 self.token.has_worked |= error.code == "no-node"
                 if error.code != "unauthenticated" or error.outcome != call.outcome:
                     raise
+                if call.request.key and call.request.key.may_be_used:
+                    raise
                 wait = LONGEST_TOKEN_WAIT if is_patient and self.token.has_worked else 0
                 if not refused_for or self.token.restarts_wait(error):
                     refused_for = Stopwatch()

@@ -34,8 +34,15 @@ export class Key {
     private retention;
     /** @private The part of the retention in which the key is sent. */
     private share;
-    /** @private */
-    private mayBeUsed;
+    /** Whether a copy with this key may have been applied. */
+    mayBeUsed: boolean;
+    /** @private @type {string | null | undefined} */
+    private token;
+    /**
+     * Keeps the token of a lost copy, because a token with another name has other keys.
+     * @param {string | null} newest
+     */
+    tokenFor(newest: string | null): string | null;
     /** The milliseconds in which it may be sent. A short retention does not limit the first copy. */
     get remaining(): number;
     /** Whether a node must state the retention before the key is sent again. */
