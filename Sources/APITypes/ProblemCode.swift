@@ -116,8 +116,9 @@ package final class ProblemCode: Equatable, Sendable {
     package static let slotLost: ProblemCode = ProblemCode(
         "slot-lost", 409, "Slot is lost",
         """
-        The slot of this idempotency key has expired, was restored to an earlier state, or is used by \
-        another process. The write is not applied now, but an earlier copy may have been. Check the data.
+        This is neither the last write of its key's slot nor the next one. The slot may have expired, \
+        have been restored, belong to a token with another name, or be used by another process. An \
+        earlier copy of the write may have been applied, so check the data.
         """)
     package static let noQuota = ProblemCode(
         "no-quota", 404, "No such quota", "This subtree has no quota of its own.")

@@ -17,7 +17,11 @@ extension IdempotencyKey {
         let (key, slotWrite) = SlotWrite.split(isQuoted ? text.dropFirst().dropLast() : text)
         guard (1...255).contains(key.count), key.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw Problem(
-                .badRequest, "An idempotency key has 1 to 255 ASCII characters, and no spaces.")
+                .badRequest,
+                """
+                An idempotency key has 1 to 255 ASCII characters, and no spaces. The write of a slot \
+                is the key, a number from 1, and 16 hex digits, with a space between them.
+                """)
         }
         self.init(Array(key), owner: credentials.keyOwner, slotWrite: slotWrite)
     }
