@@ -192,7 +192,11 @@ export class Sender {
       return request.onOutage?.(error)
     }
     for (;;) {
-      const answer = await this.send(target, { ...request, timeout: Infinity, onOutage }).catch(expecting('unavailable'))
+      const answer = await this.send(target, { ...request, timeout: Infinity, onOutage }).catch(error => {
+        // Only a new key can take a new token.
+        if (error?.code === 'unauthenticated' && error.outcome === 'unknown' && request.once) return null
+        return expecting('unavailable')(error)
+      })
       if (answer) return answer
       await sleep(pauseAfter(Infinity), request.signal)
       request.signal?.throwIfAborted()

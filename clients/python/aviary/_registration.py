@@ -13,6 +13,12 @@ from ._tasks import beside
 from ._values import ACLEntry, AviaryError, ClosedError, check_value, enveloped, expecting
 
 
+def _is_worth_repeating(error: AviaryError) -> bool:
+    """After a lost copy, only a write with a new key can take a new token."""
+    needs_new_token = error.code == "unauthenticated" and error.outcome == "unknown"
+    return needs_new_token or error.code in ("session-expired", "unavailable", "slot-lost")
+
+
 class AsyncRegistration:
     """What the block of `AsyncAviary.register` gets."""
 
@@ -40,7 +46,7 @@ class AsyncRegistration:
                         self._value = value
                         return
                     except AviaryError as error:
-                        if error.code not in ("session-expired", "unavailable", "slot-lost"):
+                        if not _is_worth_repeating(error):
                             raise
                         if not has_warned:
                             log.warning("Aviary keeps trying to change %s: %s", self._path, error)

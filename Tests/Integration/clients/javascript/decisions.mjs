@@ -4,10 +4,12 @@ import assert from 'node:assert/strict'
 import { webcrypto } from 'node:crypto'
 import { test } from 'node:test'
 import { newestFirst } from '../../../../clients/javascript/client/cache.js'
+import { AviaryError } from '../../../../clients/javascript/client/error.js'
 import { LongNumber, parse, stringify } from '../../../../clients/javascript/client/json.js'
 import { KeySlots, newHeader } from '../../../../clients/javascript/client/key-slots.js'
 import { RenewalPlan } from '../../../../clients/javascript/client/renewal-plan.js'
 import { isTemporary, pauseAfter } from '../../../../clients/javascript/client/retries.js'
+import { Sender } from '../../../../clients/javascript/client/sender.js'
 import { expiryOf, sharedCalls } from '../../../../clients/javascript/client/token.js'
 
 test('pauses grow, with jitter', () => {
@@ -124,4 +126,11 @@ test('a batch keeps all its slots unless its answers pause', context => {
     }
     assert.equal(takeFive().filter(slot => slot.number).length, kept)
   }
+})
+
+test('a registration writes again if its token is refused after a lost copy', async () => {
+  const sender = new Sender({ nodes: '127.0.0.1' })
+  const outcomes = ['unknown', 'not-applied']
+  sender.send = async () => { throw new AviaryError('unauthenticated', '', { outcome: outcomes.shift() }) }
+  await assert.rejects(sender.persist('/v1/znodes/a', { once: true }), { outcome: 'not-applied' })
 })

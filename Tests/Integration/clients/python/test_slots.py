@@ -50,8 +50,9 @@ def test_a_batch_keeps_all_its_slots_unless_its_answers_pause(monkeypatch, pause
     assert sum(slots.take("a").number for _ in range(5)) == kept
 
 
-def test_a_registration_writes_again_after_a_lost_slot():
-    errors = [AviaryError("slot-lost", "", outcome="unknown")]
+@pytest.mark.parametrize("code", ["slot-lost", "unauthenticated"])
+def test_a_registration_writes_again_with_a_new_key(code):
+    errors = [AviaryError(code, "", outcome="unknown")]
     written = []
 
     async def once(request):
