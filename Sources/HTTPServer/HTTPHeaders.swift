@@ -85,6 +85,11 @@ package struct HTTPHeaders: Sendable {
 
     @inline(__always) package func contains(_ name: StaticString) -> Bool { self[name] != nil }
 
+    /// Whether several fields have this name.
+    package func isRepeated(_ name: StaticString) -> Bool {
+        mayHave(name) && fields.count { matches($0, name) } > 1
+    }
+
     @inline(never) private func first(_ name: StaticString) -> ArraySlice<UInt8>? {
         fields.first { matches($0, name) }.map(value)
     }

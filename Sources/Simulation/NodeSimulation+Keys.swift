@@ -14,7 +14,7 @@ extension NodeSimulation {
         guard isChaotic, let path = Self.keys.randomElement(using: &random) else { return }
         let attempt = WriteAttempt(
             number: nextRequestNumber(), floor: historyChecker.floor, written: [path])
-        let key = IdempotencyKey(attempt.data, owner: .sha256([]))
+        let key = IdempotencyKey(attempt.data[...], owner: .sha256([]))
         historyChecker.recordStart(attempt, key: key)
         for _ in 0...randomDelay(2) {
             after(randomDelay(random.oneIn(2) ? 20 : 3_000)) { [self] in

@@ -31,7 +31,7 @@ extension NodeSimulation {
         guard isChaotic, let path = Self.keys.randomElement(using: &random) else { return }
         let write = SlotAttempt(
             WriteAttempt(number: nextRequestNumber(), floor: historyChecker.floor, written: [path]),
-            key: IdempotencyKey(name, owner: .sha256([]), slotWrite: slotWrite), name: name)
+            key: IdempotencyKey(name[...], owner: .sha256([]), slotWrite: slotWrite), name: name)
         historyChecker.recordStart(write.attempt, key: write.key)
         sendToRandomNode(after: 0) { [self] in sendCopy(of: write, to: $0) }
         for _ in 0..<randomDelay(2) {

@@ -28,6 +28,13 @@ import ZnodeTree
         #expect(refusal == (isValid ? nil : .badRequest))
     }
 
+    @Test func `a request has at most one key`() async throws {
+        try await LoneGateway.run { lone in
+            let keys = [(name: "Idempotency-Key", value: "a"), ("idempotency-key", "b")]
+            #expect(await lone.send(.put, "/v1/znodes/a", "", keys).code == "bad-request")
+        }
+    }
+
     /// The slot's last write has the number 2.
     @Test(arguments: [
         ("k 2 \(nonce)", "201", "200", "already-committed"),

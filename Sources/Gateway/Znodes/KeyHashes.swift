@@ -23,14 +23,13 @@ extension IdempotencyKey {
                 is the key, a number from 1, and 16 hex digits, with a space between them.
                 """)
         }
-        self.init(Array(key), owner: credentials.keyOwner, slotWrite: slotWrite)
+        self.init(key, owner: credentials.keyOwner, slotWrite: slotWrite)
     }
 
     /// Reads the header `Idempotency-Key`; nil if it is missing.
     static func parse(_ headers: HTTPHeaders, _ credentials: Credentials) throws(Problem) -> Self? {
-        let values = headers.values("Idempotency-Key")
-        guard let value = values.first else { return nil }
-        guard values.count == 1 else {
+        guard let value = headers["Idempotency-Key"] else { return nil }
+        guard !headers.isRepeated("Idempotency-Key") else {
             throw Problem(.badRequest, "A request can have only one Idempotency-Key.")
         }
         return try Self(text: value, of: credentials)

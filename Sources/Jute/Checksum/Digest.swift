@@ -79,6 +79,10 @@ package struct SHA256 {
         nettle_sha256_update(&state, bytes.count, bytes)
     }
 
+    package mutating func update(slice: ArraySlice<UInt8>) {
+        slice.withUnsafeBufferPointer { nettle_sha256_update(&state, $0.count, $0.baseAddress) }
+    }
+
     /// Adds the length in decimal, a colon, and the bytes. So the hash differs for each way to divide
     /// the same bytes into parts.
     package mutating func update(part: [UInt8]) {

@@ -34,11 +34,11 @@ package struct IdempotencyKey: Equatable, Sendable {
     ///   - key: The client's text.
     ///   - owner: Identifies the client. The keys of different owners have different records.
     ///   - slotWrite: Nil for an ordinary key.
-    package init(_ key: [UInt8], owner: Digest, slotWrite: SlotWrite? = nil) {
+    package init(_ key: ArraySlice<UInt8>, owner: Digest, slotWrite: SlotWrite? = nil) {
         self.slotWrite = slotWrite
         var hash = SHA256()
         hash.update(owner.bytes)
-        hash.update(key)
+        hash.update(slice: key)
         let parent = SystemPath.outcomes.bytes
         path = hash.finish().bytes.withUnsafeBytes { hash in
             ZnodePath(
@@ -90,32 +90,43 @@ package struct IdempotencyKey: Equatable, Sendable {
         guard let record = tree.find(path) else { return slotWrite == nil ? .unused : .lost }
         let stat = tree.stat(of: record)
         guard stat.version == version else { return stat.version == version - 1 ? .unused : .lost }
-        let content = KeyRecord(data: tree.data(of: record) ?? [], hasNonce: slotWrite != nil)
-        guard content.nonce == slotWrite?.nonce else { return .lost }
-        return .used(Use(path: path, content: content, zxid: stat.mzxid))
+        guard hasOwnNonce(record, in: tree) else { return .lost }
+        var data = tree.data(of: record) ?? []
+        if slotWrite != nil { data.removeLast(KeyRecord.nonceBytes) }
+        return .used(Use(path: path, content: KeyRecord(data: data), zxid: stat.mzxid))
     }
 
-    /// The number of the slot's next write; nil unless the tree has this key's write.
+    /// The number of the slot's next write; nil unless the tree has this key's write. Each write asks
+    /// this, so it copies nothing.
     package func nextNumber(in tree: DataTree) -> Int32? {
-        guard case .used(let use) = state(in: tree), use.content.kind != .cancelled else {
-            return nil
-        }
+        guard let record = tree.find(path), tree.storedStat(of: record).version == version,
+            hasOwnNonce(record, in: tree),
+            tree.withData(of: record, { $0?.first != KeyRecord.Kind.cancelled.rawValue })
+        else { return nil }
         return SlotWrite.numbers.contains(version + 1) ? version + 1 : nil
+    }
+
+    private func hasOwnNonce(_ record: ZnodeID, in tree: DataTree) -> Bool {
+        guard let slotWrite else { return true }
+        return tree.withData(of: record) { data in
+            guard let data, data.count >= KeyRecord.nonceBytes else { return false }
+            return data.loadBigEndian(UInt64.self, at: data.count - KeyRecord.nonceBytes)
+                == slotWrite.nonce
+        }
     }
 
     /// The operation that stores a record, and fails for each copy of the write.
     func operation(storing record: KeyRecord) -> Operation {
+        let data = record.data(nonce: slotWrite?.nonce)
         guard let slotWrite else {
-            return .create(CreateOperation(path: path, data: record.data, acl: Self.acl))
+            return .create(CreateOperation(path: path, data: data, acl: Self.acl))
         }
-        var record = record
-        record.nonce = slotWrite.nonce
-        return .setData(path: path, data: record.data, version: slotWrite.number - 1)
+        return .setData(path: path, data: data, version: slotWrite.number - 1)
     }
 
     /// A write that uses up the key, so that no copy of the client's write is applied later.
     package var cancellation: Write {
-        let data = KeyRecord(kind: .cancelled, nonce: slotWrite?.nonce).data
+        let data = KeyRecord(kind: .cancelled).data(nonce: slotWrite?.nonce)
         guard let slotWrite else { return .create(path, data: data, CreateOptions(acl: Self.acl)) }
         return .put(path, data: data, .version(slotWrite.number - 1), nil)
     }
@@ -141,12 +152,11 @@ package struct KeyRecord: Equatable, Sendable {
     package var usedVersionCheck = false
     /// A hash of the request. It shows whether a request with the same key is a copy.
     package var fingerprint: [UInt8] = []
-    /// That of a slot's write; nil for an ordinary key.
-    package var nonce: UInt64?
 
-    private static let nonceBytes: Int = MemoryLayout<UInt64>.size
+    static let nonceBytes: Int = MemoryLayout<UInt64>.size
 
-    var data: [UInt8] {
+    /// The stored form. That of a slot's write ends with its nonce.
+    func data(nonce: UInt64?) -> [UInt8] {
         [UInt8](reserving: 2 + fingerprint.count + Self.nonceBytes) { data in
             data.put(bigEndian: kind.rawValue)
             data.put(bigEndian: UInt8(usedVersionCheck ? 1 : 0))
@@ -158,15 +168,10 @@ package struct KeyRecord: Equatable, Sendable {
 
 extension KeyRecord {
     /// Data that cannot be read count as a cancellation, so nothing more is applied with this key.
-    init(data: [UInt8], hasNonce: Bool) {
+    init(data: [UInt8]) {
         kind = data.first.flatMap(Kind.init) ?? .cancelled
         usedVersionCheck = data.dropFirst().first == 1
-        var rest = data.dropFirst(2)
-        if hasNonce, rest.count >= Self.nonceBytes {
-            nonce = rest.suffix(Self.nonceBytes).reduce(0) { $0 << 8 | UInt64($1) }
-            rest.removeLast(Self.nonceBytes)
-        }
-        fingerprint = Array(rest)
+        fingerprint = Array(data.dropFirst(2))
     }
 }
 
