@@ -8,7 +8,7 @@ from pathlib import Path
 
 HOST = "127.0.0.1"
 TOKEN = "0123456789abcdef" * 4
-# The header fields of a first attempt. A write also has an Idempotency-Key.
+# The header fields of a first attempt. A write also has an Idempotency-Key, usually of a slot.
 CLIENT_FIELDS = {
     "Accept": "*/*",
     "Accept-Encoding": "gzip",

@@ -1,5 +1,6 @@
 """The requests of each row."""
 
+import itertools
 import json
 import random
 import struct
@@ -33,11 +34,25 @@ def keyed() -> dict[str, str]:
     return CLIENT_FIELDS | {"Idempotency-Key": CHANCE.randbytes(16).hex()}
 
 
+def through_slots(count: int) -> Callable[[int], bytes]:
+    """The client's PUT. Each of `count` connections has a slot, and they send in turn."""
+    keys = [CHANCE.randbytes(16).hex() for _ in range(count)]
+    sent = itertools.count()
+
+    def request(key: int) -> bytes:
+        number, slot = divmod(next(sent), count)
+        text = f"{keys[slot]} {number} {CHANCE.randbytes(8).hex()}" if number else keys[slot]
+        fields = CLIENT_FIELDS | {"Idempotency-Key": text}
+        return message("PUT", ZNODE % key + PUT_QUERY, fields, VALUE)
+
+    return request
+
+
 def client_get(key: int) -> bytes:
     return message("GET", ZNODE % key + GET_QUERY, CLIENT_FIELDS)
 
 
-def client_put(key: int) -> bytes:
+def put_with_new_key(key: int) -> bytes:
     return message("PUT", ZNODE % key + PUT_QUERY, keyed(), VALUE)
 
 
@@ -122,8 +137,12 @@ WORKS = {
     "getdata": Work("getData, 64 connections", get_data, zookeeper=True),
     "setdata": Work("setData, 64 connections", set_data, writes=True, zookeeper=True),
     "client-get": Work("the client's GET with TLS, 64", client_get, setup="tls"),
-    "client-put": Work("the client's PUT with TLS, 64", client_put, writes=True, setup="tls"),
-    "key-life": Work("the same, with the end of its key", client_put, writes=True, setup="keys"),
+    "client-put": Work(
+        "the client's PUT with TLS, 64", through_slots(64), writes=True, setup="tls"
+    ),
+    "key-life": Work(
+        "the same with a new key, and its end", put_with_new_key, writes=True, setup="keys"
+    ),
     "long-token": with_long_token(is_jwt=False, varies=False),
     "jwt": with_long_token(is_jwt=True, varies=False),
     "long-token-varying": with_long_token(is_jwt=False, varies=True),
