@@ -1,24 +1,18 @@
-"""The client's PUT for ten minutes, on nodes of 1 GiB that keep idempotency keys for a minute."""
-
-import json
-import statistics
+"""The client's PUT for ten minutes, on nodes of 1 GiB with default settings."""
 
 from bench import Bench, Round, column
 from results import AVIARY, ETCD
 from secure import SecureAviary, SecureEtcd
-from systems import http
 from tls import grpc, wrk
 
 MINUTES = 10
-# Before that, fewer keys are deleted than are made.
+# Before that, the nodes' buffers of recent transactions are still growing.
 FIRST_STEADY_MINUTE = 2
-# See "Memory full" in docs/internals/space.md.
-KEYS_IN_A_GIB = 2**30 // 8 // 176
 
 
 def one_minute(bench: Bench, aviary: SecureAviary) -> Round:
+    """Has new slots, as a client would after a minute."""
     found = wrk(bench, aviary, "PUT", 60)
-    found["keys"] = json.loads(http("GET", f"{aviary.urls[0]}/v1/cluster"))["znodes"]
     found["memory"] = max(map(aviary.resident, range(3))) / 2**20
     return found
 
@@ -28,7 +22,7 @@ def section(bench: Bench) -> None:
     meminfo.write_text(f"MemTotal: {2**20} kB\n")
     bind = 'mount --bind "$0" /proc/meminfo && exec "$@"'
     small_machine = ("unshare", "--map-root-user", "--mount", "sh", "-c", bind, str(meminfo))
-    aviary = bench.start(SecureAviary, "idempotency.retention=60s", prefix=small_machine)
+    aviary = bench.start(SecureAviary, prefix=small_machine)
     etcd = bench.start(SecureEtcd)
     before = grpc(bench, etcd, "PUT", 30)
     minutes = [one_minute(bench, aviary) for _ in range(MINUTES)]
@@ -44,8 +38,3 @@ def section(bench: Bench) -> None:
     for title, part in ("3 to 6", steady[:4]), ("7 to 10", steady[4:]):
         what = f"resident memory of the largest node, minutes {title}"
         bench.add(what, "MiB", column({AVIARY: part}, "memory"))
-    lives = [each["keys"] / each["rate"] for each in steady]
-    bench.add("life of a key: znodes ÷ rate", "s", {AVIARY: lives})
-    fitting = KEYS_IN_A_GIB / statistics.median(lives)
-    what = "writes whose keys fit into 1 GiB, computed from this life"
-    bench.add(what, "/s", {AVIARY: [fitting]}, (None, ">=", 8000))

@@ -34,16 +34,24 @@ Options = -SessionTicket
 """
 
 
+# The idempotency key of Aviary's writes, as a placeholder of tls.lua.
+KEYS_OF_WRITES = {"PUT": "{slot}", "PUT with a new key": "{unique}", "PUT without a key": None}
+# Aviary's rate ÷ etcd's.
+TARGETS = {"GET": 2, "shared GET": 1.2, "PUT": 1.5, "PUT without a key": 1.8}
+
+
 def request(system: Secure, work: str) -> tuple[str, str, str, dict[str, str]]:
     """The method, target, body and header fields, with the placeholders of tls.lua."""
-    arguments = system.write() if work == "PUT" else system.read(linearizable=work == "GET")
+    is_write = work in KEYS_OF_WRITES
+    arguments = system.write() if is_write else system.read(linearizable=work == "GET")
     named = dict(zip(arguments[1::2], arguments[2::2], strict=True))
     target, fields = named["--target"], {"Connection": "close"} if work == "connect" else {}
     if isinstance(system, SecureAviary):
         fields |= CLIENT_FIELDS
-        if work == "PUT":
+        if is_write:
             target += PUT_QUERY
-            fields["Idempotency-Key"] = "{unique}"
+        if key := KEYS_OF_WRITES.get(work):
+            fields["Idempotency-Key"] = key
     return named.get("--method", "GET"), target, named.get("--body", ""), fields
 
 
@@ -59,7 +67,7 @@ def window(system: Secure, sent: Callable[[], tuple[int, ...]], skip: int, secon
 
 def wrk(bench: Bench, system: Secure, work: str, seconds: float) -> Round:
     *message, fields = request(system, work)
-    servers = system.leader_last()[: 3 if work == "PUT" else 1]
+    servers = system.leader_last()[: 3 if work in KEYS_OF_WRITES else 1]
     environment = {f"PORT_{i + 1}": each.partition(":")[2] for i, each in enumerate(servers)}
     if work == "connect":
         (bench.folder / "openssl.cnf").write_text(FULL_HANDSHAKES)
@@ -79,8 +87,8 @@ def wrk(bench: Bench, system: Secure, work: str, seconds: float) -> Round:
             pass_fds=[file],
         )
         try:
-            # With 400 PUTs each, the three threads have written every key.
-            skip = 2 * CONNECTIONS if work == "connect" else 400
+            # With 600 PUTs each, the three threads have written every znode, and begun every slot.
+            skip = 2 * CONNECTIONS if work == "connect" else 600
             found = window(
                 system, lambda: layout.unpack(os.pread(file, layout.size, 0)), skip, seconds
             )
@@ -89,7 +97,8 @@ def wrk(bench: Bench, system: Secure, work: str, seconds: float) -> Round:
             output, _ = process.communicate()
     if failures := int(output.splitlines()[-1]):
         bench.note(f"In one round of {system.name} ({work}), {failures:,} requests failed.")
-        if failures > found["count"] / 50:
+        # A client would drop a slot after a failure, but tls.lua goes on with it.
+        if failures > found["count"] / 50 or (work == "PUT" and isinstance(system, SecureAviary)):
             raise SystemExit("too many requests have failed")
     return found | {"failures": failures}
 
@@ -123,25 +132,35 @@ def grpc(
                 process.kill()
 
 
+def add_rows(
+    bench: Bench, what: str, found: dict[str, list[Round]], target: float | None, headline: str
+) -> None:
+    targets = [(ETCD, ">=", target)] if target else []
+    bench.add(what, "/s", column(found, "rate"), *targets, headline=headline)
+    bench.add_cpu(what, found)
+
+
 def section(bench: Bench) -> None:
+    aviary = bench.start(SecureAviary)
     etcd = bench.start(SecureEtcd)
-    systems = bench.start(SecureAviary), etcd, bench.start(SecureConsul)
+    systems = aviary, etcd, bench.start(SecureConsul)
     # The writes come first, because they create the values.
     for work, length, detail in ("PUT", 2, "in a burst"), ("GET", 1, "linearizable"):
         seconds = length * bench.options.seconds
         runs = {system.name: partial(wrk, bench, system, work, seconds) for system in systems}
         runs[ETCD] = partial(grpc, bench, etcd, work, seconds)
         runs["shared"] = partial(grpc, bench, etcd, work, seconds, connections=3)
+        others = [each for each in KEYS_OF_WRITES if each != work] if work == "PUT" else []
+        runs |= {each: partial(wrk, bench, aviary, each, seconds) for each in others}
         found = bench.alternate(runs)
         shared = {AVIARY: found[AVIARY], ETCD: found.pop("shared")}
+        variants = {each: {AVIARY: found.pop(each), ETCD: found[ETCD]} for each in others}
         what = f"the client's {work}"
-        bench.add(
-            what, "/s", column(found, "rate"), (ETCD, ">=", 1.5), headline=f"{what}: TLS, {detail}"
-        )
-        bench.add_cpu(what, found)
+        add_rows(bench, what, found, TARGETS[work], headline=f"{what}: TLS, {detail}")
         what += ", and etcd's clients share 3 connections"
-        bench.add(what, "/s", column(shared, "rate"), headline=what)
-        bench.add_cpu(what, shared)
+        add_rows(bench, what, shared, TARGETS.get(f"shared {work}"), headline=what)
+        for name, rounds in variants.items():
+            add_rows(bench, name, rounds, TARGETS.get(name), headline=f"{name}: TLS, in a burst")
     seconds = bench.options.seconds
     found = bench.alternate({s.name: partial(wrk, bench, s, "connect", seconds) for s in systems})
     what = "a new connection with TLS 1.2, and a local GET"
