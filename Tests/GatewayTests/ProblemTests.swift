@@ -60,7 +60,7 @@ import Testing
 
     @Test func `only what may have been applied says so`() {
         for code in ProblemCode.allCases {
-            let isUnknown = [.outcomeUnknown, .internalError].contains(code)
+            let isUnknown = [.outcomeUnknown, .internalError, .slotLost].contains(code)
             #expect(Problem(code).outcome == (isUnknown ? .unknown : .notApplied))
         }
     }
