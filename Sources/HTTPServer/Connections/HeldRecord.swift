@@ -10,6 +10,9 @@ struct HeldRecord {
     /// What the socket has not taken yet. Has no memory while it is empty.
     private(set) var bytes: [UInt8] = []
 
+    /// A next record of this size needs no second allocation.
+    private static let usualBodyBytes: Int = 1 << 10
+
     /// Sends or holds `record`.
     ///
     /// - Parameters:
@@ -20,6 +23,7 @@ struct HeldRecord {
         _ record: UnsafeRawBufferPointer, write: (UnsafeRawBufferPointer) -> Int
     ) -> Int {
         if exchange(&holdsNext, with: false) {
+            bytes.reserveCapacity(record.count + Self.usualBodyBytes)
             bytes += record
             return record.count
         }
