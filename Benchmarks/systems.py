@@ -118,6 +118,13 @@ class System:
         os.killpg(self.processes[index].pid, signal.SIGKILL)
         self.processes[index].wait()
 
+    def kill_all(self) -> None:
+        """Waits only after all signals, because survivors would have time to elect a leader."""
+        for process in self.processes:
+            os.killpg(process.pid, signal.SIGKILL)
+        for process in self.processes:
+            process.wait()
+
     def stop(self, index: int) -> None:
         self.processes[index].terminate()
         self.processes[index].wait(60)

@@ -71,9 +71,9 @@ def failures(fleet: Fleet) -> Round:
         nodes.wait_ready(node)
 
     def crash() -> None:
-        for step in (nodes.kill, nodes.start):
-            for node in range(3):
-                step(node)
+        nodes.kill_all()
+        for node in range(3):
+            nodes.start(node)
 
     first_epoch = int(fleet.change()[:8], 16)
     leader = nodes.leader()
