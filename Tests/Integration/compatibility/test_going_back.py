@@ -138,7 +138,7 @@ def test_busy_clients_lose_no_write_when_their_slots_end(tmp_path):
         managed.found(*members)
         authority = str(members[0].folder / "ca.pem")
         variables = {"AVIARY_CACERT": authority, "NODE_EXTRA_CA_CERTS": authority}
-        variables["AVIARY_TOKEN"] = f"@{members[0].data / 'admin-token'}"
+        variables["AVIARY_TOKEN"] = members[0].run("access", "add", "busy", "write")
         urls = ",".join(f"https://127.0.0.1:{node.port}" for node in members)
         clients = [
             stack.enter_context(BusyClient(name, urls, f"/{name}", tmp_path, 60, variables))
