@@ -118,6 +118,9 @@ let package = Package(
             name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
         // Calls of the system that Swift cannot make.
         .systemLibrary(name: "CProcess"),
+        // Keeps libdispatch from ending the process when no file descriptor is free.
+        .target(
+            name: "CDispatchMonitor", linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=open"])]),
         // libmicrohttpd, from Debian's libmicrohttpd-dev.
         .systemLibrary(
             name: "CMicroHTTPD", path: "CMicroHTTPD", pkgConfig: "libmicrohttpd",
@@ -240,11 +243,11 @@ let package = Package(
         .executableTarget(
             name: "aviary",
             dependencies: [
-                "APITypes", "Access", "AviaryKit", "CDeflate", "CJemalloc", "CProcess",
-                "ClientPort", "ClientProtocol", "Commands", "Edits", "Gateway", "HTTPServer",
-                "JSON", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport", "Replica",
-                "SetUp", "Settings", "Storage", "TLS", "Text", "Zab", "ZnodeTree", arguments,
-                logging,
+                "APITypes", "Access", "AviaryKit", "CDeflate", "CDispatchMonitor", "CJemalloc",
+                "CProcess", "ClientPort", "ClientProtocol", "Commands", "Edits", "Gateway",
+                "HTTPServer", "JSON", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport",
+                "Replica", "SetUp", "Settings", "Storage", "TLS", "Text", "Zab", "ZnodeTree",
+                arguments, logging,
             ],
             swiftSettings: unoptimized),
 

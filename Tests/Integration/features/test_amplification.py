@@ -1,6 +1,7 @@
 """Small requests must not cost a node much memory, or much time on a thread that others need."""
 
 import contextlib
+import http.client
 import json
 import os
 import resource
@@ -333,6 +334,31 @@ def test_a_node_outlives_a_moment_without_a_free_descriptor(node):
         time.sleep(1)
         resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, limits)
         assert connection.recv(4_096).startswith(b"HTTP/1.1 201")
+
+
+def test_a_busy_node_outlives_a_moment_without_a_free_descriptor(node):
+    create(node, *(f"/{number}" for number in range(3_000)))
+    with contextlib.ExitStack() as stack:
+        address = ("127.0.0.1", node.seat.http)
+        clients = [http.client.HTTPConnection(*address, timeout=60) for _ in range(30)]
+
+        def export_with_each_client():
+            for client in clients:
+                client.request("GET", "/v1/tree/")
+            for client in clients:
+                response = client.getresponse()
+                assert (response.status, b"2999" in response.read()) == (200, True)
+
+        for client in clients:
+            stack.callback(client.close)
+        export_with_each_client()
+        limits = resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+        # This is the duration of the fault. libdispatch looks at its threads once a second.
+        end = time.monotonic() + 4
+        while time.monotonic() < end:
+            export_with_each_client()
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, limits)
 
 
 def test_closed_streams_leave_no_work_in_the_queue(node):
