@@ -1,5 +1,6 @@
 """An operator's jobs with the Debian package, by the manual's own commands, beside a writer."""
 
+import json
 import re
 import subprocess
 import sys
@@ -118,13 +119,19 @@ def let_certificates_end(a, b, c, _):
     wait_for_status(a, "1 node may fail")
 
 
+def start_of_history(machine):
+    return json.loads(run(machine, "aviary status --json || true"))["history"]["oldest"]
+
+
 def change_machines(a, b, c, d):
+    oldest = start_of_history(a)
     run(b, STOP)
     join(d, "d", a, replaced=2)
     assert "http.hosts=aviary.example.org" in run(d, "cat /etc/aviary/aviary.cfg")
     run(a, f"{EMPTY}; systemctl start aviary")
     assert "will not begin a new ensemble" in run(a, "! aviary status 2>&1")
     join(a, "a", d, replaced=1)
+    eventually(lambda: start_of_history(a) <= oldest, "a new member has fetched the history")
     join(c, "renamed", a, replaced=3)
     run(d, "ip address del 10.7.0.4/24 dev eth0; ip address add 10.7.0.44/24 dev eth0")
     for machine in (a, b, c, d):
