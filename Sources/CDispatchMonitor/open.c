@@ -1,6 +1,6 @@
-// While work waits in a global queue, libdispatch reads /proc/TID/stat of its threads once a second,
+// While work waits in a global queue, libdispatch reads /proc/TID/stat of its threads every second,
 // and traps if it cannot open such a file. So a busy node would crash in a moment without a free
-// descriptor. libdispatch does tolerate a failed read: it may then start one more thread.
+// descriptor. libdispatch tolerates a failed read, and then starts one more thread each time.
 //
 // This protects only executables that contain libdispatch, as those of `make release` do.
 

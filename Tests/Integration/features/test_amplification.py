@@ -337,6 +337,8 @@ def test_a_node_outlives_a_moment_without_a_free_descriptor(node):
 
 
 def test_a_busy_node_outlives_a_moment_without_a_free_descriptor(node):
+    if "libdispatch.so" in Path(f"/proc/{node.process.pid}/maps").read_text():
+        pytest.skip("this needs the executable of `make release`, which contains libdispatch")
     create(node, *(f"/{number}" for number in range(3_000)))
     with contextlib.ExitStack() as stack:
         address = ("127.0.0.1", node.seat.http)
