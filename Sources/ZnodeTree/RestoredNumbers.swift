@@ -12,7 +12,7 @@ extension Identity {
 extension ZnodePath {
     /// The number at the end of a sequential znode's name. Nil from a billion on, because ten such
     /// digits are more likely a time, and would bring the counter near its end.
-    var sequenceNumber: Int32? {
+    package var sequenceNumber: Int32? {
         let digits = bytes.suffix(10)
         guard digits.count == 10, digits.first == 0x30, digits.allSatisfy({ 0x30...0x39 ~= $0 })
         else { return nil }

@@ -12,10 +12,20 @@ package struct TreeDifference: Sendable {
         package var replaces = true
         /// Whether to delete znodes that the target does not have.
         package var prunes = true
+        /// Subtrees that stay as they are. Their ancestors are neither deleted nor created again.
+        package var except: [ZnodePath] = []
 
-        package init(replaces: Bool = true, prunes: Bool = true) {
+        package init(replaces: Bool = true, prunes: Bool = true, except: [ZnodePath] = []) {
             self.replaces = replaces
             self.prunes = prunes
+            self.except = except
+        }
+
+        /// The znodes that a comparison under these rules reads.
+        package func walk(_ current: DataTree, _ target: DataTree, at top: ZnodePath) -> PairWalk {
+            let system = SystemPath.roots.filter { !top.isAtOrBelow($0) }
+            return PairWalk(
+                current, target, at: top, without: system + except, followsSecond: !prunes)
         }
     }
 
@@ -70,26 +80,9 @@ package struct TreeDifference: Sendable {
         self.path = path
         self.currentTree = currentTree
         self.targetTree = targetTree
-        let pairs = currentTree.paired(
-            with: targetTree, at: path, without: SystemPath.roots.filter { !path.isAtOrBelow($0) })
-        // The ancestors of znodes that are kept. These ancestors must be kept too.
-        var holding: Set<ZnodeID> = []
-        for pair in pairs {
-            let hasTarget = pair.second.map { !targetTree.mode(of: $0).isEphemeral } ?? false
-            guard let znode = pair.first,
-                currentTree.mode(of: znode).isEphemeral || !rules.prunes && !hasTarget
-            else { continue }
-            var ancestor = currentTree.parent(of: znode)
-            while let above = ancestor, holding.insert(above).inserted {
-                ancestor = currentTree.parent(of: above)
-            }
-        }
-        var entries: [Entry] = []
-        entries.reserveCapacity(pairs.count)
-        for pair in pairs {
-            entries.append(
-                compare(
-                    pair, below: pair.parent.map { entries[$0] }, holding: holding, rules: rules))
+        var holders = Holders(currentTree, targetTree, rules)
+        rules.walk(currentTree, targetTree, at: path).run { pair, parent in
+            compare(pair, below: parent, holders: &holders, rules: rules)
         }
         // A leader checks a quota after each operation.
         if currentTree.hasQuotas {
@@ -112,7 +105,7 @@ package struct TreeDifference: Sendable {
 
     /// Decides what to do with a znode. The decisions about its children depend on the result.
     private mutating func compare(
-        _ pair: ZnodePair, below parent: Entry?, holding: Set<ZnodeID>, rules: Rules
+        _ pair: ZnodePair, below parent: Entry?, holders: inout Holders, rules: Rules
     ) -> Entry {
         var entry = Entry(current: pair.first, target: pair.second)
         let isEphemeralInTarget = pair.second.map { targetTree.mode(of: $0).isEphemeral } ?? false
@@ -129,7 +122,7 @@ package struct TreeDifference: Sendable {
         }
         guard let target = pair.second, !isEphemeralInTarget else {
             guard rules.prunes else { return entry }
-            if holding.contains(current) { return leaveUnchanged(entry, .ancestor) }
+            if holders.contains(current) { return leaveUnchanged(entry, .ancestor) }
             removals.append(entry)
             // The ephemeral does not come back, so the path still differs after the deletion.
             return isEphemeralInTarget ? leaveUnchanged(entry, .ephemeral) : entry
@@ -143,7 +136,7 @@ package struct TreeDifference: Sendable {
                 ? entry : leaveUnchanged(entry, .conflict)
         }
         if !hasSameMode || parent?.isRecreated == true {
-            guard holding.contains(current) else {
+            guard holders.contains(current) else {
                 entry.isRecreated = true
                 removals.append(entry)
                 writes.append(entry)
@@ -243,6 +236,46 @@ package struct TreeDifference: Sendable {
             return wanted
         }
         return entry.current.map { currentTree.acl(of: $0) } ?? ACL.open
+    }
+}
+
+/// The znodes of the current tree that cannot be deleted, because something below them stays.
+private struct Holders {
+    private let current: DataTree
+    private let target: DataTree
+    private let prunes: Bool
+    private var found: Set<ZnodeID>
+    /// The folders whose subtrees have been searched.
+    private var searched: Set<ZnodeID> = []
+
+    init(_ current: DataTree, _ target: DataTree, _ rules: TreeDifference.Rules) {
+        self.current = current
+        self.target = target
+        prunes = rules.prunes
+        let ancestors = rules.except.flatMap { sequence(first: $0, next: \.parent).dropFirst() }
+        found = Set(ancestors.compactMap(current.find))
+    }
+
+    /// Searches only below the znodes that it is asked about, and each subtree once.
+    mutating func contains(_ top: ZnodeID) -> Bool {
+        if !searched.contains(top) {
+            current.forEachFromLeaves(to: top) { znode in
+                if current.stat(of: znode).numChildren > 0 { searched.insert(znode) }
+                if znode != top, found.contains(znode) || stays(znode),
+                    let parent = current.parent(of: znode)
+                {
+                    found.insert(parent)
+                }
+                return true
+            }
+        }
+        return found.contains(top)
+    }
+
+    private func stays(_ znode: ZnodeID) -> Bool {
+        if current.mode(of: znode).isEphemeral { return true }
+        if prunes { return false }
+        return target.find(current.path(of: znode)).map { target.mode(of: $0).isEphemeral } ?? true
     }
 }
 
