@@ -66,16 +66,21 @@ package struct Problem: Error, Sendable {
 }
 
 extension Problem {
+    /// The advice for a request that accepts `atomic=false`.
+    package static let adviceToGoInSteps: String =
+        "Add --in-steps, or atomic=false over HTTP, to use several transactions."
+
+    /// `advice` names the way that works. By default, that is a higher limit.
     package static func transactionTooLarge(
-        operations: Int, bytes: Int, extra: Int, path: ZnodePath? = nil, zxid: Zxid? = nil
+        operations: Int, bytes: Int, extra: Int, path: ZnodePath? = nil, zxid: Zxid? = nil,
+        advice: String? = nil
     ) -> Problem {
-        Problem(
+        let remedy =
+            advice
+            ?? "jute.maxbuffer raises this limit only if every member supports it: see cluster.maxbufferConfirmed."
+        return Problem(
             .transactionTooLarge,
-            """
-            A transaction has at most \(juteMaximumLength + extra) bytes. Nothing was changed. \
-            jute.maxbuffer raises this limit only if every member supports it: see \
-            cluster.maxbufferConfirmed.
-            """,
+            "A transaction has at most \(juteMaximumLength + extra) bytes. Nothing was changed. \(remedy)",
             path: path, zxid: zxid,
             members: ["operations": operations, "bytes": bytes, "limit": juteMaximumLength + extra])
     }

@@ -83,9 +83,13 @@ private struct WriteRefusals {
                 "The znode exists with another acl or ttl; those apply to creation only.",
                 path: path)
         case .tooLarge(let bytes, let operations):
-            return .transactionTooLarge(
+            var problem = Problem.transactionTooLarge(
                 operations: operations, bytes: bytes, extra: call.context.agreedExtraBytes,
-                path: path)
+                path: path, advice: call.method == .delete ? Problem.adviceToGoInSteps : nil)
+            if call.method != .delete, let detail = detailOfFullSession(requestBytes: bytes) {
+                problem.detail = detail
+            }
+            return problem
         case .sessionExpired: return node.sessionExpiredProblem(call.session)
         case .fenceLost: return Problem(.fenceLost, path: call.fence?.lock)
         case .missingParent:
@@ -107,6 +111,23 @@ private struct WriteRefusals {
         case .tooManyKeys: return Problem(.tooManyKeys, detailOfTooManyKeys, path: path)
         case .noSpace: return Problem(.noSpace, causeOfNoSpace, path: path)
         }
+    }
+
+    /// A leader refuses an ephemeral as too large if the end of its session would be. Nil if the
+    /// request's own size explains the refusal.
+    private func detailOfFullSession(requestBytes: Int) -> String? {
+        guard let session = call.session else { return nil }
+        let (count, bytes) = node.served.read {
+            ($0.ephemeralCount(of: session), $0.ephemeralPathBytes(of: session))
+        }
+        // This node may not have applied the session's newest ephemerals yet.
+        guard bytes > juteMaximumLength / 4 * 3, requestBytes < juteMaximumLength / 2 else {
+            return nil
+        }
+        return """
+            This session has \(count) ephemerals, and can have no more: their paths must fit into the \
+            one transaction that ends it. Nothing was changed. Spread them over several sessions.
+            """
     }
 
     private var detailOfTooManyKeys: String {
