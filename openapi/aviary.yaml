@@ -1319,9 +1319,13 @@ paths:
         Later transactions stay. Deleted znodes return with their values, modes and ACLs. The response
         is 409 `cannot-undo` if a znode differs from what the transaction left, if a created one has new
         children, if a deleted one has lost its parent, and for ephemerals, sessions, members and
-        quotas. It is also 409 for a write that has changed nothing. If the undo is too large, or a
-        deleted folder had an ephemeral, the problem names the rollback that works, in `rollbackPath`
-        and `rollbackTo`. If several subtrees need a rollback each, only `detail` has their paths.
+        quotas. It is also 409 for a write that has changed nothing. If the undo is too large, the
+        problem names the rollback that works, in `rollbackPath` and `rollbackTo`. If several subtrees
+        need a rollback each, only `detail` has their paths.
+
+        If the transaction has deleted ephemerals together with other znodes, the others return, and
+        `skipped` lists the ephemerals. A deleted folder may exist again, if it has its earlier mode and
+        ACL and no value.
 
         The undo of an ACL change records no `Idempotency-Key`. A copy of it gets 409.
       security: [{}, {admin: []}]
@@ -1459,7 +1463,8 @@ paths:
         Send a dry run first. Its response is the difference, with an `ETag`. Then send the same
         request with this `ETag` in `If-Match`. The changes are applied only if the difference is
         still the same: the leader checks that nothing in the subtree has changed since the
-        comparison.
+        comparison. With `except`, or after a write that has left the difference as it was, such as
+        that of an ephemeral, the leader checks only the znodes that the rollback writes.
 
         The ACLs of existing znodes are restored only with `restoreAcl`. They are set at the end,
         one by one, because a transaction cannot contain them. Until then, a restored value has the
@@ -1469,7 +1474,9 @@ paths:
       parameters:
         - name: If-Match
           in: header
-          description: The `ETag` of the dry run. Required, except for a dry run itself.
+          description: >-
+            The `ETag` of the dry run. Required, except for a dry run itself. If `atomic` is false, `*`
+            approves whatever the difference is, so that other clients' writes do not stop the rollback.
           schema: {type: string}
         - $ref: '#/components/parameters/message'
       requestBody:
@@ -1488,6 +1495,13 @@ paths:
                     - $ref: '#/components/schemas/Point'
                     - {type: integer, format: int64, minimum: 0}
                 path: {$ref: '#/components/schemas/Path'}
+                except:
+                  description: >-
+                    Paths below `path` that stay as they are, with everything below them. Their
+                    ancestors are neither deleted nor created again.
+                  type: array
+                  maxItems: 1000
+                  items: {$ref: '#/components/schemas/Path'}
                 dryRun: {type: boolean, default: false}
                 restoreAcl: {type: boolean, default: false}
                 atomic:
@@ -1606,9 +1620,9 @@ paths:
 
         By default there is one transaction, so all changes are applied or none. This requires an
         Aviary leader. With `atomic=false` there are several transactions. Deletions come first, the
-        deepest znodes before their parents; then the rest, parents before children. Each znode is
-        changed only if it is still the same as when it was compared with the body. Otherwise, it is
-        compared again. If a problem occurs when some changes are already applied, its `outcome` is
+        deepest znodes before their parents; then the rest, parents before children. With `If-Match`,
+        each znode is changed only if it is still the same as when it was compared with the body.
+        Without `prune`, writes to znodes that the import does not change never disturb it. If a problem occurs when some changes are already applied, its `outcome` is
         `applied`, and it contains the numbers of applied changes. To continue, send the request
         again, without `If-Match`.
       security: [{}, {admin: []}]
@@ -4537,6 +4551,12 @@ components:
           description: In a dry run, the ephemerals that stay although the document lacks them.
           type: array
           items: {$ref: '#/components/schemas/Path'}
+        skipped:
+          description: >-
+            The deleted ephemerals that an undo does not bring back. Missing if there are none, and in
+            the response to a repeated request.
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
     EditResult:
       type: object
       description: Only a dry run has `old` and `new`.
@@ -4696,6 +4716,30 @@ components:
             only with `restoreAcl`.
           type: array
           items: {$ref: '#/components/schemas/DifferentZnode'}
+        except:
+          description: The paths that a rollback leaves out. Missing if there are none.
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
+        inUse:
+          description: >-
+            Up to 100 znodes of the difference that programs seem to be using. Missing for an import
+            that neither replaces nor prunes.
+          type: array
+          items: {$ref: '#/components/schemas/SignOfUse'}
+    SignOfUse:
+      description: It has either `sequentialChildren` or `writes`.
+      type: object
+      required: [path]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        sequentialChildren:
+          description: How many sequential children of this folder differ, as in a queue.
+          type: integer
+        writes:
+          description: >-
+            How often the value was written since the earlier state, if that is at least 10 times. For
+            an import of JSON lines, all writes of the znode count.
+          type: integer
     DifferentZnode:
       type: object
       required: [path]
@@ -4754,6 +4798,14 @@ components:
         kept:
           description: How many znodes still differ. A dry run lists them.
           type: integer
+        except:
+          description: As in a dry run.
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
+        inUse:
+          description: As in a dry run.
+          type: array
+          items: {$ref: '#/components/schemas/SignOfUse'}
     TreeLine:
       description: One znode of an export or import.
       type: object

@@ -115,12 +115,21 @@ private struct RandomWriters {
     mutating func planned(in race: Race) -> Writer {
         let values = pick([Document.Values.text, .json, .exact, .exact])
         let path: ZnodePath = pick(["/app", "/app", "/app", "/app", "/app/a", "/app/a/b"])
-        switch (pick(Array(0..<12)), race.commits.suffix(4).randomElement(using: &random)) {
+        switch (pick(Array(0..<16)), race.commits.suffix(4).randomElement(using: &random)) {
         case (0, let done?): return .undo(done)
         case (1, let done?):
             let rules = TreeDifference.Rules(
                 replaces: pick([true, true, false]), prunes: pick([true, true, false]))
             return .restore(pick(["/app", key()]), to: done.tree, rules)
+        case (12, let done?):
+            let rules = TreeDifference.Rules(replaces: pick([true, false]), prunes: false)
+            return .restore(pick(["/app", "/app", key()]), to: done.tree, rules)
+        case (13, let done?):
+            return .restore("/app", to: done.tree, .init(except: [existingKey(in: race)]))
+        case (14, let done?):
+            let rules = TreeDifference.Rules(except: pick([[], [key()]]))
+            return .restore("/app", to: done.tree, rules, wasOvertaken: true)
+        case (15, _): return .overtakenDocument(object(), values, at: path)
         case (2, _): return .document(object(), values, at: path, merges: false)
         case (3, _): return .document(object(), at: path, mayDelete: false)
         case (4...5, _): return .document(object(), values, at: path)

@@ -13,6 +13,10 @@ import ZnodeTree
 /// A request that can be planned against any state.
 struct Writer: CustomTestStringConvertible, Sendable {
     let testDescription: String
+    /// Whether it depends only on the znodes that it writes, and not on all that it has compared.
+    var guardsOnlyWrites = false
+    /// The subtrees that it must leave alone.
+    var except: [ZnodePath] = []
     let plan: @Sendable (PlanningContext) throws -> Write?
 
     static func document(
@@ -29,15 +33,43 @@ struct Writer: CustomTestStringConvertible, Sendable {
         }
     }
 
-    /// A rollback, or an import with other rules.
-    static func restore(_ path: ZnodePath, to target: DataTree, _ rules: TreeDifference.Rules)
+    /// An approved `PUT` of a document, after a write elsewhere in the subtree has overtaken it.
+    static func overtakenDocument(_ json: String, _ values: Document.Values, at path: ZnodePath)
         -> Writer
     {
+        Writer(testDescription: "overtaken PUT \(path) \(values) \(json)", guardsOnlyWrites: true) {
+            basis in
+            var change = DocumentChange(
+                path: path,
+                document: try Document(json: Array(json.utf8), isExact: values == .exact),
+                merges: false, isDryRun: true, values: values)
+            let preview = try change.plan(basis)
+            change.isDryRun = false
+            change.ifMatch = .tags([preview.planTag])
+            var second = basis
+            second.progress.addCollision(of: preview)
+            return try change.plan(second).write
+        }
+    }
+
+    /// A rollback, or an import with other rules. With `wasOvertaken`, this is its second plan, after a
+    /// write that has left its difference as it was.
+    static func restore(
+        _ path: ZnodePath, to target: DataTree, _ rules: TreeDifference.Rules,
+        wasOvertaken: Bool = false
+    ) -> Writer {
         let change = TreeChange(
             path: path, target: target, top: SubtreeRootEntry(path, in: target), rules: rules,
             skipsConflicts: true)
-        return Writer(testDescription: "restore \(path) to \(target.lastApplied) \(rules)") {
-            try change.plan($0).write(at: 0)?.write
+        return Writer(
+            testDescription:
+                "restore \(path) to \(Race.znodes(in: target)) \(rules) \(wasOvertaken)",
+            guardsOnlyWrites: wasOvertaken || !rules.prunes || !rules.except.isEmpty,
+            except: rules.except
+        ) { basis in
+            var basis = basis
+            if wasOvertaken { basis.progress.addCollision(of: try change.plan(basis)) }
+            return try change.plan(basis).write(at: 0)?.write
         }
     }
 
@@ -79,7 +111,8 @@ struct Race {
         case refused
         /// A guard has failed.
         case collided
-        /// The result is that of the rivals, and then the writer.
+        /// The result is that of the rivals, and then the writer. If the writer guards only its
+        /// writes, a key may also be as if the writer had come first.
         case ordered
         case wrong(String)
     }
@@ -95,7 +128,9 @@ struct Race {
     }
 
     /// The znodes of the document `/app`.
-    var paths: [ZnodePath] {
+    var paths: [ZnodePath] { Self.paths(in: tree) }
+
+    private static func paths(in tree: DataTree) -> [ZnodePath] {
         guard let top = tree.find("/app") else { return [] }
         var paths: [ZnodePath] = []
         tree.forEachFromLeaves(to: top) { znode in
@@ -110,10 +145,18 @@ struct Race {
         let start = self
         guard let outdated = plan(writer) else { return .refused }
         for rival in rivals { run(rival) }
+        let overtaken = self
         var inOrder = self
         guard submit(outdated) else { return .collided }
         let isAccepted = inOrder.run(writer)
-        if isAccepted, document == inOrder.document { return .ordered }
+        if keeps(writer.except, of: overtaken) {
+            if isAccepted, document == inOrder.document { return .ordered }
+            if writer.guardsOnlyWrites,
+                merges(outdated, with: rivals, from: start, overtaken: overtaken, inOrder: inOrder)
+            {
+                return .ordered
+            }
+        }
         return .wrong(
             """
             before: \(start.znodes)
@@ -127,6 +170,43 @@ struct Race {
     /// - Returns: False if the writer is refused.
     @discardableResult
     mutating func run(_ writer: Writer) -> Bool { plan(writer).map { submit($0) } ?? false }
+
+    /// The value and the entry of each znode. A note is no value.
+    private var keys: [ZnodePath: String] {
+        var notes = KeyNotes(tree)
+        return Dictionary(
+            uniqueKeysWithValues: paths.map { path in
+                let value = tree.value(at: path)
+                let own = DocumentNote(value) == nil ? value : []
+                return (path, "\(own) \(notes.effectiveEntry(of: path))")
+            })
+    }
+
+    private func keeps(_ subtrees: [ZnodePath], of before: Race) -> Bool {
+        let isExcepted = { (key: ZnodePath, _: String) in subtrees.contains(where: key.isAtOrBelow)
+        }
+        return keys.filter(isExcepted) == before.keys.filter(isExcepted)
+    }
+
+    /// Whether each key is as the one side has left it that has changed it, or as one of the two
+    /// orders would leave it. So no write is lost, and no key has the type of another value.
+    private func merges(
+        _ write: Write, with rivals: [Writer], from start: Race, overtaken: Race, inOrder: Race
+    ) -> Bool {
+        var reversed = start
+        guard reversed.submit(write) else { return false }
+        let ours = reversed.keys
+        for rival in rivals { reversed.run(rival) }
+        let (base, theirs, result) = (start.keys, overtaken.keys, keys)
+        let orders = [inOrder.keys, reversed.keys]
+        let all: [ZnodePath] = [base, ours, theirs, result].flatMap { Array($0.keys) }
+        return all.allSatisfy { (key: ZnodePath) -> Bool in
+            let found: String? = result[key]
+            if ours[key] == base[key], found == theirs[key] { return true }
+            if theirs[key] == base[key], found == ours[key] { return true }
+            return orders.contains { $0[key] == found }
+        }
+    }
 
     private var document: [UInt8]? { RenderedDocument("/app", in: tree, .exact)?.body }
 
@@ -159,8 +239,10 @@ struct Race {
         return result.error == .ok
     }
 
-    private var znodes: String {
-        paths.map { "\($0)=\(String(decoding: tree.value(at: $0), as: UTF8.self))" }
+    private var znodes: String { Self.znodes(in: tree) }
+
+    static func znodes(in tree: DataTree) -> String {
+        paths(in: tree).map { "\($0)=\(String(decoding: tree.value(at: $0), as: UTF8.self))" }
             .joined(separator: " ")
     }
 }

@@ -317,7 +317,7 @@ struct DocumentPlanner {
 }
 
 extension Condition {
-    fileprivate static func sameZnode(as stat: Stat) -> Condition {
+    static func sameZnode(as stat: Stat) -> Condition {
         var condition = Condition.none
         condition.czxid = stat.czxid
         return condition

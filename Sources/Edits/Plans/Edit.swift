@@ -11,6 +11,8 @@ package struct Edit: PlannedChange {
     package private(set) var operations: [Operation] = []
     /// The ephemerals that the client has asked to delete.
     var kept: [ZnodePath] = []
+    /// The ephemerals that an undo cannot bring back.
+    package internal(set) var skipped: [ZnodePath] = []
     /// The `ETag` of the preview.
     package var tag: EntityTag?
     /// The checks that fail if the plan is out of date.
@@ -71,11 +73,20 @@ package struct Edit: PlannedChange {
         guard basis.fits(write) else { throw tooLarge }
     }
 
+    /// Guards what the operations write at and below `top`, and nothing else.
+    mutating func guardWrites(within top: ZnodePath) {
+        guards = WriteGuards(of: operations, in: tree, top: top).checks
+        for path in operations.compactMap(\.path) {
+            if let stat = tree.stat(of: path) { require(.mzxid([stat.mzxid]), of: path) }
+        }
+    }
+
     private var tooLarge: Problem {
-        var problem = basis.tooLargeProblem(size)
-        problem.detail +=
-            " Write it in parts, such as one for each prefix. Only /v1/tree and /v1/rollbacks can use several transactions."
-        return problem
+        basis.tooLargeProblem(
+            size,
+            advice:
+                "Write it in parts, such as one for each prefix. Only /v1/tree and /v1/rollbacks can use several transactions."
+        )
     }
 
     /// Moves the operations that free space to the front, because a leader checks a quota after each
@@ -139,6 +150,8 @@ package struct Edit: PlannedChange {
         step == 0 ? PlannedWrite(write: write) : nil
     }
 
+    package var changesTag: EntityTag? { planTag }
+
     /// A hash of the changes, and of the versions that they replace. Empty new znodes are left out,
     /// because writers of different keys create the same folders. For the same reason, a note counts key by key.
     var planTag: EntityTag {
@@ -173,6 +186,7 @@ package struct Edit: PlannedChange {
             notes.describe(operation.path ?? .root, becoming: text, to: &json)
         }
         json.member("kept", kept)
+        if !skipped.isEmpty { json.member("skipped", skipped) }
         if tag != nil { json.member("plan", planTag) }
     }
 

@@ -33,10 +33,10 @@ package struct PlanningContext: Sendable {
 
     func fits(_ write: Write) -> Bool { DryRun.fits(write, in: tree, extraBytes: extraBytes) }
 
-    func tooLargeProblem(_ size: RequestSize, path: ZnodePath? = nil) -> Problem {
+    func tooLargeProblem(_ size: RequestSize, path: ZnodePath? = nil, advice: String) -> Problem {
         .transactionTooLarge(
             operations: size.operations, bytes: size.bytes, extra: extraBytes, path: path,
-            zxid: tree.lastApplied)
+            zxid: tree.lastApplied, advice: advice)
     }
 }
 
@@ -46,6 +46,10 @@ package protocol PlannedChange: Sendable {
     /// The write that begins with this step; nil at the end. A large plan makes its writes one at a
     /// time, to save memory.
     func write(at step: Int) -> PlannedWrite?
+    /// The same write at the moment of sending it, when the tree has become `latest`.
+    func write(at step: Int, latest: DataTree) -> PlannedWrite?
+    /// A hash of the changes, if the plan has one; see `ChangeProgress.refusedChanges`.
+    var changesTag: EntityTag? { get }
     /// Whether another plan must follow this one.
     var isPartial: Bool { get }
     /// The folder in which this plan collides with plans for other keys; see `FolderWriteQueue`.
@@ -53,6 +57,10 @@ package protocol PlannedChange: Sendable {
 }
 
 extension PlannedChange {
+    package func write(at step: Int, latest: DataTree) -> PlannedWrite? { write(at: step) }
+
+    package var changesTag: EntityTag? { nil }
+
     package var isPartial: Bool { false }
 
     package func contendedFolder(hasCollided: Bool) -> ZnodePath? { nil }
@@ -118,9 +126,17 @@ package struct ChangeProgress: Sendable {
     /// A parent whose counter is below the numbers of its restored children.
     package private(set) var disorderedQueue: ZnodePath?
     /// How many plans in a row were out of date.
-    package var collisions: Int = 0
+    package private(set) var collisions: Int = 0
+    /// The changes of the last plan that was out of date. If the next plan has the same ones, other
+    /// clients are writing znodes that the change leaves alone, such as ephemerals.
+    private(set) var refusedChanges: EntityTag?
 
     package init() {}
+
+    package mutating func addCollision(of plan: some PlannedChange) {
+        collisions += 1
+        refusedChanges = plan.changesTag
+    }
 
     package var hasBegun: Bool { last != nil }
 

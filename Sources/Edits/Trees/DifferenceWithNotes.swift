@@ -24,9 +24,7 @@ package struct DifferenceWithNotes: Sendable {
         rewrites = merger.notes.values.map { ($0.folder, $0.data) }
         outerGuards = merger.notes.guards(written: rewrites.map(\.path), for: basis.credentials)
         var target = change.target
-        let folders = Set(
-            basis.tree.foldersWithNotes(in: change.path) + target.foldersWithNotes(in: change.path))
-        for folder in folders.sorted() {
+        for folder in change.foldersWithNotes(comparedWith: basis.tree) {
             guard let merged = try merger.merge(folder), let znode = target.find(folder) else {
                 continue
             }
@@ -55,7 +53,7 @@ package struct DifferenceWithNotes: Sendable {
 
 /// Gives each key that is written the target's entry, and lets each other key keep its own.
 private struct NoteMerger {
-    private enum Resolution { case written, stays, absent }
+    private enum Resolution { case written, stays, absent, excepted }
 
     var notes: KeyNotes
     private(set) var conflicts: [ZnodePath] = []
@@ -76,6 +74,7 @@ private struct NoteMerger {
         case .written:
             try notes.planEntry(wanted, to: key, text: change.target.leafText(at: key), for: client)
         case .stays: checkConflict(of: key, with: wanted)
+        case .excepted: preconditionFailure("the top is never left out")
         case .absent:
             // An entry without a key means nothing, so it may stay.
             if tree.find(key) != nil, notes.refusal(toNoteIn: folder, for: client) == nil {
@@ -111,6 +110,9 @@ private struct NoteMerger {
                 merged[name] = old[name]
                 needsNote = needsNote || notes.effectiveEntry(of: key) != .init()
                 checkConflict(of: key, with: new[name])
+            case .excepted:
+                merged[name] = old[name]
+                needsNote = needsNote || notes.effectiveEntry(of: key) != .init()
             case .absent: if tree.find(key) != nil { merged[name] = new[name] }
             }
         }
@@ -130,12 +132,13 @@ private struct NoteMerger {
     }
 
     private func resolution(of key: ZnodePath) -> Resolution {
+        if change.rules.except.contains(key) { return .excepted }
         let isWanted = change.target.hasNonEphemeral(key)
         guard let znode = tree.find(key) else { return isWanted ? .written : .absent }
         if isWanted {
             return change.rules.replaces && tree.hasNonEphemeral(key) ? .written : .stays
         }
-        var stays = !change.rules.prunes
+        var stays = !change.rules.prunes || change.rules.except.contains { $0.isAtOrBelow(key) }
         tree.forEachFromLeaves(to: znode) { below in
             stays = stays || tree.isEphemeral(below)
             return !stays
@@ -152,16 +155,23 @@ private struct NoteMerger {
     }
 }
 
-extension DataTree {
-    fileprivate func foldersWithNotes(in top: ZnodePath) -> [ZnodePath] {
-        guard let znode = find(top) else { return [] }
+extension TreeChange {
+    /// The znodes of the target that may have a note, there or in `tree`. Parents come first.
+    fileprivate func foldersWithNotes(comparedWith tree: DataTree) -> [ZnodePath] {
+        var ofTarget = rules
+        ofTarget.prunes = false
         var found: [ZnodePath] = []
-        forEachFromLeaves(to: znode) { below in
-            if withData(of: below, { $0.map(DocumentNote.mayBeNote) ?? false }) {
-                found.append(path(of: below))
+        ofTarget.walk(tree, target, at: path).run { pair, _ in
+            if let znode = pair.second, target.mayHaveNote(znode) || tree.mayHaveNote(pair.first) {
+                found.append(target.path(of: znode))
             }
-            return true
         }
-        return found.filter { !SystemPath.isHidden($0, from: top) }
+        return found.sorted()
+    }
+}
+
+extension DataTree {
+    func mayHaveNote(_ znode: ZnodeID?) -> Bool {
+        znode.map { withData(of: $0) { $0.map(DocumentNote.mayBeNote) ?? false } } ?? false
     }
 }

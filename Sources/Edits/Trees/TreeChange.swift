@@ -8,9 +8,8 @@ package import ZnodeTree
 /// Changes a subtree until it is the same as in another tree, for a rollback or an import.
 ///
 /// First compares the two trees, then applies the difference in one transaction (`isAtomic`) or in
-/// several ones. Another client may change the subtree after the comparison. With `isAtomic`, the
-/// transaction is then always refused. Without it, a transaction is refused only if one of its own
-/// znodes has changed. After a refusal, the trees are compared again.
+/// several ones. Another client may change the subtree after the comparison. If a guard of `TreePlan`
+/// then refuses a transaction, the trees are compared again.
 package struct TreeChange: Sendable {
     package var path: ZnodePath
     /// The tree that has the wanted state of the subtree.
@@ -82,7 +81,13 @@ package struct TreeChange: Sendable {
                 .nodeExists, "The znode exists with another value, mode or ACL.",
                 path: first, members: ["conflicts": conflicts.count + plan.noted.conflicts.count])
         }
-        if isAtomic, !plan.fits { throw basis.tooLargeProblem(plan.size, path: path) }
+        if isAtomic, !plan.fits {
+            let mayGoInSteps = moment != nil || basis.credentials.role == .admin
+            throw basis.tooLargeProblem(
+                plan.size, path: path,
+                advice: mayGoInSteps
+                    ? Problem.adviceToGoInSteps : "Import parts, or ask an administrator.")
+        }
         return plan
     }
 
@@ -91,8 +96,7 @@ package struct TreeChange: Sendable {
             throw Problem(.contended, "Values were forgotten during this rollback. Send it again.")
         }
         try OwnerAccess.requireSubtreeReadable(path, in: basis.tree, basis.credentials)
-        var plan = try TreePlan(DifferenceWithNotes(self, basis), basis)
-        (plan.isAtomic, plan.changesACL) = (isAtomic, changesACL)
+        let plan = try TreePlan(self, basis)
         if basis.credentials.role < .admin, moment == nil, let entry = plan.difference.acl.first {
             throw Problem(
                 .forbidden,

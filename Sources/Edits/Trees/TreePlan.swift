@@ -17,19 +17,23 @@ package struct TreePlan: PlannedChange {
     package private(set) var tag: EntityTag = .missing
     /// The size of all steps, without their guard.
     private(set) var size = RequestSize()
-    /// Whether all steps fit into one transaction.
+    /// Whether all steps fit into one transaction, with their guards.
     private(set) var fits: Bool = false
-    /// Whether the steps are one transaction if they fit.
-    var isAtomic: Bool = true
-    /// Whether existing znodes get the ACLs of the target.
-    var changesACL: Bool = true
+    let change: TreeChange
+    /// The subtree that the one transaction guards as a whole; nil if it guards single znodes.
+    private var guardedSubtree: ZnodePath?
+
+    package var changesTag: EntityTag? { tag }
+    private var isAtomic: Bool { change.isAtomic }
+    private var changesACL: Bool { change.changesACL }
 
     /// Refuses znodes that could not be written as the target has them.
     ///
     /// - Throws: `bad-acl`, `bad-path`, `too-large`, and `not-enabled` for a TTL if
     ///   `extendedTypesEnabled` is off.
-    init(_ noted: DifferenceWithNotes, _ basis: PlanningContext) throws(Problem) {
-        self.noted = noted
+    init(_ change: TreeChange, _ basis: PlanningContext) throws(Problem) {
+        self.change = change
+        noted = try DifferenceWithNotes(change, basis)
         var hash = SHA256()
         for index in 0..<stepCount {
             let step = self.step(index)
@@ -48,7 +52,30 @@ package struct TreePlan: PlannedChange {
             hash.update(operation.body)
         }
         tag = EntityTag(opaque: Array(hash.finish().hexadecimal.utf8.prefix(32)))
-        fits = size.fits(extraBytes: basis.extraBytes) && basis.fits(all.write)
+        fits = size.fits(extraBytes: basis.extraBytes) && chooseGuards(basis)
+    }
+
+    /// A change that prunes promises the state of a whole subtree, so it guards that subtree, unless
+    /// other clients keep writing a part that it leaves alone. Any other change guards what it writes.
+    ///
+    /// - Returns: False if no guards fit into the transaction.
+    private mutating func chooseGuards(_ basis: PlanningContext) -> Bool {
+        let isBesideWriters = !change.rules.except.isEmpty || basis.progress.refusedChanges == tag
+        if change.rules.prunes, !isBesideWriters {
+            guardedSubtree = change.path
+            return basis.fits(all().write)
+        }
+        if basis.fits(all().write) { return true }
+        // One guard of a subtree needs less room than one for each znode.
+        let folders = (0..<stepCount).compactMap { step($0).operation.path }.map { $0.parent ?? $0 }
+        guard let common = ZnodePath.commonAncestor(of: folders) else { return false }
+        let top = common.isAtOrBelow(change.path) ? common : change.path
+        guardedSubtree = top
+        return !hasException(below: top) && basis.fits(all().write)
+    }
+
+    private func hasException(below top: ZnodePath) -> Bool {
+        change.rules.except.contains { $0.isAtOrBelow(top) }
     }
 
     private static func check(
@@ -94,12 +121,18 @@ package struct TreePlan: PlannedChange {
     }
 
     package func write(at step: Int) -> PlannedWrite? {
-        if step < stepCount { return isAtomic && fits ? all : batch(from: step) }
+        write(at: step, latest: difference.currentTree)
+    }
+
+    package func write(at step: Int, latest: DataTree) -> PlannedWrite? {
+        if step < stepCount {
+            return isAtomic && fits ? all(latest: latest) : batch(from: step, latest: latest)
+        }
         if step == 0, isAtomic, !changesACL || difference.acl.isEmpty,
             difference.currentTree.find(difference.path) != nil
         {
             // Nothing differs. The guard alone makes sure that this also holds at the answer's zxid.
-            return PlannedWrite(write: all.write)
+            return PlannedWrite(write: all().write)
         }
         // ACLs change one by one, because ZooKeeper's transactions cannot contain this operation.
         guard changesACL, let entry = difference.acl.dropFirst(step - stepCount).first,
@@ -113,22 +146,60 @@ package struct TreePlan: PlannedChange {
         return planned
     }
 
-    /// A batch with all steps. Its transaction fails if anything in the subtree has changed.
-    private var all: PlannedWrite {
+    /// One transaction with all steps.
+    private func all(latest: DataTree? = nil) -> PlannedWrite {
+        let tree = difference.currentTree
         let steps = (0..<stepCount).map { self.step($0) }
-        // If the top does not exist yet, the first step creates it. This step fails if another
-        // client has created the top since the comparison. So check only that the parent of the top
-        // was not replaced by a new znode.
-        var (top, condition) = (difference.path, Condition.none)
-        if difference.currentTree.find(top) == nil, let parent = top.parent {
-            top = parent
-            condition.czxid = difference.currentTree.stat(of: parent)?.czxid
-        } else {
-            condition.unchangedSince = difference.currentTree.lastApplied
+        if let guardedSubtree {
+            let checks =
+                [WriteGuards.check(ofSubtree: guardedSubtree, in: tree)] + noted.outerGuards
+            return makeWrite(
+                steps, covering: 0..<stepCount,
+                as: checks + steps.map { TransactionStep($0.operation) })
         }
-        let check = TransactionStep(.check(path: top, version: -1), condition)
-        let guards = [check] + noted.outerGuards
-        return makeWrite(steps, from: 0, as: guards + steps.map { TransactionStep($0.operation) })
+        let rebased = rebase(steps, from: 0, on: latest ?? tree)
+        var checks = WriteGuards(of: rebased.map(\.operation), in: tree, top: change.path).checks
+        // A znode that is created again takes over its present ACL, which its mzxid does not cover.
+        let recreated = steps.filter { $0.effect == .none }.compactMap(\.operation.path)
+        if let top = ZnodePath.commonAncestor(of: recreated), !hasException(below: top) {
+            checks.append(WriteGuards.check(ofSubtree: top, in: tree))
+        }
+        return makeWrite(
+            rebased, covering: 0..<stepCount, as: checks + noted.outerGuards + guarded(rebased))
+    }
+
+    /// The steps, each with a guard of its own znode.
+    private func guarded(_ steps: [Step]) -> [TransactionStep] {
+        var written: Set<ZnodePath?> = []
+        return steps.map { step in
+            // A second step of one znode would fail because of the first.
+            let mzxid = written.insert(step.operation.path).inserted ? step.mzxid : nil
+            return TransactionStep(step.operation, mzxid.map { .mzxid([$0]) } ?? .none)
+        }
+    }
+
+    /// A client that has approved any difference wants the target, whatever a key holds by now. So a
+    /// key that is written more often than the trees can be compared does not fail the step.
+    private func rebase(_ steps: [Step], from start: Int, on latest: DataTree) -> [Step] {
+        guard change.approved == nil, latest.lastApplied != difference.currentTree.lastApplied
+        else { return steps }
+        let rewrites = max(0, noted.rewrites.count - start)
+        return steps.prefix(rewrites)
+            + steps.dropFirst(rewrites).compactMap { rebase($0, on: latest) }
+    }
+
+    /// - Returns: Nil if another client has already done the step.
+    private func rebase(_ step: Step, on latest: DataTree) -> Step? {
+        let tree = difference.currentTree
+        guard step.mzxid != nil, let path = step.operation.path, let folder = path.parent,
+            let before = tree.stat(of: path)
+        else { return step }
+        guard let now = latest.stat(of: path) else { return step.effect == .deleted ? nil : step }
+        // A note is a part of its folder's keys, so a change of it needs a new comparison.
+        guard now.czxid == before.czxid, now.numChildren == 0, before.numChildren == 0,
+            latest.stat(of: folder)?.mzxid == tree.stat(of: folder)?.mzxid
+        else { return step }
+        return (step.operation, step.effect, now.mzxid)
     }
 
     /// The largest size of a batch. It is far below the limit of a transaction, so that a batch
@@ -137,34 +208,33 @@ package struct TreePlan: PlannedChange {
     private static let batchCount = 1_000
 
     /// A batch with the next steps. Its transaction fails if the znode of a step has changed.
-    private func batch(from start: Int) -> PlannedWrite {
-        var batch: (steps: [Step], conditions: [TransactionStep]) = ([], [])
+    private func batch(from start: Int, latest: DataTree) -> PlannedWrite {
+        var steps: [Step] = []
         var bytes = 0
         for index in start..<stepCount {
             let step = self.step(index)
             let pathBytes = step.operation.path?.bytes.count ?? 0
             bytes += step.operation.body.count + pathBytes + 64
-            if !batch.steps.isEmpty,
-                bytes > TreePlan.batchBytes || batch.steps.count == TreePlan.batchCount
-            {
+            if !steps.isEmpty, bytes > TreePlan.batchBytes || steps.count == TreePlan.batchCount {
                 break
             }
-            batch.steps.append(step)
-            batch.conditions.append(
-                TransactionStep(step.operation, step.mzxid.map { .mzxid([$0]) } ?? .none))
+            steps.append(step)
             // End the batch after an operation on a quota. A leader accepts only a few of these
             // operations in one transaction, because it has to count a subtree for each one.
             if step.operation.path?.isAtOrBelow(SystemPath.quota) == true { break }
         }
-        return makeWrite(batch.steps, from: start, as: batch.conditions)
+        let rebased = rebase(steps, from: start, on: latest)
+        return makeWrite(rebased, covering: start..<start + steps.count, as: guarded(rebased))
     }
 
     private func makeWrite(
-        _ steps: [Step], from start: Int, as transaction: [TransactionStep]
+        _ steps: [Step], covering range: Range<Int>, as transaction: [TransactionStep]
     ) -> PlannedWrite {
-        let missing = start == 0 ? difference.currentTree.missingAncestors(of: difference.path) : []
+        let missing =
+            range.lowerBound == 0
+            ? difference.currentTree.missingAncestors(of: difference.path) : []
         let parents = missing.map { TransactionStep(.create(CreateOperation(path: $0))) }
-        var planned = PlannedWrite(write: .transaction(parents + transaction), steps: steps.count)
+        var planned = PlannedWrite(write: .transaction(parents + transaction), steps: range.count)
         planned.counts.created = steps.count { $0.effect == .created }
         planned.counts.changed = steps.count { $0.effect == .changed }
         planned.counts.deleted = steps.count { $0.effect == .deleted }

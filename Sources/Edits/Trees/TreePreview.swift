@@ -49,6 +49,7 @@ package struct TreePreview {
             for list in lists { json.member(list.name, list.count) }
         }
         json.member("truncated", lists.contains { $0.count > $0.rows.count })
+        plan.writeRemarks(to: &json)
         var notes = plan.noted.notes
         for list in lists {
             let isChange = "\(list.name)" == "change"
@@ -101,5 +102,22 @@ package struct TreePreview {
         json.member("thenMzxid", ifPresent: then == .zero ? nil : then)
         if row.isRecreated { json.member("recreated", true) }
         json.member("reason", ifPresent: row.reason?.rawValue)
+    }
+}
+
+extension TreePlan {
+    /// Writes what both a dry run and the change itself report: the paths that are left out, and
+    /// those that look in use.
+    package func writeRemarks(to json: inout JSONWriter) {
+        if !change.rules.except.isEmpty { json.member("except", change.rules.except) }
+        guard change.rules.replaces || change.rules.prunes else { return }
+        json.objects("inUse", elements: SignOfUse.all(in: difference, since: change.moment)) {
+            json, sign in
+            json.member("path", sign.path)
+            switch sign.kind {
+            case .sequentialChildren: json.member("sequentialChildren", sign.count)
+            case .writes: json.member("writes", sign.count)
+            }
+        }
     }
 }

@@ -81,7 +81,7 @@ struct ChangeRunner: Sendable {
                     try await apply(
                         plan, for: call, caller: caller, progress: &progress, willApply: willApply)
                 else {
-                    progress.collisions += 1
+                    progress.addCollision(of: plan)
                     // Without a pause, the clients of the leader would win each time.
                     let maxPause = min(200, 2 << min(progress.collisions, 8))
                     try await pause(.milliseconds(Int.random(in: 0...maxPause)), caller)
@@ -126,7 +126,9 @@ struct ChangeRunner: Sendable {
         willApply: (Plan, Int) throws(Problem) -> Void
     ) async throws(Problem) -> Bool {
         var step = 0
-        while let planned = plan.write(at: step) ?? (progress.hasBegun ? nil : .empty) {
+        while let planned = plan.write(at: step, latest: node.served.view())
+            ?? (progress.hasBegun ? nil : .empty)
+        {
             try willApply(plan, step)
             let isFirst = !progress.hasBegun && progress.collisions == 0
             guard

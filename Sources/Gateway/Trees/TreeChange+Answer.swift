@@ -23,6 +23,7 @@ extension TreeChange {
             json.member("zxid", done.last.zxid)
             for (name, count) in done.progress.counts.members { json.member(name, count) }
             json.member("kept", done.plan.difference.kept.count + done.plan.noted.conflicts.count)
+            done.plan.writeRemarks(to: &json)
             json.member("warning", ifPresent: done.progress.disorderedQueue.map(Self.warning))
         }
     }

@@ -192,8 +192,10 @@ struct TreesResource: Sendable {
     func rollBack(_ call: Call) throws(Problem) -> Reply {
         let request = try RollbackRequest(call.request.body, now: node.wallClock)
         call.setAuditSubject(subtree: request.path, isDryRun: request.isDryRun)
-        let approved = try call.approvedPlanTags(isDryRun: request.isDryRun)
-        guard request.isDryRun || approved != nil else {
+        let condition = try EntityTagCondition.parse(call.headers.values("If-Match"))
+        let approvesAny = condition == .any && !request.isAtomic
+        let approved = try call.approvedPlanTags(isDryRun: request.isDryRun, allowsAny: approvesAny)
+        guard request.isDryRun || approved != nil || approvesAny else {
             throw Problem(
                 .preconditionRequired, "A rollback needs If-Match with the ETag of its dry run.")
         }
@@ -223,6 +225,7 @@ struct TreesResource: Sendable {
             let change = TreeChange(
                 path: path, target: tree, top: top, moment: moment.zxid,
                 forgotten: ForgottenValues.version(in: moment.present),
+                rules: .init(except: request.except),
                 changesACL: request.restoresACL, isAtomic: request.isAtomic,
                 isDryRun: request.isDryRun, approved: approved, limit: request.limit)
             return .task { () throws(Problem) in
@@ -241,68 +244,16 @@ extension Call {
 
     /// The entity tags in `If-Match`. Nil if the header is missing. The answer to a dry run shows
     /// the differences between two trees, and has an `ETag`. To approve the differences, the client
-    /// sends this tag in `If-Match`.
-    func approvedPlanTags(isDryRun: Bool) throws(Problem) -> [EntityTag]? {
+    /// sends this tag in `If-Match`. With `allowsAny`, `*` gives nil too.
+    func approvedPlanTags(isDryRun: Bool, allowsAny: Bool = false) throws(Problem) -> [EntityTag]? {
         if isDryRun { try refuseConditions() }
         try refuseConditions(["If-None-Match"])
         switch try EntityTagCondition.parse(headers.values("If-Match")) {
         case nil: return nil
         case .tags(let tags): return tags
+        case .any where allowsAny: return nil
         case .any:
             throw Problem(.badRequest, "If-Match must be the ETag of a dry run, not *.")
-        }
-    }
-}
-
-/// The body of `POST /v1/rollbacks`.
-struct RollbackRequest: Sendable {
-    var to: HistoryPoint
-    var path: ZnodePath
-    var isDryRun: Bool
-    var restoresACL: Bool
-    var isAtomic: Bool
-    /// The largest number of znodes that a dry run lists for each kind of change.
-    var limit: Int
-
-    private static let maxLimit: Int64 = 10_000
-    /// The largest length of `path`, in bytes. Comparing trees with very long paths needs too much
-    /// memory.
-    private static let maxPathBytes = 8 << 10
-
-    /// Parses the body.
-    ///
-    /// - Throws: `bad-request`, `bad-path`, and `forbidden` for the system's znodes.
-    init(_ body: [UInt8], now: Int64) throws(Problem) {
-        let object = try JSONObject(
-            body, ["to", "path", "dryRun", "restoreAcl", "atomic", "limit"],
-            else: #"The body must be {"to":…,"path":…}."#)
-        do {
-            to = try RollbackRequest.parsePoint(object["to"], now: now)
-        } catch {
-            throw Problem(.badRequest, "to \(error).")
-        }
-        path = try object.path()
-        try SystemPath.checkTree(path)
-        guard path.bytes.count <= RollbackRequest.maxPathBytes else {
-            throw Problem(.badPath, "The path is too long.")
-        }
-        isDryRun = try object.flag("dryRun")
-        restoresACL = try object.flag("restoreAcl")
-        isAtomic = try object.flag("atomic", default: true)
-        let stated = (object["limit"] ?? .integer(1_000)).integer
-        guard let stated, (1...Self.maxLimit).contains(stated) else {
-            throw Problem(.badRequest, "limit must be a number from 1 to \(Self.maxLimit).")
-        }
-        limit = Int(stated)
-    }
-
-    private static func parsePoint(_ value: JSONValue?, now: Int64) throws(MomentError)
-        -> HistoryPoint
-    {
-        switch value {
-        case .integer(let time)?: try HistoryPoint(number: "\(time)")
-        case .number(let time)?: try HistoryPoint(number: time)
-        default: try HistoryPoint(parsing: value?.text ?? "", now: now)
         }
     }
 }
