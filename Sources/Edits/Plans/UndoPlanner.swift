@@ -12,6 +12,8 @@ package struct UndoPlanner: Sendable {
         .cannotUndo, "No transaction with this zxid has changed a znode.")
 
     private let changes: [Change]
+    /// The ephemerals that the transaction has deleted. They belonged to sessions, so none returns.
+    private let skipped: [ZnodePath]
     private let zxid: Zxid
     /// The deepest path that contains all changes.
     package let top: ZnodePath
@@ -20,29 +22,28 @@ package struct UndoPlanner: Sendable {
     package var earlierNotes: [ZnodePath: DocumentNote] = [:]
 
     package init(_ transaction: HistoricTransaction, for credentials: Credentials) throws(Problem) {
-        changes = transaction.changes.filter { !$0.path.isAtOrBelow(SystemPath.outcomes) }
-        guard let top = Self.commonAncestor(of: changes.map(\.path)) else {
+        let all = transaction.changes.filter { !$0.path.isAtOrBelow(SystemPath.outcomes) }
+        guard let top = ZnodePath.commonAncestor(of: all.map(\.path)) else {
             throw Self.nothingToUndo
         }
+        let ephemerals = all.filter(\.isOfEphemeral)
+        changes = all.filter { !$0.isOfEphemeral || $0.kind != .deleted }
+        skipped = ephemerals.map(\.path).sorted()
         zxid = transaction.zxid
         self.top = top
         self.credentials = credentials
         var access = OwnerAccess(credentials)
-        guard changes.allSatisfy({ credentials.role(at: $0.path) >= .owner && access.mayRead($0) })
+        guard all.allSatisfy({ credentials.role(at: $0.path) >= .owner && access.mayRead($0) })
         else { throw OwnerAccess.hidden }
-        for change in changes {
-            if SystemPath.isHidden(change.path, from: .root) {
-                throw Problem(
-                    .cannotUndo, "The transaction is about members, quotas or the system.")
-            }
-            if case .ephemeral = change.znode.mode {
-                let problem = Problem(
-                    .cannotUndo, "An ephemeral znode belongs to its session.", path: change.path)
-                let hasOthers = changes.contains {
-                    if case .ephemeral = $0.znode.mode { false } else { true }
-                }
-                throw hasOthers ? suggestingRollback(problem) : problem
-            }
+        if all.contains(where: { SystemPath.isHidden($0.path, from: .root) }) {
+            throw Problem(.cannotUndo, "The transaction is about members, quotas or the system.")
+        }
+        let hasOthers = ephemerals.count < all.count
+        let maySkip = hasOthers && transaction.operation != .closeSession
+        if let change = ephemerals.first(where: { !maySkip || $0.kind != .deleted }) {
+            let problem = Problem(
+                .cannotUndo, "An ephemeral znode belongs to its session.", path: change.path)
+            throw hasOthers ? suggestingRollback(problem, inSteps: false) : problem
         }
     }
 
@@ -72,15 +73,7 @@ package struct UndoPlanner: Sendable {
             }
             return path
         }
-        return groups.values.compactMap(Self.commonAncestor(of:)).sorted()
-    }
-
-    private static func commonAncestor(of paths: [ZnodePath]) -> ZnodePath? {
-        guard var top = paths.first else { return nil }
-        for path in paths {
-            while !path.isAtOrBelow(top), let parent = top.parent { top = parent }
-        }
-        return top
+        return groups.values.compactMap(ZnodePath.commonAncestor(of:)).sorted()
     }
 
     package func plan(_ basis: PlanningContext) throws(Problem) -> Edit {
@@ -96,6 +89,8 @@ package struct UndoPlanner: Sendable {
             throw Problem(.forgotten)
         }
         var edit = Edit(basis)
+        edit.skipped = skipped
+        let returned = returnedFolders(in: basis.tree)
         let touched = Set(changes.map(\.path))
         let counts = Dictionary(changes.map { ($0.path, 1) }, uniquingKeysWith: +)
         var checked: Set<ZnodePath> = []
@@ -103,6 +98,10 @@ package struct UndoPlanner: Sendable {
         var restored = present
         do throws(Problem) {
             for change in changes.reversed() {
+                if returned[change.path] != nil, let stat = basis.tree.stat(of: change.path) {
+                    edit.require(.mzxid([stat.mzxid]), of: change.path)
+                    continue
+                }
                 if checked.insert(change.path).inserted {
                     if counts[change.path] == 1,
                         try undoNote(change, touched: touched, notes: &restored)
@@ -115,7 +114,7 @@ package struct UndoPlanner: Sendable {
                 }
                 try edit.add(inverseOperation(of: change, in: basis.tree, touched))
             }
-            try restoreEntries(besides: edit, &restored)
+            try restoreEntries(besides: edit, in: returned, &restored)
             try edit.add(restored)
             try edit.finish(within: top)
         } catch  where error.code == .transactionTooLarge {
@@ -124,6 +123,23 @@ package struct UndoPlanner: Sendable {
             throw suggestingRollback(problem)
         }
         return edit
+    }
+
+    /// The deleted folders that are back as they were, each with its earlier note. A client that
+    /// registers again creates its folders within a moment, which must not prevent the undo.
+    private func returnedFolders(in tree: DataTree) -> [ZnodePath: DocumentNote] {
+        let deleted = changes.filter { $0.kind == .deleted }
+        let folders = Set((deleted.map(\.path) + skipped).compactMap(\.parent))
+        let others = Set(changes.filter { $0.kind != .deleted }.map(\.path))
+        var notes: [ZnodePath: DocumentNote] = [:]
+        for change in deleted where folders.contains(change.path) && !others.contains(change.path) {
+            guard let znode = tree.find(change.path), tree.mode(of: znode) == change.znode.mode,
+                tree.acl(of: znode) == change.znode.acl,
+                DocumentNote(tree.value(at: change.path)) != nil
+            else { continue }
+            notes[change.path] = DocumentNote(change.replaced.data ?? [])
+        }
+        return notes
     }
 
     /// Undoes the change of a note key by key, so that later changes of other keys stay.
@@ -156,9 +172,11 @@ package struct UndoPlanner: Sendable {
     }
 
     /// Gives the restored keys the entries that the transaction did not change, but later ones did.
-    private func restoreEntries(besides edit: Edit, _ notes: inout KeyNotes) throws(Problem) {
+    private func restoreEntries(
+        besides edit: Edit, in returned: [ZnodePath: DocumentNote], _ notes: inout KeyNotes
+    ) throws(Problem) {
         let written = Set(edit.operations.map(\.path))
-        var before = earlierNotes
+        var before = earlierNotes.merging(returned) { $1 }
         for change in changes where change.kind == .dataChanged && before[change.path] != nil {
             before[change.path] = DocumentNote(change.replaced.data ?? [])
         }
@@ -259,4 +277,8 @@ package struct UndoPlanner: Sendable {
                     mode: change.znode.mode.ofCreation))
         }
     }
+}
+
+extension Change {
+    fileprivate var isOfEphemeral: Bool { if case .ephemeral = znode.mode { true } else { false } }
 }

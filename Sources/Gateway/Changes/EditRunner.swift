@@ -43,10 +43,11 @@ struct EditRunner: Sendable {
         ) { edit, _ throws(Problem) in
             try call.reserveAnswer(
                 bytes: edit.operations.reduce(0) { $0 + 64 + ($1.path?.bytes.count ?? 0) })
-        }.last
-        return WriteReceipt(
-            .transaction, zxid: done.zxid, usedVersionCheck: done.usedVersionCheck,
-            changes: done.changes
-        ).response(to: call)
+        }
+        var receipt = WriteReceipt(
+            .transaction, zxid: done.last.zxid, usedVersionCheck: done.last.usedVersionCheck,
+            changes: done.last.changes)
+        receipt.skipped = done.plan.skipped
+        return receipt.response(to: call)
     }
 }

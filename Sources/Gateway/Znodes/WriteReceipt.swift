@@ -24,6 +24,9 @@ struct WriteReceipt: Sendable {
     private let changes: [Effect]
     /// The operations of a transaction. Without them, the answer has no results for checks.
     var steps: [TransactionStep]?
+    /// The ephemerals that an undo has left out. The history lacks them, so the answer to a copy of
+    /// the request does too.
+    var skipped: [ZnodePath] = []
     /// Whether results have no status and stat. For transactions that the node has planned.
     private var isBrief = false
 
@@ -69,7 +72,7 @@ struct WriteReceipt: Sendable {
     /// The size of the body, roughly.
     var bodyBytes: Int {
         written.map { 448 + $0.path.bytes.count }
-            ?? (isBrief ? 64 : Self.resultBytes) * (steps?.count ?? changes.count)
+            ?? (isBrief ? 64 : Self.resultBytes) * (steps?.count ?? changes.count + skipped.count)
     }
 
     /// Writes the members of the body.
@@ -80,6 +83,7 @@ struct WriteReceipt: Sendable {
         if let written { json.member("stat", written.state) }
         guard kind == .transaction else { return }
         if isBrief {
+            if !skipped.isEmpty { json.member("skipped", skipped) }
             return json.objects("results", elements: changes) { json, change in
                 let names: [Change.Kind: String] = [
                     .created: "create", .deleted: "delete", .aclChanged: "acl",

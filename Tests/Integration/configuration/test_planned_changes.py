@@ -110,11 +110,14 @@ def test_a_large_undo_works_or_names_its_rollback(ensemble, http, top):
     assert http.post("/v1/rollbacks", request, If_Match=tag).json["created"] == 39_803
 
 
-def test_the_undo_of_a_folder_with_an_ephemeral_names_its_rollback(http, top):
+def test_the_undo_of_a_folder_skips_its_ephemerals(cli, http, top):
     token = http.post("/v1/sessions", {}).json["token"]
-    http.put(znode(top + "/e", mode="ephemeral", parents=True), Aviary_Session=token).expect(201)
+    http.put(document(top), {"a": "1"}).expect(200)
+    http.put(znode(top + "/e", mode="ephemeral"), Aviary_Session=token).expect(201)
     deletion = http.delete(znode(top, recursive=True)).expect(204)
-    assert undo(http, deletion).expect(409).json["rollbackPath"] == top
+    assert f"again: {top}/e" in cli.run("undo", deletion.zxid, "--dry-run").stderr
+    assert undo(http, deletion).expect(200).json["skipped"] == [top + "/e"]
+    assert http.get(document(top)).json == {"a": "1"}
 
 
 def test_an_undo_in_two_subtrees_does_not_name_the_root(root, top):

@@ -38,7 +38,15 @@ struct Preview {
         for path in answer[all: "kept"] {
             printNotice("\(path.string ?? "") is ephemeral, so it stays")
         }
+        showSkipped()
         warn(ofProtected: deletions)
+    }
+
+    private func showSkipped() {
+        let paths = answer[all: "skipped"].map { oneLine(Array(($0.string ?? "").utf8)) }
+        if paths.isEmpty { return }
+        printNotice(
+            "ephemerals do not return; their clients create them again: \(shortList(paths))")
     }
 
     /// Prints the rows of one transaction. `acl` describes a change of an ACL.
