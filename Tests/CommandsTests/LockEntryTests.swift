@@ -1,4 +1,5 @@
 import JSON
+import Jute
 import Testing
 
 @testable import Commands
@@ -11,6 +12,14 @@ import Testing
 
     private func document(_ json: String) throws -> Document {
         try Document(json: Array(json.utf8), isExact: true)
+    }
+
+    @Test(arguments: entries)
+    func `a source loses its entries, and keeps its locks`(entry: String) throws {
+        let source = try document(#"{"a":"1","f":{"job":{"\#(entry)":"me"}}}"#)
+        let (rest, locks) = source.skippingLocks(at: "/app")
+        #expect(try rest == document(#"{"a":"1","f":{"job":{}}}"#))
+        #expect(locks == ["/app/f/job"])
     }
 
     @Test(

@@ -11,6 +11,9 @@ struct ConfirmedChange {
         let isAgreed: Bool
         let asJSON: Bool
 
+        /// Whether a person has approved the preview, and can approve another one.
+        var mayAskAgain: Bool { !isAgreed && !asJSON }
+
         /// What follows the preview. JSON has a zxid, which scripts keep for an undo. So it needs a
         /// transaction of its own, even if nothing differs.
         func next(changesAnything: Bool) -> Next {
@@ -41,6 +44,9 @@ struct ConfirmedChange {
         }
     }
 
+    /// How often a write is sent again for a difference that looks the same, but has a new tag.
+    static let maxRepetitions: Int = 16
+
     /// As in "add --yes to apply the rollback".
     let name: String
     var question: String = "Apply these changes?"
@@ -57,23 +63,64 @@ struct ConfirmedChange {
         }
     }
 
+    /// If other clients change the difference while a person reads it, asks again.
+    ///
     /// - Returns: The answer to the write; nil if none was sent.
     func confirmAndApply(_ flags: Flags, _ client: EnsembleClient) async throws(AviaryError)
         -> Answer?
     {
+        guard var seen = try await review(flags, client) else { return nil }
+        var repetitions = 0
+        while true {
+            do {
+                return try await apply(ifMatch: approval.tag(of: seen), client)
+            } catch  where error.isOfChangedDifference && flags.mayAskAgain && approval != .none {
+                let answer = try await preview(client)
+                let news = try PreviewNews(seen: seen.json(), now: answer.json())
+                seen = answer
+                if news.isEmpty {
+                    repetitions += 1
+                    guard repetitions < Self.maxRepetitions else { throw error }
+                    continue
+                }
+                printNotice("other clients have changed the difference meanwhile. \(news.heading)")
+                guard await show(news.preview, false) else { return nil }
+                try await ask(client)
+            }
+        }
+    }
+
+    /// Shows the preview, and asks unless the flags say otherwise.
+    ///
+    /// - Returns: The approved preview; nil if nothing is to be sent.
+    func review(_ flags: Flags, _ client: EnsembleClient) async throws(AviaryError) -> Answer? {
         let answer = try await preview(client)
         let preview = try answer.json()
         if flags.asJSON, flags.isDryRun { output(json: printed(preview)) }
         let next = flags.next(changesAnything: await show(preview, flags.asJSON))
         if next == .stop { return nil }
-        let tag = try approval.tag(of: answer)
+        // Without a tag, the question would be in vain.
+        _ = try approval.tag(of: answer)
         if next == .ask {
             try await confirm(name, in: client, question: question, mayAsk: !flags.asJSON)
         }
-        return try await withProgress("applying") { () throws(AviaryError) in
+        return answer
+    }
+
+    func ask(_ client: EnsembleClient, question other: String? = nil) async throws(AviaryError) {
+        try await confirm(name, in: client, question: other ?? question, mayAsk: true)
+    }
+
+    func apply(ifMatch tag: String?, _ client: EnsembleClient) async throws(AviaryError) -> Answer {
+        try await withProgress("applying") { () throws(AviaryError) in
             try await client.send(request(false).with(header: "If-Match", tag))
         }
     }
+}
+
+extension AviaryError {
+    /// Whether a node has refused a write, and changed nothing, because its preview is out of date.
+    var isOfChangedDifference: Bool { code == "precondition-failed" && outcome == .notApplied }
 }
 
 /// Warns of the protected znodes among the deletions of a preview.

@@ -88,24 +88,6 @@ def test_a_bad_source_names_the_cause(cli, http, top, name, content, cause):
     http.get(document(top)).problem(404, "no-node")
 
 
-def test_apply_fails_if_the_subtree_changes_while_it_asks(cli, http, top):
-    http.put(document(top), {"a": {"b": "1"}}).expect(200)
-    (cli.folder / "a.yaml").write_text("a: 2")
-    keyboard, terminal = pty.openpty()
-    command = [aviary.binary(), "apply", top, cli.folder / "a.yaml"]
-    with subprocess.Popen(
-        command, stdin=terminal, stdout=subprocess.PIPE, env=cli.variables
-    ) as asking:
-        assert asking.stdout.readline().startswith(b"~")
-        http.put(znode(top + "/c")).expect(201)
-        os.write(keyboard, b"y\n")
-        assert asking.wait(20) == 65
-    for descriptor in (keyboard, terminal):
-        os.close(descriptor)
-    cli.run("apply", top, "a.yaml", "-y")
-    assert http.get(document(top)).json == {"a": {".": "2", "b": "1"}, "c": ""}
-
-
 def test_exec_restarts_and_keeps_the_last_good_state(cli, http, top):
     http.put(document(top), {"db": {"host": "a"}, "ld": {"preload": "x.so"}, "path": "/x"}).expect(
         200

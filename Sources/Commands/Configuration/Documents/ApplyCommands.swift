@@ -45,7 +45,12 @@ struct SourceOptions: ParsableArguments {
     {
         let values = try connection.values(stated: values)
         let isExact = values == .exact
-        let merged = try await read(client, values)
+        let (merged, locks) = try await read(client, values).skippingLocks(at: path.path)
+        if !locks.isEmpty {
+            printNotice(
+                "skipping the entries of \(shortList(locks.map { "\($0)" })): only their clients can write a lock's entries"
+            )
+        }
         if !isExact, !prune { await warnOfLeftovers(merged, client) }
         let body = (isExact ? merged : merged.additive).json()
         let acl = try acl.entries?.aclQueryValue()
@@ -155,9 +160,9 @@ struct ApplyCommand: WritingCommand {
         commandName: "apply",
         abstract: "Write a file or a folder into a subtree, in one transaction.",
         discussion: """
-            Shows what differs, and asks. If the subtree changes in between, nothing is written, and the \
-            exit status is 65. With --yes, that happens only if a znode that the source concerns has \
-            changed. Without --prune, no znode is deleted.
+            Shows what differs, and asks. If other clients change that difference in between, it shows \
+            what is new, and asks again. With --yes, nothing is written then, and the exit status is \
+            65. Without --prune, no znode is deleted.
 
               aviary apply /app app.yaml --values exact
               aviary apply /prod base.yaml prod.yaml    # objects merge, all else replaces
@@ -178,7 +183,7 @@ struct ApplyCommand: WritingCommand {
     }
 
     func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let change = try await source.makeChange(client, connection, approval: yes ? .plan : .tag)
+        let change = try await source.makeChange(client, connection, approval: .plan)
         let done = try await change.confirmAndApply(
             .init(isAgreed: yes, asJSON: format.json), client)
         if let done { show(edit: done, asJSON: format.json) }

@@ -11,6 +11,20 @@ extension Document {
         return Document(value: value, kind: kind, children: kept)
     }
 
+    /// A source without the entries that a recursive read has caught, and the locks that had some.
+    /// A lock stays as an empty folder, so that its present entries make no difference.
+    func skippingLocks(at path: ZnodePath) -> (document: Document, locks: [ZnodePath]) {
+        guard isObject else { return (self, []) }
+        let others = children.filter { EntryName.isShared($0.name[...]) == nil }
+        var locks = others.count < children.count ? [path] : []
+        let kept = others.map { child in
+            let below = child.content?.skippingLocks(at: path.appending(child.name))
+            locks += below?.locks ?? []
+            return Child(child.name, below?.document)
+        }
+        return (locks.isEmpty ? self : Document(value: value, kind: kind, children: kept), locks)
+    }
+
     /// Below the top, a znode without children is a plain value, even an empty one.
     private var asChildWithoutLockEntries: Document {
         let rest = withoutLockEntries
