@@ -29,6 +29,9 @@ func show(
     for znode in difference[all: "kept"] {
         output(line: "keep\t\(znode.previewLabel) (\(znode[cell: "reason"]))")
     }
+    for path in difference[all: "except"] {
+        output(line: "keep\t\(oneLine(Array((path.string ?? "").utf8), keeping: "\\")) (left out)")
+    }
     if difference["truncated"] == .bool(true) {
         let totals = zip(kinds, counts).map { "\($0) \($1)" }.joined(separator: ", ")
         output(line: "The lists are cut. In all: \(totals).")
@@ -43,6 +46,24 @@ func show(
     return changesAnything
 }
 
+/// Warns of what looks in use, by the answer to a rollback, to an import or to a dry run of them.
+func warn(ofUse answer: JSONValue, advice: String) {
+    let signs = answer[all: "inUse"]
+    guard !signs.isEmpty else { return }
+    let named = signs.map { sign in
+        let count =
+            sign["writes"] == nil
+            ? "\(sign[cell: "sequentialChildren"]) sequential children"
+            : "\(sign[cell: "writes"]) writes"
+        return "\(sign[cell: "path"]) (\(count))"
+    }
+    printNotice(
+        """
+        warning: programs seem to be using \(shortList(named)). An earlier state makes a counter go \
+        back, and a queue repeat or lose jobs. \(advice)
+        """)
+}
+
 func show(change: JSONValue, asJSON: Bool) {
     if let warning = change["warning"]?.string { printNotice("warning: \(warning)") }
     if asJSON { return output(json: change) }
@@ -51,60 +72,6 @@ func show(change: JSONValue, asJSON: Bool) {
             Created \(change[cell: "created"]), changed \(change[cell: "changed"]), deleted \
             \(change[cell: "deleted"]); zxid \(change[cell: "zxid"]).
             """)
-}
-
-struct RollbackCommand: WritingCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "rollback",
-        abstract: "Bring a subtree back to an earlier state (owners).",
-        discussion: """
-            Shows what would change, and asks. A rollback is an ordinary write, so another rollback \
-            can undo it. Ephemeral znodes are left as they are.
-
-              aviary rollback /app --to 10m
-              aviary rollback /app --to 0000000100000025 --yes
-            """)
-
-    @Argument(help: "The top of the subtree.") var path: PathArgument
-    @Option(
-        help: .init("The moment: \(HistoryPoint.forms).", valueName: "moment"),
-        transform: MomentArgument.init)
-    var to: MomentArgument
-    @Flag(help: "Only show what would change.") var dryRun = false
-    @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
-    @Flag(help: "Also restore the ACLs of znodes that still exist.") var restoreAcl = false
-    @OptionGroup var size: SizeOptions
-    @OptionGroup var format: FormatOptions
-    @OptionGroup var reason: MessageOptions
-    @OptionGroup(title: "Connection") var connection: ConnectionOptions
-
-    func run(_ client: EnsembleClient) async throws(AviaryError) {
-        let change = ConfirmedChange(name: "the rollback", approval: .tag, request: request) {
-            preview, asJSON in
-            // Scripts read these lines, so only a terminal gets the values.
-            let isForPerson = !asJSON && isatty(STDOUT_FILENO) == 1
-            let values = isForPerson ? await RollbackValues(of: preview, client) : RollbackValues()
-            return show(
-                difference: preview, changesACLs: restoreAcl, isQuiet: asJSON, values: values)
-        }
-        let done = try await change.confirmAndApply(
-            .init(isDryRun: dryRun, isAgreed: yes, asJSON: format.json), client)
-        if let done { show(change: try done.json(), asJSON: format.json) }
-    }
-
-    private func request(dryRun: Bool) -> Request {
-        Request(.POST, "/v1/rollbacks").withLongTimeout().with { json in
-            if case .milliseconds(let time) = to.point {
-                json.member("to", time)
-            } else {
-                json.member("to", to.text)
-            }
-            json.member("path", path.path)
-            json.member("dryRun", dryRun)
-            json.member("restoreAcl", restoreAcl)
-            json.member("atomic", !size.inSteps)
-        }
-    }
 }
 
 struct ExportCommand: ClientCommand {
@@ -153,7 +120,7 @@ struct ImportCommand: WritingCommand {
         abstract: "Write an export or a snapshot into a subtree (owners).",
         discussion: """
               aviary import /app app.ndjson --dry-run
-              aviary import /app app.ndjson --on-conflict replace --prune
+              aviary import /app/config config.ndjson --on-conflict replace --prune
             """)
 
     enum Conflict: String, CaseIterable, ExpressibleByArgument {
@@ -198,6 +165,7 @@ struct ImportCommand: WritingCommand {
             )
         }
         progress.end()
+        defer { warn(ofUse: answer, advice: "Import only the subtrees that need it.") }
         guard dryRun, !format.json else { return show(change: answer, asJSON: format.json) }
         show(difference: answer, changesACLs: true)
     }

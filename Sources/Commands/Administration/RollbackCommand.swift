@@ -1,0 +1,179 @@
+import ArgumentParser
+import AviaryKit
+import Foundation
+import JSON
+import Jute
+import Text
+
+struct RollbackCommand: WritingCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rollback",
+        abstract: "Bring a subtree back to an earlier state (owners).",
+        discussion: """
+            Shows what would change, and asks. Choose the narrowest path: a rollback also rewinds \
+            counters and queues. If znodes change while you read, it offers to leave them out. A \
+            rollback is an ordinary write, so another rollback can undo it. Ephemeral znodes are \
+            left as they are.
+
+              aviary rollback /app/config --to 10m
+              aviary rollback /app --to 0000000100000025 --except /app/jobs --yes
+            """)
+
+    @Argument(help: "The top of the subtree.") var path: PathArgument
+    @Option(
+        help: .init("The moment: \(HistoryPoint.forms).", valueName: "moment"),
+        transform: MomentArgument.init)
+    var to: MomentArgument
+    @Option(
+        help: .init(
+            "Leave this znode and all below it as they are. Can be repeated.", valueName: "path"))
+    var except: [PathArgument] = []
+    @Flag(help: "Only show what would change.") var dryRun = false
+    @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+    @Flag(help: "Also restore the ACLs of znodes that still exist.") var restoreAcl = false
+    @OptionGroup var size: SizeOptions
+    @OptionGroup var format: FormatOptions
+    @OptionGroup var reason: MessageOptions
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    /// How many previews may look for further paths in use before the person is asked.
+    private static let maxSearches: Int = 4
+
+    func validate() throws {
+        let top = path.path
+        if let stray = except.first(where: { $0.path == top || !$0.path.isAtOrBelow(top) }) {
+            throw ValidationError("--except needs a full path below \(top), but got \(stray.path).")
+        }
+    }
+
+    func run(_ client: EnsembleClient) async throws(AviaryError) {
+        let done: Answer?
+        do { done = try await rollBack(client) } catch
+            where error.code == "bad-request" && error.description.contains("unknown member")
+        {
+            throw AviaryError(
+                .usage, code: error.code,
+                "leaving paths out needs a node with Aviary 0.8; nothing was changed")
+        }
+        if let done { show(change: try done.json(), asJSON: format.json) }
+    }
+
+    private func rollBack(_ client: EnsembleClient) async throws(AviaryError) -> Answer? {
+        let flags = ConfirmedChange.Flags(isDryRun: dryRun, isAgreed: yes, asJSON: format.json)
+        var skipped = except.map(\.path)
+        guard var seen = try await change(to: nil, except: skipped, client).review(flags, client)
+        else { return nil }
+        // A time can mean a later zxid by now.
+        let moment = try seen.json()["to"]?.string
+        if yes, size.inSteps {
+            do {
+                return try await change(to: moment, except: skipped, client)
+                    .apply(ifMatch: "*", client)
+            } catch  where error.code == "bad-request" && error.outcome == .notApplied {
+                // A node of 0.7 accepts only the tag.
+            }
+        }
+        var repetitions = 0
+        while true {
+            let rollback = change(to: moment, except: skipped, client)
+            do {
+                return try await rollback.apply(ifMatch: rollback.approval.tag(of: seen), client)
+            } catch  where error.isOfChangedDifference {
+                let latest = try await rollback.preview(client)
+                let news = try PreviewNews(seen: seen.json(), now: latest.json())
+                let inUse = news.pathsInUse(below: path.path, besides: skipped)
+                guard flags.mayAskAgain else { throw Self.advising(error, toLeaveOut: inUse) }
+                if news.isEmpty {
+                    repetitions += 1
+                    guard repetitions < ConfirmedChange.maxRepetitions else { throw error }
+                    seen = latest
+                } else if inUse.isEmpty {
+                    printNotice(
+                        "other clients have changed the difference meanwhile. \(news.heading)")
+                    guard await rollback.show(news.preview, false) else { return nil }
+                    try await rollback.ask(client)
+                    seen = latest
+                } else {
+                    guard
+                        let approved = try await offerToLeaveOut(
+                            inUse, seen: seen.json(), to: moment, besides: &skipped, client)
+                    else { return nil }
+                    seen = approved
+                }
+            } catch  where error.code == "precondition-failed" {
+                throw AviaryError(
+                    error.kind, code: error.code,
+                    "\(error)\nTo finish beside other writers, repeat the command with --yes --in-steps, and with --except for the paths that they use.",
+                    outcome: error.outcome)
+            }
+        }
+    }
+
+    /// Shows the rollback without the paths that other clients are changing, and asks.
+    ///
+    /// - Returns: The approved preview; nil if nothing else differs.
+    private func offerToLeaveOut(
+        _ inUse: [ZnodePath], seen: JSONValue, to moment: String?,
+        besides skipped: inout [ZnodePath], _ client: EnsembleClient
+    ) async throws(AviaryError) -> Answer? {
+        var offered = inUse
+        var rest = change(to: moment, except: skipped + offered, client)
+        var answer = try await rest.preview(client)
+        for _ in 1..<Self.maxSearches {
+            let more = PreviewNews(seen: seen, now: try answer.json())
+                .pathsInUse(below: path.path, besides: skipped + offered)
+            if more.isEmpty { break }
+            offered = offered.filter { !more.contains(where: $0.isAtOrBelow) } + more
+            rest = change(to: moment, except: skipped + offered, client)
+            answer = try await rest.preview(client)
+        }
+        printNotice(
+            "other clients have changed \(Self.list(offered.sorted())) meanwhile. Without them, the rollback is:"
+        )
+        guard await rest.show(try answer.json(), false) else { return nil }
+        try await rest.ask(client, question: "Leave them out, and apply these changes?")
+        skipped += offered
+        return answer
+    }
+
+    private static func list(_ paths: [ZnodePath]) -> String {
+        shortList(paths.map { oneLine($0.bytes) })
+    }
+
+    private static func advising(_ error: AviaryError, toLeaveOut paths: [ZnodePath]) -> AviaryError
+    {
+        if paths.isEmpty { return error }
+        return AviaryError(
+            error.kind, code: error.code,
+            "\(error)\nOther clients are changing \(list(paths)). Leave them out with --except, or roll back a narrower path.",
+            outcome: error.outcome)
+    }
+
+    /// `zxid` replaces the moment of `--to`.
+    private func change(to zxid: String?, except skipped: [ZnodePath], _ client: EnsembleClient)
+        -> ConfirmedChange
+    {
+        ConfirmedChange(name: "the rollback", approval: .tag) { isDryRun in
+            Request(.POST, "/v1/rollbacks").withLongTimeout().with { json in
+                if zxid == nil, case .milliseconds(let time) = to.point {
+                    json.member("to", time)
+                } else {
+                    json.member("to", zxid ?? to.text)
+                }
+                json.member("path", path.path)
+                // A node of 0.7 refuses this member.
+                if !skipped.isEmpty { json.member("except", skipped) }
+                json.member("dryRun", isDryRun)
+                json.member("restoreAcl", restoreAcl)
+                json.member("atomic", !size.inSteps)
+            }
+        } show: { preview, asJSON in
+            // Scripts read these lines, so only a terminal gets the values.
+            let isForPerson = !asJSON && isatty(STDOUT_FILENO) == 1
+            let values = isForPerson ? await RollbackValues(of: preview, client) : RollbackValues()
+            defer { warn(ofUse: preview, advice: "--except leaves a path out.") }
+            return show(
+                difference: preview, changesACLs: restoreAcl, isQuiet: asJSON, values: values)
+        }
+    }
+}
