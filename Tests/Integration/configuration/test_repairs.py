@@ -51,7 +51,7 @@ def person(cli, *arguments, status=0):
 
 
 def add_job(http, top):
-    http.post(znode(f"{top}/jobs", prefix="job-"), "work").expect(201)
+    http.post(znode(f"{top}/jobs", name="job-", sequential=True), "work").expect(201)
 
 
 @pytest.fixture
