@@ -1498,7 +1498,7 @@ paths:
                 except:
                   description: >-
                     Paths below `path` that stay as they are, with everything below them. Their
-                    ancestors are neither deleted nor created again.
+                    ancestors are neither deleted nor created again. They can have 128 KiB together.
                   type: array
                   maxItems: 1000
                   items: {$ref: '#/components/schemas/Path'}

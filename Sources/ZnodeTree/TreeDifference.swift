@@ -244,7 +244,7 @@ private struct Holders {
     private let current: DataTree
     private let target: DataTree
     private let prunes: Bool
-    private var found: Set<ZnodeID>
+    private var found: Set<ZnodeID> = []
     /// The folders whose subtrees have been searched.
     private var searched: Set<ZnodeID> = []
 
@@ -252,8 +252,25 @@ private struct Holders {
         self.current = current
         self.target = target
         prunes = rules.prunes
-        let ancestors = rules.except.flatMap { sequence(first: $0, next: \.parent).dropFirst() }
-        found = Set(ancestors.compactMap(current.find))
+        for path in rules.except {
+            var ancestor = Self.deepestAncestor(of: path, in: current)
+            while let znode = ancestor, found.insert(znode).inserted {
+                ancestor = current.parent(of: znode)
+            }
+        }
+    }
+
+    /// A binary search, because a path may have thousands of levels.
+    private static func deepestAncestor(of path: ZnodePath, in tree: DataTree) -> ZnodeID? {
+        var ends = path.bytes.indices.filter { path.bytes[$0] == ZnodeStore.slash }[...]
+        var deepest: ZnodeID?
+        while !ends.isEmpty {
+            let middle = ends.startIndex + ends.count / 2
+            let ancestor = tree.find(ZnodePath(bytes: Array(path.bytes[..<ends[middle]])))
+            deepest = ancestor ?? deepest
+            ends = ancestor == nil ? ends[..<middle] : ends[(middle + 1)...]
+        }
+        return deepest
     }
 
     /// Searches only below the znodes that it is asked about, and each subtree once.

@@ -150,6 +150,7 @@ import ZnodeTree
         // An exception that is missing does not return, and its ancestor stays all the same.
         (#"{"a":1,"b":1}"#, #"{"b":null}"#, "/app/b", #"{"a":1}"#),
         (#"{"a":1}"#, #"{"f":{"y":1}}"#, "/app/f/x", #"{"a":1,"f":""}"#),
+        (#"{"a":1}"#, #"{"f":{"g":{"y":1}}}"#, "/app/f/g/x/x/x/x/x", #"{"a":1,"f":{"g":""}}"#),
     ])
     func `a rollback leaves its exceptions as they are`(
         good: String, bad: String, except: ZnodePath, wanted: String

@@ -18,6 +18,7 @@ struct RollbackRequest: Sendable {
 
     private static let maxLimit: Int64 = 10_000
     private static let maxExceptions: Int = 1_000
+    private static let maxExceptionBytes: Int = 128 << 10
     /// The largest length of `path`, in bytes. Comparing trees with very long paths needs too much
     /// memory.
     private static let maxPathBytes = 8 << 10
@@ -58,10 +59,13 @@ struct RollbackRequest: Sendable {
             .badRequest, "except must be a list of at most \(maxExceptions) paths.")
         guard let elements = value.array, elements.count <= maxExceptions else { throw malformed }
         var paths: Set<ZnodePath> = []
+        var bytes = 0
         for element in elements {
             guard case .string(let text) = element else { throw malformed }
-            guard text.count <= maxPathBytes else {
-                throw Problem(.badPath, "A path to leave out is too long.")
+            bytes += text.count
+            guard bytes <= maxExceptionBytes else {
+                throw Problem(
+                    .badRequest, "The paths to leave out have more than 128 KiB together.")
             }
             let path = try ZnodePath.parseAllowingTrailingSlash(text)
             guard path != top, path.isAtOrBelow(top) else {

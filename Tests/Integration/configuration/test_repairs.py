@@ -96,7 +96,7 @@ def test_a_rollback_with_yes_warns_and_takes_exceptions(cli, http, top, good):
 def test_a_tag_approves_one_difference_and_a_star_any_in_steps(http, top, good):
     request = {"path": top, "to": good}
     tag = http.post("/v1/rollbacks", request | {"dryRun": True}).expect(200).etag
-    for bad in top, ["/elsewhere"], [top], [1]:
+    for bad in top, ["/elsewhere"], [top], [1], [f"{top}/{'a' * 70_000}"] * 2:
         http.post("/v1/rollbacks", request | {"except": bad}, If_Match=tag).expect(400)
     http.post("/v1/rollbacks", request | {"except": [f"{top}/jobs"]}, If_Match=tag).expect(412)
     http.post("/v1/rollbacks", request, If_Match="*").problem(400, "bad-request")
