@@ -4720,6 +4720,10 @@ components:
           description: The paths that a rollback leaves out. Missing if there are none.
           type: array
           items: {$ref: '#/components/schemas/Path'}
+        exceptNotFound:
+          description: The paths of `except` that exist neither now nor in the earlier state, if any.
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
         inUse:
           description: >-
             Up to 100 znodes of the difference that programs seem to be using. Missing for an import
@@ -4799,6 +4803,10 @@ components:
           description: How many znodes still differ. A dry run lists them.
           type: integer
         except:
+          description: As in a dry run.
+          type: array
+          items: {$ref: '#/components/schemas/Path'}
+        exceptNotFound:
           description: As in a dry run.
           type: array
           items: {$ref: '#/components/schemas/Path'}

@@ -136,6 +136,15 @@ struct RollbackCommand: WritingCommand {
         return answer
     }
 
+    private func warnOfTypingErrors(in preview: JSONValue) {
+        let unknown = Set(preview[all: "exceptNotFound"].compactMap(\.string))
+        let stated = except.filter { unknown.contains($0.text) }.map(\.path)
+        if stated.isEmpty { return }
+        printNotice(
+            "warning: --except spares nothing at \(Self.list(stated)): no such znode exists now, or did at that moment"
+        )
+    }
+
     private static func list(_ paths: [ZnodePath]) -> String {
         shortList(paths.map { oneLine($0.bytes) })
     }
@@ -171,7 +180,10 @@ struct RollbackCommand: WritingCommand {
             // Scripts read these lines, so only a terminal gets the values.
             let isForPerson = !asJSON && isatty(STDOUT_FILENO) == 1
             let values = isForPerson ? await RollbackValues(of: preview, client) : RollbackValues()
-            defer { warn(ofUse: preview, advice: "--except leaves a path out.") }
+            defer {
+                warn(ofUse: preview, advice: "--except leaves a path out.")
+                warnOfTypingErrors(in: preview)
+            }
             return show(
                 difference: preview, changesACLs: restoreAcl, isQuiet: asJSON, values: values)
         }

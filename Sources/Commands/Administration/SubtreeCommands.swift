@@ -29,7 +29,7 @@ func show(
     for znode in difference[all: "kept"] {
         output(line: "keep\t\(znode.previewLabel) (\(znode[cell: "reason"]))")
     }
-    for path in difference[all: "except"] {
+    for path in difference[all: "except"] where !difference[all: "exceptNotFound"].contains(path) {
         output(line: "keep\t\(oneLine(Array((path.string ?? "").utf8), keeping: "\\")) (left out)")
     }
     if difference["truncated"] == .bool(true) {

@@ -110,6 +110,11 @@ extension TreePlan {
     /// those that look in use.
     package func writeRemarks(to json: inout JSONWriter) {
         if !change.rules.except.isEmpty { json.member("except", change.rules.except) }
+        // This may be a typing error, but also a key that comes and goes. So it is no refusal.
+        let unknown = change.rules.except.filter {
+            difference.currentTree.find($0) == nil && difference.targetTree.find($0) == nil
+        }
+        if !unknown.isEmpty { json.member("exceptNotFound", unknown) }
         guard change.rules.replaces || change.rules.prunes else { return }
         json.objects("inUse", elements: SignOfUse.all(in: difference, since: change.moment)) {
             json, sign in

@@ -88,6 +88,8 @@ def test_a_rollback_with_yes_warns_and_takes_exceptions(cli, http, top, good):
     assert f"using {top}/count (12 writes)." in ended.stderr
     assert json.loads(ended.stdout)["except"] == [f"{top}/jobs"]
     assert state(http, top) == ("blue", "0", 1)
+    mistyped = cli.run("rollback", top, "--to", good, "--dry-run", "--except", f"{top}/job")
+    assert f"spares nothing at {top}/job:" in mistyped.stderr and "keep" not in mistyped.stdout
     for stray in top, "jobs":
         refused = cli.run("rollback", top, "--to", good, "--except", stray, status=64)
         assert "full path below" in refused.stderr
