@@ -70,6 +70,16 @@ import ZnodeTree
         #expect(outcome == .collided)
     }
 
+    @Test func `an import of one key checks nothing above the folder with its note`() throws {
+        var race = Race([.document(#"{"f":{"a":"1","b":2}}"#)])
+        let backup = race.tree
+        race.run(.document(#"{"f":{"a":null}}"#))
+        let write = try Writer.restore("/app/f/a", to: backup, .init(prunes: false))
+            .plan(basis(race.tree))
+        guard case .transaction(let steps)? = write else { throw Problem(.internalError) }
+        #expect(Set(steps.map(\.operation.path)) == ["/app/f", "/app/f/a"])
+    }
+
     @Test func `an import reads only the paths of its source`() {
         var large = DataTree()
         for number in 0..<1_000 {

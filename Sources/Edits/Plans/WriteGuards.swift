@@ -17,8 +17,9 @@ struct WriteGuards {
     ///   - top: The top of the change. The caller also guards the note above it.
     init(of operations: [Operation], in tree: DataTree, top: ZnodePath) {
         let folders = Set(operations.compactMap { $0.path?.parent })
-        // The client may not be allowed to read the folder above an existing top.
-        for folder in folders.sorted() where folder.isAtOrBelow(top) || tree.find(top) == nil {
+        // The client may not be allowed to read above its subtree, except where it creates the top.
+        let outer = tree.find(top) == nil ? top.parent : nil
+        for folder in folders.sorted() where folder.isAtOrBelow(top) || folder == outer {
             guard let stat = tree.stat(of: folder) else { continue }
             var condition = Condition.sameZnode(as: stat)
             // A note, even an empty one, gives the written keys their types.

@@ -131,7 +131,7 @@ package struct TreePlan: PlannedChange {
         if step == 0, isAtomic, !changesACL || difference.acl.isEmpty,
             difference.currentTree.find(difference.path) != nil
         {
-            // Nothing differs. The guard alone makes sure that this also holds at the answer's zxid.
+            // Nothing differs. The guard of a subtree makes sure that this holds at the answer's zxid.
             return PlannedWrite(write: all().write)
         }
         // ACLs change one by one, because ZooKeeper's transactions cannot contain this operation.
