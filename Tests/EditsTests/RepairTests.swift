@@ -236,6 +236,14 @@ import ZnodeTree
         #expect(!isRepeated)
     }
 
+    @Test func `a folder that has returned gets its real name back`() throws {
+        var race = Race([.document(#"{"svc":{"a/b":{"k":2}}}"#), .remove("/app")])
+        let removal = try #require(race.commits.last)
+        race.run(Self.create("/app/svc/a%2Fb/e", .ephemeral(sequential: false)))
+        race.run(.undo(removal))
+        #expect(text(race) == #"{"svc":{"a/b":{"e":"","k":2}}}"#)
+    }
+
     @Test func `an undo refuses a folder that has returned with a value or another ACL`() throws {
         let guarded = Writer(testDescription: "create") { _ in
             .create("/app", data: [], CreateOptions(acl: [ACL([.read, .create], .anyone)]))

@@ -189,6 +189,12 @@ package struct UndoPlanner: Sendable {
                 note[Array(change.path.name)], to: change.path, text: change.replaced.data ?? [],
                 for: credentials)
         }
+        // A folder has no type, but its name may be escaped.
+        for path in returned.keys.sorted() {
+            guard let folder = path.parent, !written.contains(folder), let note = before[folder]
+            else { continue }
+            try notes.planEntry(note[Array(path.name)], to: path, text: nil, for: credentials)
+        }
     }
 
     /// Checks that a znode is as its last change in the transaction has left it: still, or again.
