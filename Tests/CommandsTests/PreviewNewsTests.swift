@@ -31,7 +31,7 @@ import Testing
         ("", "delete /app/f 1, delete /app/f/a 1", "/app/f"),
         // The top cannot be left out.
         ("change /app 1", "change /app 2", ""),
-        ("", "delete /app/j-0000000007 1", "/app/j-0000000007"),
+        ("", "delete /app/j-0000000007 1", ""),
     ])
     func `the paths to leave out`(seen: String, now: String, wanted: String) throws {
         let news = try PreviewNews(seen: preview(seen), now: preview(now))
@@ -47,11 +47,19 @@ import Testing
         #expect(news.pathsInUse(below: "/app", besides: earlier) == ["/app/ttl"])
     }
 
+    @Test func `a note is no reason to leave its folder out`() throws {
+        let now = #"{"change":[{"path":"/app/f","onlyNote":true}],"delete":[{"path":"/app/f/a"}]}"#
+        let news = try PreviewNews(seen: preview(""), now: JSONParser.parse(Array(now.utf8)))
+        #expect(news.pathsInUse(below: "/app", besides: []) == ["/app/f/a"])
+    }
+
     @Test func `a cut list is never the same, and only its changed rows count`() throws {
-        let cut = #","truncated":true,"inUse":[{"path":"/app/z","writes":50}]"#
+        let cut =
+            #","truncated":true,"inUse":[{"path":"/app/y","writes":11},{"path":"/app/z","writes":50}]"#
         let seen = try preview("change /app/a 1, change /app/b 1", more: cut)
         #expect(!PreviewNews(seen: seen, now: seen).isEmpty)
-        let now = try preview("change /app/a 2, change /app/c 1", more: cut)
+        let now = try preview(
+            "change /app/a 2, change /app/c 1", more: cut.replacing("50", with: "51"))
         let paths = PreviewNews(seen: seen, now: now).pathsInUse(below: "/app", besides: [])
         #expect(paths == ["/app/a", "/app/z"])
     }

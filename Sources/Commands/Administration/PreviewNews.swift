@@ -19,11 +19,14 @@ struct PreviewNews {
         let list: String
         let path: String
         let encoded: [UInt8]
+        /// False for a row about an ACL or a folder's note, which is no reason to leave a folder out.
+        let isOfValue: Bool
 
         init(_ row: JSONValue, in list: String) {
             self.list = list
             path = row["path"]?.string ?? ""
             encoded = row.encoded
+            isOfValue = list != "acl" && row["onlyNote"] == nil
         }
     }
 
@@ -74,18 +77,22 @@ struct PreviewNews {
         func path(_ text: String) -> ZnodePath { ZnodePath(bytes: Array(text.utf8)) }
         // A row can enter or leave a cut list without any change of its znode.
         let inBoth = Set(added.map(\.path)).intersection(removed.map(\.path))
-        let changed = (added + removed).filter { !isCut || inBoth.contains($0.path) }
+        let changed = (added + removed).filter {
+            $0.isOfValue && (!isCut || inBoth.contains($0.path))
+        }
         let cameOrWent = Set(changed.filter { $0.list != "change" }.map { path($0.path) } + earlier)
         let siblings = Dictionary(grouping: cameOrWent, by: \.parent).mapValues(\.count)
         var paths = Set(
             changed.map { row -> ZnodePath in
                 let znode = path(row.path)
-                guard let folder = znode.parent, folder != top, row.list != "change",
-                    znode.endsInTenDigits || siblings[folder, default: 0] >= Self.manySiblings
+                guard let folder = znode.parent, row.list != "change",
+                    znode.endsInTenDigits
+                        || folder != top && siblings[folder, default: 0] >= Self.manySiblings
                 else { return znode }
                 return folder
             })
-        if isCut { paths.formUnion(now[all: "inUse"].compactMap { $0["path"]?.string.map(path) }) }
+        let busier = now[all: "inUse"].filter { isCut && !seen[all: "inUse"].contains($0) }
+        paths.formUnion(busier.compactMap { $0["path"]?.string.map(path) })
         let below = paths.filter { $0 != top && $0.isAtOrBelow(top) }
         return below.filter { znode in
             !earlier.contains(where: znode.isAtOrBelow)

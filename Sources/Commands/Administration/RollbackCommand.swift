@@ -74,6 +74,7 @@ struct RollbackCommand: WritingCommand {
             }
         }
         var repetitions = 0
+        var hasAskedWithoutOffer = false
         while true {
             let rollback = change(to: moment, except: skipped, client)
             do {
@@ -87,18 +88,26 @@ struct RollbackCommand: WritingCommand {
                     repetitions += 1
                     guard repetitions < ConfirmedChange.maxRepetitions else { throw error }
                     seen = latest
-                } else if inUse.isEmpty {
+                } else if let offer = try await offer(
+                    leavingOut: inUse, besides: skipped, seen: seen.json(), to: moment, client)
+                {
+                    printNotice(
+                        "other clients have changed \(Self.list(offer.paths)) meanwhile. Without them, the rollback is:"
+                    )
+                    _ = await rollback.show(try offer.preview.json(), false)
+                    try await rollback.ask(
+                        client, question: "Leave them out, and apply these changes?")
+                    skipped += offer.paths
+                    seen = offer.preview
+                } else {
+                    // A writer that cannot be left out would cause questions without end.
+                    guard !hasAskedWithoutOffer else { throw Self.advising(error, toLeaveOut: []) }
+                    hasAskedWithoutOffer = true
                     printNotice(
                         "other clients have changed the difference meanwhile. \(news.heading)")
                     guard await rollback.show(news.preview, false) else { return nil }
                     try await rollback.ask(client)
                     seen = latest
-                } else {
-                    guard
-                        let approved = try await offerToLeaveOut(
-                            inUse, seen: seen.json(), to: moment, besides: &skipped, client)
-                    else { return nil }
-                    seen = approved
                 }
             } catch  where error.code == "precondition-failed" {
                 throw AviaryError(
@@ -109,31 +118,26 @@ struct RollbackCommand: WritingCommand {
         }
     }
 
-    /// Shows the rollback without the paths that other clients are changing, and asks.
-    ///
-    /// - Returns: The approved preview; nil if nothing else differs.
-    private func offerToLeaveOut(
-        _ inUse: [ZnodePath], seen: JSONValue, to moment: String?,
-        besides skipped: inout [ZnodePath], _ client: EnsembleClient
-    ) async throws(AviaryError) -> Answer? {
-        var offered = inUse
-        var rest = change(to: moment, except: skipped + offered, client)
-        var answer = try await rest.preview(client)
-        for _ in 1..<Self.maxSearches {
-            let more = PreviewNews(seen: seen, now: try answer.json())
-                .pathsInUse(below: path.path, besides: skipped + offered)
-            if more.isEmpty { break }
-            offered = offered.filter { !more.contains(where: $0.isAtOrBelow) } + more
-            rest = change(to: moment, except: skipped + offered, client)
-            answer = try await rest.preview(client)
+    /// All paths that other clients are changing, and the preview of a rollback without them. Nil if
+    /// there are none, or if nothing else differs.
+    private func offer(
+        leavingOut inUse: [ZnodePath], besides skipped: [ZnodePath], seen: JSONValue,
+        to moment: String?, _ client: EnsembleClient
+    ) async throws(AviaryError) -> (paths: [ZnodePath], preview: Answer)? {
+        var paths: [ZnodePath] = []
+        var more = inUse
+        var answer: Answer?
+        for _ in 0..<Self.maxSearches where !more.isEmpty {
+            paths = paths.filter { !more.contains(where: $0.isAtOrBelow) } + more
+            let rest = try await change(to: moment, except: skipped + paths, client).preview(client)
+            more = PreviewNews(seen: seen, now: try rest.json())
+                .pathsInUse(below: path.path, besides: skipped + paths)
+            answer = rest
         }
-        printNotice(
-            "other clients have changed \(Self.list(offered.sorted())) meanwhile. Without them, the rollback is:"
-        )
-        guard await rest.show(try answer.json(), false) else { return nil }
-        try await rest.ask(client, question: "Leave them out, and apply these changes?")
-        skipped += offered
-        return answer
+        guard let answer, try changesAnything(answer.json(), withACLs: restoreAcl) else {
+            return nil
+        }
+        return (paths.sorted(), answer)
     }
 
     private func warnOfTypingErrors(in preview: JSONValue) {
@@ -151,10 +155,12 @@ struct RollbackCommand: WritingCommand {
 
     private static func advising(_ error: AviaryError, toLeaveOut paths: [ZnodePath]) -> AviaryError
     {
-        if paths.isEmpty { return error }
+        let advice =
+            paths.isEmpty
+            ? "Other clients keep changing the subtree. Stop them, or roll back narrower paths."
+            : "Other clients are changing \(list(paths)). Leave them out with --except, or roll back a narrower path."
         return AviaryError(
-            error.kind, code: error.code,
-            "\(error)\nOther clients are changing \(list(paths)). Leave them out with --except, or roll back a narrower path.",
+            error.kind, code: error.code, "\(error)\n\(advice)",
             outcome: error.outcome)
     }
 

@@ -6,6 +6,12 @@ import Jute
 import Synchronization
 import Text
 
+/// Whether the answer to a dry run lists any change.
+func changesAnything(_ difference: JSONValue, withACLs: Bool) -> Bool {
+    let kinds: [StaticString] = ["create", "change", "delete"] + (withACLs ? ["acl"] : [])
+    return kinds.contains { difference["counts"]?[$0]?.integer ?? 0 > 0 }
+}
+
 /// Prints the answer to a dry run, as a list of changes, unless `isQuiet` is set.
 ///
 /// - Returns: Whether anything would change.
@@ -16,7 +22,7 @@ func show(
 ) -> Bool {
     let kinds: [StaticString] = ["create", "change", "delete"] + (changesACLs ? ["acl"] : [])
     let counts = kinds.map { difference["counts"]?[$0]?.integer ?? 0 }
-    let changesAnything = counts.contains { $0 > 0 }
+    let changesAnything = changesAnything(difference, withACLs: changesACLs)
     defer { warn(ofProtected: difference[all: "delete"]) }
     if isQuiet { return changesAnything }
     let hasKeys = kinds.contains { difference[all: $0].contains { $0["onlyNote"] == nil } }

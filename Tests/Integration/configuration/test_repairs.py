@@ -83,6 +83,27 @@ def test_a_rollback_offers_to_leave_out_what_has_changed(cli, http, top, good):
     assert state(http, top) == ("blue", "14", 3)
 
 
+def test_a_rollback_does_not_leave_out_all_of_its_work(cli, http, top, good):
+    spared = ["--except", f"{top}/count", "--except", f"{top}/jobs"]
+    with person(cli, "rollback", top, "--to", good, *spared) as asked:
+        asked.read()
+        http.put(znode(f"{top}/color"), "green").expect(200)
+        asked.agree()
+        assert "This is new" in asked.read()
+        asked.agree()
+    assert state(http, top) == ("blue", "12", 1)
+
+
+def test_a_rollback_of_a_busy_queue_gives_up(cli, http, top, good):
+    with person(cli, "rollback", f"{top}/jobs", "--to", good, status=65) as asked:
+        for _ in range(2):
+            asked.read()
+            add_job(http, top)
+            asked.agree()
+    assert "Stop them" in cli.text("screen")
+    assert state(http, top) == ("red", "12", 3)
+
+
 def test_a_rollback_with_yes_warns_and_takes_exceptions(cli, http, top, good):
     ended = cli.run("rollback", top, "--to", good, "-y", "--json", "--except", f"{top}/jobs")
     assert f"using {top}/count (12 writes)." in ended.stderr
