@@ -47,6 +47,15 @@ import ZnodeTree
         #expect(outcome == wanted)
     }
 
+    @Test func `a rollback notices that a leftover entry counts again`() {
+        var race = Race([.document(#"{"k":1}"#)])
+        let good = race.tree
+        for writer in [Writer.document(#"{"a":"1"}"#), .remove("/app/a")] { race.run(writer) }
+        let outcome = race.overtake(
+            .restore("/app", to: good, .init(except: ["/app/k"])), by: [.document(#"{"a":"2"}"#)])
+        #expect(outcome == .collided)
+    }
+
     @Test func `an import notices that its folder was replaced`() {
         var race = Race([.document(#"{"f":{".":"own","a":1}}"#)])
         let backup = race.tree

@@ -26,8 +26,41 @@ struct WriteGuards {
             if folder.isAtOrBelow(top), DocumentNote(tree.value(at: folder)) != nil {
                 condition.mzxids = [stat.mzxid]
             }
-            checks.append(TransactionStep(.check(path: folder, version: -1), condition))
+            require(condition, of: folder)
         }
+        let written = Set(operations.compactMap(\.path))
+        for case .setData(let folder, let data, _) in operations {
+            guardEntries(of: folder, becoming: data ?? [], in: tree, written: written)
+        }
+    }
+
+    private mutating func require(_ condition: Condition, of path: ZnodePath) {
+        checks.append(TransactionStep(.check(path: path, version: -1), condition))
+    }
+
+    /// Guards the keys whose entries a new value of their folder changes. Another client can create or
+    /// change a key so that a leftover entry counts again, without a write of the note.
+    private mutating func guardEntries(
+        of folder: ZnodePath, becoming value: [UInt8], in tree: DataTree, written: Set<ZnodePath>
+    ) {
+        let old = DocumentNote(tree.value(at: folder)) ?? DocumentNote()
+        let new = DocumentNote(value) ?? DocumentNote()
+        var dependsOnNames = false
+        for name in new.differences(from: old) where ZnodePath.isValidName(name) {
+            let key = folder.appending(name)
+            guard let stat = tree.stat(of: key) else {
+                dependsOnNames = dependsOnNames || !written.contains(key)
+                continue
+            }
+            var condition = Condition.mzxid([stat.mzxid])
+            condition.pzxid = stat.pzxid
+            require(condition, of: key)
+        }
+        // A leader has no check that one name is missing.
+        guard dependsOnNames, let stat = tree.stat(of: folder) else { return }
+        var condition = Condition.none
+        condition.pzxid = stat.pzxid
+        require(condition, of: folder)
     }
 
     /// The check that nothing at or below `top` has changed. A transaction can have only one.
