@@ -195,7 +195,7 @@ struct Race {
     ) -> Bool {
         var reversed = start
         guard reversed.submit(write) else { return false }
-        let ours = reversed.keys
+        let (ours, ourTree) = (reversed.keys, reversed.tree)
         for rival in rivals { reversed.run(rival) }
         let (base, theirs, result) = (start.keys, overtaken.keys, keys)
         let orders = [inOrder.keys, reversed.keys]
@@ -203,6 +203,13 @@ struct Race {
         return all.allSatisfy { (key: ZnodePath) -> Bool in
             let found: String? = result[key]
             if ours[key] == base[key], found == theirs[key] { return true }
+            // A key of the rivals has no type while the writer's new child is below it.
+            if ours[key] == base[key], ourTree.leafText(at: key) == nil,
+                tree.leafText(at: key) == nil, let text = overtaken.tree.leafText(at: key),
+                tree.value(at: key) == text
+            {
+                return true
+            }
             if theirs[key] == base[key], found == ours[key] { return true }
             return orders.contains { $0[key] == found }
         }
