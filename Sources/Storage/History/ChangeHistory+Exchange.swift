@@ -134,6 +134,9 @@ extension ChangeHistory {
         }
     }
 
+    /// Whether `hole` is not nil. Unlike that property, this does not wait for the disk.
+    package var hasHole: Bool { state.withLock { $0.hasHole } }
+
     /// The missing part of the history, which other members may have; nil if no part is missing.
     package var hole: Hole? {
         guard let through = state.withLock({ $0.hasHole ? $0.filesFloor : nil }) else { return nil }
@@ -198,14 +201,15 @@ extension ChangeHistory {
     ) -> HistoryPosition? {
         runOnWriterQueue { () throws(StorageError) in
             guard isOpen(hole) else { return nil }
-            let hasSpace = try files.hasSpace(for: bytes.count)
+            let hasSpace = try files.makeRoom(
+                forPiece: bytes.count, retentionBytes: retention.historyBytes)
             state.withLock { $0.lacksSpace = !hasSpace }
             return hasSpace
                 ? try files.storeFetched(bytes, after: place, through: hole.through) : nil
         }
     }
 
-    /// Whether the last piece of missing history did not fit on the disk.
+    /// Whether the last attempt to fill a hole had no room for all of the missing history.
     package var lacksSpace: Bool { state.withLock { $0.lacksSpace } }
 
     /// Adds the stored pieces to the history if they are complete. Otherwise removes them.
@@ -217,10 +221,9 @@ extension ChangeHistory {
     @discardableResult
     package func finishFilling(_ hole: Hole, isComplete: Bool) -> Bool {
         let floor = runOnWriterQueue { () throws(StorageError) -> Zxid? in
-            guard isComplete, isOpen(hole) else {
-                try files.discardFetched()
-                return nil
-            }
+            guard isComplete, isOpen(hole) else { return nil }
+            let isShortened = files.filling?.droppedBytes ?? 0 > 0
+            let lacksRoom = files.filling?.lacksRoom ?? false
             try files.adoptFetched()
             publishListing()
             guard let floor = files.floor else { return nil }
@@ -229,12 +232,19 @@ extension ChangeHistory {
                 guard state.restartsAt == nil else { return }
                 state.filesFloor = floor
                 // The history of the other member may have a hole too. A third member may have the
-                // transactions that are still missing.
-                state.hasHole = files.hasHole || floor > hole.after ?? .zero
+                // transactions that are still missing. What had no room is not fetched again.
+                state.hasHole = files.hasHole || (!isShortened && floor > hole.after ?? .zero)
+                state.lacksSpace = lacksRoom
             }
-            logger.info("the history reaches back to \(floor) again")
+            if lacksRoom {
+                logger.warning(
+                    "this node has room for only the newest part of the history, after \(floor)")
+            } else {
+                logger.info("the history reaches back to \(floor) again")
+            }
             return floor
         }
+        _ = runOnWriterQueue { () throws(StorageError) -> Void? in try files.discardFetched() }
         return floor != nil
     }
 }

@@ -62,6 +62,7 @@ extension ChangeHistory {
             filesFloor = zxid
             written = zxid
             hasHole = zxid > .zero
+            lacksSpace = false
             restartsAt = zxid
             restartCause = max(restartCause, cause)
         }
@@ -70,6 +71,7 @@ extension ChangeHistory {
         mutating func raiseFloor(before zxid: Zxid) {
             filesFloor = zxid
             hasHole = true
+            lacksSpace = false
             lostAt = .now
         }
 

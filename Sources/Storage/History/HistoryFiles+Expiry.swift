@@ -83,9 +83,12 @@ extension HistoryFiles {
     }
 
     private func sizes() throws(StorageError) -> [Int] {
-        try allSegments.map { segment throws(StorageError) in
-            try size(ifPresent: segment.path) + size(ifPresent: segment.indexPath)
-        }
+        try allSegments.map { segment throws(StorageError) in try size(of: segment) }
+    }
+
+    /// The size of a file and its index.
+    func size(of segment: HistorySegment) throws(StorageError) -> Int {
+        try size(ifPresent: segment.path) + size(ifPresent: segment.indexPath)
     }
 
     private func size(ifPresent path: String) throws(StorageError) -> Int {

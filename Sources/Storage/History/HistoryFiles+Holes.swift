@@ -1,9 +1,22 @@
 package import Jute
 
 // Another member sends the missing history in pieces. These are stored in separate files until all
-// pieces have arrived.
+// pieces have arrived. They come in the order of their zxids, so if they do not all fit, the oldest
+// ones give way.
 
 extension HistoryFiles {
+    /// The state of one attempt to fill the hole.
+    struct Filling {
+        let budget: FetchBudget
+        /// How much old history has given way to newer pieces.
+        var droppedBytes: Int = 0
+        /// Whether the disk was too full for a piece.
+        var wasDiskFull: Bool = false
+
+        /// Whether the node keeps clearly less than it has fetched.
+        var lacksRoom: Bool { wasDiskFull || budget.isUnusual(droppedBytes: droppedBytes) }
+    }
+
     /// Compares the last transaction before the hole with another member's transaction that has the
     /// same zxid. If the transactions differ, the files before the hole belong to another history
     /// and are removed.
@@ -15,11 +28,8 @@ extension HistoryFiles {
     /// - Throws: `.disk`.
     func verifyOlderHistory(with bytes: [UInt8]) throws(StorageError) -> Bool? {
         guard let known = older else { return nil }
-        let place = HistoryPosition(zxid: known.transaction.zxid.previous)
-        var walk = try add(bytes, after: place)?.walk
-        let step = try walk?.next()
-        try discardFetched()
-        guard let step else { return nil }
+        guard let step = try fetched.firstStep(of: bytes, after: known.transaction.zxid.previous)
+        else { return nil }
         let isSame =
             if case .part(let part) = step { TransactionStamp(part) == known.transaction } else {
                 false
@@ -34,83 +44,75 @@ extension HistoryFiles {
         return isSame
     }
 
-    /// Whether the disk has space for another piece of the missing history. The node needs some of
-    /// the free space for its log.
-    ///
-    /// - Parameter bytes: The size of the piece.
-    /// - Returns: False if the free space would fall below a limit. The limit is a quarter of the
-    ///   space that was free before the first piece, but at most 1 GiB.
-    /// - Throws: `.disk`.
-    func hasSpace(for bytes: Int) throws(StorageError) -> Bool {
-        let free = try disk.freeBytes(in: folder)
-        if fetched.isEmpty { minFreeBytes = min(1 << 30, free / 4) }
-        return free - bytes >= minFreeBytes
-    }
-
-    /// Stores a piece of the missing history that another member has sent.
+    /// Removes the oldest history until the next piece fits on the disk, and into the retention.
     ///
     /// - Parameters:
-    ///   - bytes: Records in the format of the history's files. If they begin with a new
-    ///     transaction, a file header comes first.
-    ///   - place: Where the piece begins. The previous piece has ended there.
-    ///   - limit: Where the hole ends.
-    /// - Returns: Where the piece ends; nil if the bytes are not valid.
+    ///   - bytes: The size of the piece.
+    ///   - retentionBytes: How large the whole history may be.
+    /// - Returns: False if the disk has no space for the piece even then.
     /// - Throws: `.disk`.
+    func makeRoom(forPiece bytes: Int, retentionBytes: Int) throws(StorageError) -> Bool {
+        let free = try disk.freeBytes(in: folder)
+        if filling == nil {
+            var own = 0
+            for segment in segments { own += try size(of: segment) }
+            let budget = FetchBudget(
+                freeBytes: free, retentionBytes: retentionBytes, ownBytes: own,
+                segmentBytes: segmentBytes)
+            filling = Filling(budget: budget)
+        }
+        guard let budget = filling?.budget else { return false }
+        var missing = budget.missingBytes(forPiece: bytes, freeBytes: free)
+        while missing > 0 {
+            filling?.wasDiskFull = true
+            guard let removed = try removeOldestFile() else { return false }
+            missing -= removed
+        }
+        while fetched.bytes + bytes > budget.maxBytes, fetched.hasFinishedFile {
+            try removeOldestFile()
+        }
+        return true
+    }
+
+    /// Removes one file from before the end of the hole, and returns its size; nil if none can go.
+    @discardableResult
+    private func removeOldestFile() throws(StorageError) -> Int? {
+        var bytes = try removeOldestBeforeHole()
+        if bytes == nil { bytes = try fetched.removeOldest() }
+        filling?.droppedBytes += bytes ?? 0
+        return bytes
+    }
+
+    private func removeOldestBeforeHole() throws(StorageError) -> Int? {
+        guard let oldest = older?.segments.first else { return nil }
+        let bytes = try size(of: oldest)
+        older?.segments.removeFirst()
+        if older?.segments.isEmpty == true { older = nil }
+        try remove(oldest)
+        return bytes
+    }
+
+    /// Stores a piece after `makeRoom`. See `FetchedFiles.store`.
     func storeFetched(
         _ bytes: [UInt8], after place: HistoryPosition, through limit: Zxid
     ) throws(StorageError) -> HistoryPosition? {
-        guard let (file, added) = try add(bytes, after: place) else { return nil }
-        var walk = added
-        while let part = try walk.nextPart() {
-            if part.zxid > limit { return nil }
-        }
-        let end = walk.place
-        guard walk.isSound, end != place, end.zxid <= limit else { return nil }
-        if end.remaining > 0 {
-            fetching = (file, walk)
-        } else {
-            try file.write(HistoryRecord.mark(end.zxid), at: try file.size())
-            try file.sync()
-        }
-        return end
-    }
-
-    private func add(
-        _ bytes: [UInt8], after place: HistoryPosition
-    ) throws(StorageError) -> (file: any DiskFile, walk: HistoryFileScanner)? {
-        if place.remaining > 0 {
-            guard var open = fetching.take() else { return nil }
-            let size = try open.file.size()
-            try open.file.write(bytes, at: size)
-            open.walk.extend(to: size + bytes.count)
-            return open
-        }
-        let segment = HistorySegment(fetchedAfter: place.zxid, in: folder)
-        let file = try disk.open(segment.path, .replace)
-        fetched.append(segment)
-        try file.write(bytes, at: 0)
-        return try segment.scanner(over: file).map { (file, $0) }
+        try fetched.store(
+            bytes, after: place, through: limit,
+            fileBytes: filling?.budget.fileBytes ?? segmentBytes)
     }
 
     func discardFetched() throws(StorageError) {
-        fetching = nil
-        for segment in exchange(&fetched, with: []) { try disk.removeIfPresent(segment.path) }
+        filling = nil
+        try fetched.discard()
     }
 
     /// Adds the pieces to the history. The files before the hole become part of the history again
     /// if they are confirmed and the pieces fill the hole completely.
     func adoptFetched() throws(StorageError) {
-        let pieces = exchange(&fetched, with: [])
         try removeAllFiles(but: segments + (older?.segments ?? []))
-        let base = pieces.first?.base ?? segments.first?.base
+        let base = fetched.base ?? segments.first?.base
         if let base, older?.isConfirmed == false { try saveGap(Gap(base: base, isDoubtful: true)) }
-        let adopted = pieces.map { HistorySegment(base: $0.base, in: folder) }
-        // Renames the newest file first. So a crash between two renames leaves one smaller hole.
-        for (piece, own) in zip(pieces, adopted).reversed() {
-            try disk.rename(piece.path, to: own.path)
-        }
-        try disk.syncDirectory(folder)
-        segments = adopted + segments
+        segments = try fetched.rename() + segments
         if let known = older {
             guard known.isConfirmed, known.end == base else { return }
             segments = known.segments + segments

@@ -13,7 +13,7 @@ import Synchronization
 package final class HistoryFiles {
     let disk: any Disk
     let folder: String
-    private let segmentBytes: Int
+    let segmentBytes: Int
     /// The files, the oldest first. Each file begins where the file before it ends.
     var segments: [HistorySegment] = []
     /// The history before a hole.
@@ -29,11 +29,9 @@ package final class HistoryFiles {
         /// exactly at `base`.
         var isDoubtful = false
     }
-    var fetched: [HistorySegment] = []
-    /// How many bytes must stay free on the disk while a hole is filled. See `hasSpace`.
-    var minFreeBytes = 0
-    /// The last file of `fetched`, if it ends in the middle of a transaction.
-    var fetching: (file: any DiskFile, walk: HistoryFileScanner)?
+    let fetched: FetchedFiles
+    /// Nil until the first piece of missing history arrives.
+    var filling: Filling?
     /// The index of the file that grows.
     private(set) var growing = GrowingIndex()
     private var file: (any DiskFile)?
@@ -66,6 +64,7 @@ package final class HistoryFiles {
         self.disk = disk
         self.folder = folder
         self.segmentBytes = segmentBytes
+        fetched = FetchedFiles(in: folder, on: disk)
         try disk.makeDirectory(folder)
         try disk.restrictToOwner(folder)
         try claim(for: owner)

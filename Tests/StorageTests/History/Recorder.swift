@@ -156,7 +156,9 @@ extension Recorder {
     ///
     /// - Returns: How many there were; nil if the two had parted before the hole.
     @discardableResult
-    func fill(from other: Recorder, damaging damage: Bool = false) async throws -> Int? {
+    func fill(
+        from other: Recorder, damaging damage: Bool = false, beforePiece: () throws -> Void = {}
+    ) async throws -> Int? {
         let hole = try #require(history.hole)
         if let last = hole.lastBefore?.zxid {
             let same = try #require(
@@ -170,6 +172,7 @@ extension Recorder {
             var bytes = try #require(
                 await other.piece(after: place, through: hole.through))
             if damage { bytes[bytes.count / 2] ^= 1 }
+            try beforePiece()
             guard let end = history.fill(hole, with: bytes, after: place) else { break }
             place = end
             pieces += 1
