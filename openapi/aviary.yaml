@@ -5622,6 +5622,14 @@ components:
         oldest:
           description: This node has every event after this zxid.
           $ref: '#/components/schemas/Zxid'
+        fetch:
+          description: Present while a member fetches missing history.
+          type: object
+          properties:
+            from: {type: integer, format: int64, description: The member that sends it.}
+            bytes: {type: integer, format: int64, description: How much has arrived.}
+        waitsFor: {type: integer, format: int64, description: The replaced member that stays until this one has its history.}
+        shortfall: {type: string, description: 'Present for an hour after a member has got only a part of the history. It says why: `no-room` or `stalled`.'}
     Member:
       type: object
       required: [id, role, phase, zxid, lag, lastContactMs, up, failure, disk, version, addresses, alarms]
@@ -5646,6 +5654,7 @@ components:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Traffic'}]
         process:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/ProcessUsage'}]
+        history: {$ref: '#/components/schemas/History'}
         version: {type: [string, 'null']}
         addresses:
           type: object

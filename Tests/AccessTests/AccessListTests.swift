@@ -201,7 +201,7 @@ struct MemberRegistryTests {
         ]
         #expect(refusals == ["member-exists", "no-member"])
         let record = try join("one", key: "new", host: host, replaces: 2)
-        let after = try record.membershipAfterJoin(in: members)
+        let after = try registry.membership(afterJoinOf: record, in: members)
         #expect(after.voters == voters && registry.refusedKeys(among: after) == ["b"])
     }
 }

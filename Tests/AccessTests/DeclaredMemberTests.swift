@@ -28,7 +28,7 @@ import Zab
 
     @Test mutating func `a new key ends the earlier one`() throws {
         let record = try admit(2, at: "n2")
-        #expect(try record.membershipAfterJoin(in: members).lines == members.lines)
+        #expect(try registry.membership(afterJoinOf: record, in: members).lines == members.lines)
         #expect(try admit(2, at: "n2") == record)
         #expect(registry.refusedKeys(among: members) == ["old"])
         #expect(throws: Problem.self) { try admit(2, at: "n2", key: "old") }

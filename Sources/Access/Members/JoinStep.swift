@@ -31,20 +31,24 @@ package enum JoinStep: Equatable {
     /// `tokensProblem` says why the list has not taken the founder's tokens file over.
     case store(AccessList, tokensProblem: String? = nil)
 
-    /// Nil if the join is finished, or if it waits for the member that has answered the application.
-    package static func next(for joiner: Joiner, list: AccessList, members: Membership, now: Int64)
-        throws(Problem) -> JoinStep?
-    {
+    /// Nil if the join is finished, or if it waits: for the member that has answered the application,
+    /// or for the history of a replaced member. With `keepsReplaced`, that member stays as an observer.
+    package static func next(
+        for joiner: Joiner, list: AccessList, members: Membership, keepsReplaced: Bool = false,
+        now: Int64
+    ) throws(Problem) -> JoinStep? {
         guard let record = list.members.record(of: joiner.key) else {
             return try founderRegistration(by: joiner, list: list, now: now)
         }
         guard record.stage == .joining else { return nil }
-        let finished = try record.membershipAfterJoin(in: members)
+        let finished = try list.members.membership(
+            afterJoinOf: record, in: members, keepsReplaced: keepsReplaced)
         guard finished.lines == members.lines else {
             let server = try members.server(record.id)
-            let getsVote = record.wantsVote && server.role == .observer
+            let getsVote = server.role == .observer && finished[record.id]?.role == .participant
             return .changeMembers(to: finished, promoted: getsVote ? server : nil)
         }
+        guard list.members.replacedMembers(by: record, among: members).isEmpty else { return nil }
         var list = list
         list.members.advanceStage(record.key, from: .joining, to: .joined)
         return .store(list)

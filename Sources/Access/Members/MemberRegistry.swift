@@ -243,14 +243,6 @@ extension MemberRegistry.Record {
         (server.id, server.role) = (id, .observer)
         return try members.applyingRequest(joining: [server], leaving: [])
     }
-
-    /// The members at the end of this node's join.
-    package func membershipAfterJoin(in members: Membership) throws(Problem) -> Membership {
-        var server = try members.server(id)
-        if wantsVote { server.role = .participant }
-        return try members.applyingRequest(
-            joining: [server], leaving: members.servers.map(\.id).filter { $0 == replaces })
-    }
 }
 
 extension MemberRegistry {

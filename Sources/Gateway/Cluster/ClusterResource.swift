@@ -97,9 +97,7 @@ extension ClusterResource {
                 json.member("sessions", status.sessions)
                 json.member("znodes", znodes)
                 json.member("dataBytes", dataBytes)
-                json.object("history") { json in
-                    json.member("oldest", node.history.floor)
-                }
+                json.member("history", members.historyReport)
                 json.member("ensemble", node.served.lineage?.name)
                 var setUp = call.context.setUp
                 // Only administrators and members get the digests. A client that knows all values

@@ -114,6 +114,7 @@ final class ClusterStateProvider: Sendable {
                 member.traffic = metrics.traffic
                 member.process = meter.usage
                 member.setUp = context.setUp
+                member.history = self.members.historyReport
                 member.webURLs = member.setUp?.webURLs ?? []
                 member.isUp = true
             } else {

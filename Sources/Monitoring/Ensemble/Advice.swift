@@ -33,7 +33,13 @@ extension ClusterView {
     /// The findings that do no harm yet. Programs take any `advice` for a present problem.
     var notices: [Advice] {
         remarks.map { $1.advice(for: $0) } + findings.filter { !$0.kind.isCritical }.map(\.advice)
-            + clientNotices.map { $0.advice(keyRetentionMs: keyRetentionMs) }
+            + clientNotices.map { $0.advice(keyRetentionMs: keyRetentionMs) } + historyNotices
+    }
+
+    private var historyNotices: [Advice] {
+        members.filter { !$0.isForeign && !$0.isRemoved }.flatMap {
+            $0.history?.notices(for: $0.id) ?? []
+        }
     }
 
     private func leaderLinkAdvice(of node: String) -> String {

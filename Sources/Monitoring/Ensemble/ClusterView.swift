@@ -83,6 +83,7 @@ package struct ClusterView: Equatable, Sendable {
         for member in members {
             text += "|\(member.id) \(member.role) \(member.phase ?? "") \(member.alarms)"
             text += " \(member.isUp) \(member.failure?.rawValue ?? "") \(member.isLeftBehind)"
+            text += " \(member.history?.source ?? -1) \(member.history?.shortfall?.rawValue ?? "")"
         }
         for finding in findings {
             text += "|\(finding.kind.rawValue) \(finding.member ?? 0) \(finding.detail)"
@@ -138,6 +139,7 @@ extension ClusterMember {
         json.member("disk", disk)
         json.member("traffic", traffic)
         json.member("process", process)
+        json.member("history", ifPresent: history)
         json.member("version", version)
         json.object("addresses") { json in
             json.member("http", httpAddress)
@@ -185,6 +187,7 @@ package struct ClusterMember: Equatable, Sendable {
     /// Whether the member has ever answered over HTTP.
     var wasHeard = false
     package var setUp: MemberSetUp?
+    package var history: HistoryReport?
     /// Whether it leads or follows in another ensemble.
     package var isForeign: Bool = false
     /// Whether it runs Aviary, but refuses connections at its HTTP address.
@@ -236,6 +239,7 @@ package struct ClusterMember: Equatable, Sendable {
         traffic = told.traffic
         process = told.process
         setUp = told.setUp
+        history = told.history
         if let ensemble, let other = told.ensemble {
             isForeign = told.isSynchronized && other != ensemble
         }
@@ -254,6 +258,7 @@ package struct ClusterMember: Equatable, Sendable {
         isLeftBehind = false
         traffic = nil
         process = nil
+        history = nil
         (setUp, isForeign) = (nil, false)
     }
 

@@ -14,8 +14,9 @@ package struct PeerReport: Equatable, Sendable {
     package var isLeftBehind: Bool = false
     package var version: String
     package var alarms: [String]
+    package var history: HistoryReport?
     /// The member has the whole history after this zxid.
-    package var historyFloor: Zxid?
+    package var historyFloor: Zxid? { history?.floor }
     /// The digests of the member's state, by zxid.
     package var digests: [Zxid: UInt64] = [:]
     /// What the member reports about other members.
@@ -68,7 +69,7 @@ package struct PeerReport: Equatable, Sendable {
                 digests[zxid] = digest
             }
         }
-        historyFloor = object["history"]?["oldest"]?.text.flatMap(Zxid.init(parsing:))
+        history = HistoryReport(object["history"])
         traffic = RequestRates(object["traffic"])
         process = ProcessUsage(object["process"])
         ensemble = object["ensemble"]?.text

@@ -119,7 +119,7 @@ extension ClusterMonitor {
             // a redirect.
             if !report.isProven {
                 told?.digests = [:]
-                told?.historyFloor = nil
+                told?.history = nil
                 // These admit web pages, and give an administrator commands to run.
                 told?.setUp?.webURLs = []
                 told?.setUp?.remarks = []

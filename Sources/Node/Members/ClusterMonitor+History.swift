@@ -43,12 +43,18 @@ extension ClusterMonitor {
             return pause.left < 0
         }
         guard isDue else { return }
+        historyFetch.withLock { $0.begin(from: source.id) }
         let hasFailed = await !backfill(hole, from: source)
+        let lacksSpace = node.history.lacksSpace
+        historyFetch.withLock { status in
+            status.end()
+            if lacksSpace || !hasFailed { status.record(lacksSpace ? .noRoom : nil, now: .now) }
+        }
         historyPause.withLock { pause in
             pause.length = hasFailed ? min(ClusterMonitor.maxPause, max(1, 2 * pause.length)) : 0
-            // The history did not fit on the disk. Each attempt may transfer nearly all of it
-            // before it fails, so the next attempt waits for an hour.
-            if hasFailed, node.history.lacksSpace { pause.length = 3_600 }
+            // A piece did not fit, even without the older ones. Each attempt may transfer nearly all
+            // of the history before it fails, so the next attempt waits for an hour.
+            if hasFailed, lacksSpace { pause.length = 3_600 }
             pause.left = pause.length
         }
     }
@@ -79,6 +85,7 @@ extension ClusterMonitor {
                 let end = node.history.fill(hole, with: piece, after: place)
             else { break }
             place = end
+            historyFetch.withLock { $0.advance(by: piece.count) }
         }
         return node.history.finishFilling(hole, isComplete: place.zxid == hole.through)
             && isConfirmed

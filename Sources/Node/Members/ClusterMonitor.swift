@@ -45,6 +45,7 @@ package final class ClusterMonitor: Sendable {
     /// The pause of `backfillHistory` after its last failure: how many calls do nothing, and how
     /// many of these calls are left.
     let historyPause = Mutex<(length: Int, left: Int)>((0, 0))
+    let historyFetch: Mutex<HistoryFetchStatus> = Mutex(HistoryFetchStatus())
     /// The announcements are needed many times a second, and they rarely change.
     private let parsedAnnouncements = Mutex<[PeerID: (data: [UInt8], value: NodeAnnouncement?)]>([:]
     )

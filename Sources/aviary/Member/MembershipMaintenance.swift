@@ -8,6 +8,7 @@ import Monitoring
 import Node
 import NodeCore
 import Replica
+import Storage
 import Synchronization
 import TLS
 import Zab
@@ -24,6 +25,7 @@ final class MembershipMaintenance: Sendable {
     private let failures = Atomic(0)
     /// The versions of the list and of the members from which the refused keys were computed.
     private let reviewed = Mutex<(Int, Zxid)>((-1, .zero))
+    private let handover: Mutex<HistoryHandover> = Mutex(HistoryHandover())
 
     /// Runs before the node opens its ports, so a removed member is refused from the first moment.
     init(
@@ -44,10 +46,7 @@ final class MembershipMaintenance: Sendable {
             node.status.isSynchronized
         else { return }
         do throws(Problem) {
-            let tree = node.served.view()
-            if let write = try nextWrite(in: tree, node.members(in: tree)) {
-                try await submit(write)
-            }
+            try await takeNextStep()
         } catch {
             guard failures.add(1, ordering: .relaxed).newValue % 60 == 10 else { return }
             logger.warning("this node has not finished its join, and keeps trying: \(error.detail)")
@@ -62,23 +61,64 @@ final class MembershipMaintenance: Sendable {
             registry?.refusedKeys(among: node.members(in: node.served.view())) ?? [])
     }
 
-    private func nextWrite(in tree: DataTree, _ members: Membership) throws(Problem) -> Write? {
+    private func takeNextStep() async throws(Problem) {
+        let tree = node.served.view()
+        let members = node.members(in: tree)
         let joiner = JoinStep.Joiner(
             id: node.id, key: management.key, settings: management.settings,
             tokensFile: gateway.authenticator.file)
         let list = AccessList(in: tree) ?? AccessList()
-        switch try JoinStep.next(for: joiner, list: list, members: members, now: node.wallClock) {
-        case nil: return nil
+        let (replaced, verdict) = decideOnReplaced(in: list.members, among: members)
+        switch try JoinStep.next(
+            for: joiner, list: list, members: members, keepsReplaced: verdict == .keep,
+            now: node.wallClock)
+        {
+        case nil: break
         case .changeMembers(let new, let promoted):
             if let promoted { try requireOpenPorts(of: promoted, among: members) }
-            return .changeMembers(to: new, expected: members.version)
+            try await submit(.changeMembers(to: new, expected: members.version))
+            if promoted != nil { logger.notice("this node has joined as member \(node.id)") }
+            report(verdict, on: replaced)
         case .store(let new, let tokensProblem):
             if let tokensProblem {
                 logger.warning(
                     "http.tokens works only on this node, until `aviary access enable`: \(tokensProblem)"
                 )
             }
-            return try new.write(over: tree).write
+            try await submit(try new.write(over: tree).write)
+        }
+    }
+
+    /// The members that this node replaces, and whether they must stay for their history.
+    private func decideOnReplaced(in registry: MemberRegistry, among members: Membership)
+        -> (replaced: [PeerID], verdict: HistoryHandover.Verdict)
+    {
+        let replaced =
+            registry.record(of: management.key).map {
+                registry.replacedMembers(by: $0, among: members)
+            } ?? []
+        let situation = others.handoverSituation(replacing: replaced, among: members)
+        let hasVoteMoved = replaced.allSatisfy { members[$0]?.role == .observer }
+        let verdict = handover.withLock {
+            $0.decide(situation, hasVoteMoved: hasVoteMoved, now: .now)
+        }
+        others.reportAwaited(verdict == .keep && hasVoteMoved ? replaced.last : nil)
+        return (replaced, verdict)
+    }
+
+    private func report(_ verdict: HistoryHandover.Verdict, on replaced: [PeerID]) {
+        guard !replaced.isEmpty else { return }
+        let name = "member \(Set(replaced).listed)"
+        switch verdict {
+        case .keep: logger.notice("\(name) stays as an observer until this node has its history")
+        case .remove: logger.notice("this node has replaced \(name)")
+        case .giveUp:
+            others.reportStalledHandover()
+            logger.warning(
+                """
+                this node has removed \(name) without its history up to \(node.history.floor): the fetch \
+                made no progress for \(HistoryHandover.timeout.components.seconds) s
+                """)
         }
     }
 
@@ -101,10 +141,7 @@ final class MembershipMaintenance: Sendable {
 
     private func submit(_ write: Write) async throws(Problem) {
         switch await node.submitAsSystem(write) {
-        case .committed:
-            if case .changeMembers = write {
-                logger.notice("this node has joined as member \(node.id)")
-            }
+        case .committed: break
         case .refused(let refusal):
             guard case .code(let code) = refusal.reason else { throw Problem(.changeInProgress) }
             throw Problem(.matching(code) ?? .badMembers)
