@@ -108,6 +108,11 @@ package struct InvitedJoin {
         printAndFlush(
             "This node is member \(plan.own.id), at \(plan.configuration.memberURL). It finishes its join when it has the ensemble's data, and the voters reach its ports."
         )
+        if let replaced, replaced != plan.own.id {
+            printAndFlush(
+                "If member \(replaced) still runs, stop it only when `aviary members` no longer lists it: it may have the only copy of the history."
+            )
+        }
         try await start(plan.configuration)
     }
 

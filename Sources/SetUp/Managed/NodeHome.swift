@@ -189,13 +189,16 @@ package struct NodeHome {
             throw SetUpError(
                 "the node is set up, but does not start; `sudo journalctl -u aviary` says why")
         }
-        let (end, connection) = (
-            ContinuousClock.now + .seconds(60), InstalledService.connection(to: configuration)
-        )
-        while ContinuousClock.now < end {
+        let connection = InstalledService.connection(to: configuration)
+        var wait = JoinWait(now: .now)
+        while !wait.isOver(now: .now) {
             // Until the node is synchronized, this fails.
             let progress = try? await JoinProgress(at: connection)
-            if let progress, !progress.isJoining { return Membership(ifValid: progress.members) }
+            if let progress, !progress.isJoining {
+                if let shortfall = progress.shortfall { warn(shortfall) }
+                return Membership(ifValid: progress.members)
+            }
+            if let line = wait.observe(fetch: progress?.fetch, now: .now) { printAndFlush(line) }
             if let obstacle = progress?.closedPorts {
                 warn("this node has no vote yet, and will get it by itself. \(obstacle)")
                 return nil

@@ -79,6 +79,20 @@ package struct MemberList: Sendable {
         return MemberList(client, try await client.send(request.repeatable()).json())
     }
 
+    /// Sends a request that removes a member, and warns if history is lost with it. `isDone` says
+    /// whether the other parts of the change were made.
+    func remove(
+        _ id: PeerID, by request: Request, isDone: (MemberList) -> Bool = { _ in true }
+    ) async throws(AviaryError) -> MemberList {
+        let cluster = try await client.send(Request(.GET, "/v1/cluster")).json()
+        let after = try await send(request) { self[id] != nil && $0[id] == nil && isDone($0) }
+        let staying = after.json[all: "members"].compactMap { $0["id"]?.integer }
+        if let warning = LastCopy.warning(leaving: id, staying: staying, cluster: cluster) {
+            printNotice(warning)
+        }
+        return after
+    }
+
     /// Adds or removes a member, and repeats this if the outcome is unknown. The second copy is
     /// refused. So after a refusal, `isDone` looks whether the members are as wanted.
     func send(

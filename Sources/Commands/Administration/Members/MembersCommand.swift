@@ -72,9 +72,10 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
         func change(_ members: MemberList) async throws(AviaryError) -> MemberList {
-            try await members.send(
-                Request(.PATCH, MemberList.resourcePath(new)).with { $0.member("replaces", old) }
-            ) { members[old] != nil && $0[old] == nil && $0[new] != nil }
+            let request = Request(.PATCH, MemberList.resourcePath(new)).with {
+                $0.member("replaces", old)
+            }
+            return try await members.remove(old, by: request) { $0[new] != nil }
         }
     }
 
@@ -86,9 +87,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup(title: "Connection") var connection: ConnectionOptions
 
         func change(_ members: MemberList) async throws(AviaryError) -> MemberList {
-            try await members.send(Request(.DELETE, MemberList.resourcePath(id))) {
-                members[id] != nil && $0[id] == nil
-            }
+            try await members.remove(id, by: Request(.DELETE, MemberList.resourcePath(id)))
         }
     }
 
