@@ -153,6 +153,19 @@ def lose_two(a, b, c, d):
 
 
 @pytest.mark.long
+def test_join_returns_when_the_history_has_moved(machines):
+    a, _, _, d = machines
+    run(a, INIT)
+    run(a, "aviary set /config first")
+    moment = json.loads(run(a, "aviary status --json || true"))["zxid"]
+    run(a, "for n in $(seq 80); do head -c 500000 /dev/urandom | aviary set /config -; done")
+    line = REPLACE.replace("replace 2", "replace 1").replace("INVITATION", code_in(run(a, INVITE)))
+    assert re.search(r"the history (from|of) member 1.*Joined", run(d, line), re.DOTALL)
+    run(a, STOP)
+    assert run(d, f"aviary get /config --at {moment}").strip() == "first"
+
+
+@pytest.mark.long
 def test_the_jobs_of_a_first_year(machines):
     a, b, c, d = machines
     writer = set_up(*machines)

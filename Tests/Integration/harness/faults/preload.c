@@ -3,6 +3,7 @@
    or -1 for failing with EIO. TEST_FAULT_CLOCK: milliseconds by which the wall clock is ahead.
    If the variable TEST_FAULT_DATE is set, that clock also makes and checks certificates.
    TEST_FAULT_SNAPSHOT: 1 for as long as the syncs of snapshots should hang.
+   TEST_FAULT_FETCH: the same for the files of a history that is being fetched.
    If the variable TEST_FAULT_SPARSE is set, posix_fallocate only makes a hole, as on ZFS. */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -27,14 +28,15 @@ static long number(const char *variable) {
     return atol(text);
 }
 
-static int is_snapshot(int file) {
+static int is_named(int file, const char *prefix) {
     char link[32], path[4096] = {0};
     snprintf(link, sizeof link, "/proc/self/fd/%d", file);
-    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/snapshot.") != NULL;
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, prefix) != NULL;
 }
 
 static int slow_sync(long call, int file) {
-    while (number("TEST_FAULT_SNAPSHOT") && is_snapshot(file)) usleep(10000);
+    while (number("TEST_FAULT_SNAPSHOT") && is_named(file, "/snapshot.")) usleep(10000);
+    while (number("TEST_FAULT_FETCH") && is_named(file, "/fetched.")) usleep(10000);
     long delay = number("TEST_FAULT_SYNC");
     if (delay < 0) {
         errno = EIO;
