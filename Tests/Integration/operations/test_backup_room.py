@@ -115,10 +115,12 @@ def test_backups_in_a_btrfs_subvolume_give_way(nodes, btrfs):
         assert (node.folder / "backups").stat().st_dev != node.data.stat().st_dev
 
     start_with_backups(node, {}, prepare=use_subvolume)
-    take_the_room_of_spare_snapshots(node, btrfs, leaving=5 * MIB)
+    btrfs.fill(leaving=12 * MIB)
     node.wait_for_notice("The oldest ones give way")
-    eventually(lambda: len(backups(node)) == 2, "two backups remain")
-    write_and_wait_for_backup(node, "/small", "writes and backups go on")
+    # All these backups would need more than the free space.
+    for number in range(8):
+        write_and_wait_for_backup(node, f"/large-{number % 2}", os.urandom(MIB // 2))
+    node.wait_for_log("the disk needs the room of the backup")
 
 
 @pytest.mark.long
