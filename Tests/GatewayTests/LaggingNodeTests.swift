@@ -1,6 +1,7 @@
 import Gateway
 import GatewayTesting
 import HTTPServer
+import JSON
 import Jute
 import Logging
 import Node
@@ -23,16 +24,41 @@ import ZnodeTree
             await lone.patch(#"{"pw":"new"}"#)
             let members = #""path":"/app","to":"\#(stored)""#
             let dry = await lone.send(.post, "/v1/rollbacks", #"{\#(members),"dryRun":true}"#)
-            let gateway = Gateway(
-                node: LaggingNode(lone.node), options: GatewayOptions(),
-                snapshots: SnapshotCatalog(in: lone.folder + "/version-2", on: PosixDisk()),
-                members: ClusterMonitor(lone.node, .init()), disk: PosixDisk(),
-                logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+            let gateway = laggingGateway(beside: lone)
             #expect(await lone.confirm("forget", #""path":"\#(forget.path)""#).done.status == 200)
             let answer = await gateway.send(
                 .post, "/v1/rollbacks", Array(#"{\#(members),"dryRun":\#(isDryRun)}"#.utf8),
                 isDryRun ? [] : [dry.approval])
             #expect(answer.status == forget.status, "\(answer.text)")
+        }
+    }
+
+    @Test(
+        arguments: [
+            (HTTPMethod.put, "/v1/documents/app?dryRun=true", #"{"pw":"other"}"#),
+            (.patch, "/v1/documents/app?dryRun=true", #"{"pw":"other"}"#),
+            (.patch, "/v1/documents/app?dryRun=true", "{}"),
+            (.post, "/v1/undo", #"{"zxid":"ZXID","dryRun":true}"#),
+            (.patch, "/v1/documents/app", "{}"),
+            (.post, "/v1/transactions", #"{"operations":[{"op":"check","path":"/app"}]}"#),
+        ], [true, false])
+    func `a request that changes nothing knows that its fence is lost`(
+        request: (method: HTTPMethod, target: String, body: String), isLost: Bool
+    ) async throws {
+        try await LoneGateway.run { lone in
+            await lone.patch(#"{"pw":"old"}"#)
+            let zxid = await lone.patch(#"{"pw":"new"}"#).zxid
+            let session = try await lone.session()
+            let held = await lone.send(.post, "/v1/locks/lock", "", [session])
+            let token = try #require(held.json["token"]?.text)
+            let gateway = laggingGateway(beside: lone)
+            if isLost { await lone.send(.delete, "/v1/locks/lock/\(token)", "", [session]) }
+            let answer = await gateway.send(
+                request.method, request.target,
+                Array(request.body.replacing("ZXID", with: "\(zxid)").utf8),
+                [("Aviary-Fence", "/lock;\(token)")])
+            #expect(answer.status == (isLost ? 412 : 200), "\(answer.text)")
+            if isLost { #expect(answer.code == "fence-lost") }
         }
     }
 
@@ -49,6 +75,14 @@ import ZnodeTree
             #expect(await lone.get(exact).text == #"{"a":1,"pin":"1"}\#n"#)
         }
     }
+}
+
+private func laggingGateway(beside lone: LoneGateway) -> Gateway {
+    Gateway(
+        node: LaggingNode(lone.node), options: GatewayOptions(),
+        snapshots: SnapshotCatalog(in: lone.folder + "/version-2", on: PosixDisk()),
+        members: ClusterMonitor(lone.node, .init()), disk: PosixDisk(),
+        logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
 }
 
 /// A real node that keeps its present tree until it is asked to catch up.

@@ -38,6 +38,9 @@ struct ChangeRunner: Sendable {
         try await node.awaitLinearization(call)
         return try await lanes[lane].run { () throws(Problem) in
             if caller.hasLeft() { throw Problem(.abandoned) }
+            // The request was admitted with an older tree, and no transaction will check it again.
+            try call.requireCurrentRights()
+            if let fence = call.fence { try node.requireLock(fence) }
             let plan = try plan(call, caller: caller, progress: ChangeProgress(), planner: planner)
             if node.status.isOutOfSpace, plan.write(at: 0)?.needsSpace(for: caller) == true {
                 throw call.problem(.refused(.init(.noSpace)), nil)

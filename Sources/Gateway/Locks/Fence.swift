@@ -61,10 +61,16 @@ extension NodeInterface {
                 // If the client has disconnected, do not write: perhaps it has already written a
                 // newer value through another node.
                 if call.client.hasLeft { throw Problem(.abandoned) }
-                guard self.holdsLock(fence) else { throw Problem(.fenceLost, path: fence.lock) }
+                try self.requireLock(fence)
                 return try proceed()
             }
         }
+    }
+
+    /// Refuses a client that does not hold the lock. This node must have applied all acknowledged
+    /// writes.
+    func requireLock(_ fence: Fence) throws(Problem) {
+        guard holdsLock(fence) else { throw Problem(.fenceLost, path: fence.lock) }
     }
 
     private func holdsLock(_ fence: Fence) -> Bool {
