@@ -26,8 +26,8 @@ struct SourceOptions: ParsableArguments {
     @Option(help: "Its dataLogDir, if the log is in another directory.")
     var dataLogDir: String?
 
-    func open() throws(StorageError) -> DataSource {
-        try DataSource(directory, logDirectory: dataLogDir, on: PosixDisk())
+    func open(on disk: any Disk) throws(StorageError) -> DataSource {
+        try DataSource(directory, logDirectory: dataLogDir, on: disk)
     }
 }
 
@@ -42,8 +42,8 @@ extension DataCommand {
         var json = false
 
         func run() throws {
-            let inspection = resultOrExit { () throws(StorageError) in
-                try DataInspection(of: source.open())
+            let inspection = resultOrExit("inspecting") { disk throws(StorageError) in
+                try DataInspection(of: source.open(on: disk))
             }
             try show(inspection, inspection.lines, asJSON: json)
         }
@@ -64,8 +64,8 @@ extension DataCommand {
         var json = false
 
         func run() throws {
-            let check = resultOrExit(failingWith: 2) { () throws(StorageError) in
-                try IntegrityCheck(of: source.open())
+            let check = resultOrExit("checking", failingWith: 2) { disk throws(StorageError) in
+                try IntegrityCheck(of: source.open(on: disk))
             }
             try show(check, check.lines, asJSON: json)
             if !check.problems.isEmpty { throw ExitCode(1) }
@@ -92,22 +92,25 @@ extension DataCommand {
         var output: String
 
         func run() throws {
-            let lines = resultOrExit { () throws(StorageError) in
-                var source = source
-                if let file = try BackupFolder(source.directory, on: PosixDisk()).latestFile() {
-                    writeLine("aviary: using the newest backup, \(file)", to: STDERR_FILENO)
-                    source.directory = file
-                }
-                let restoration = try Restoration(to: to?.point, from: source.open())
-                if source.directory != self.source.directory {
-                    writeLine(
-                        "aviary: its last write: \(LastWrite(in: restoration.tree).timeText)",
-                        to: STDERR_FILENO)
-                }
-                try restoration.write(to: output)
-                return restoration.reportLines(output: output)
+            var source = source
+            let backup = resultOrExit("searching") { disk throws(StorageError) in
+                try BackupFolder(source.directory, on: disk).latestFile()
             }
-            for line in lines { print(line.printable) }
+            if let backup {
+                writeLine("aviary: using the newest backup, \(backup)", to: STDERR_FILENO)
+                source.directory = backup
+            }
+            let restoration = resultOrExit("restoring") { disk throws(StorageError) in
+                let restoration = try Restoration(to: to?.point, from: source.open(on: disk))
+                try restoration.write(to: output)
+                return restoration
+            }
+            if backup != nil {
+                writeLine(
+                    "aviary: its last write: \(LastWrite(in: restoration.tree).timeText)",
+                    to: STDERR_FILENO)
+            }
+            for line in restoration.reportLines(output: output) { print(line.printable) }
         }
     }
 
@@ -126,10 +129,9 @@ extension DataCommand {
         var json = false
 
         func run() throws {
-            let difference = resultOrExit(failingWith: 2) { () throws(StorageError) in
-                let disk = PosixDisk()
-                return try StateDifference(
-                    DataSource(first, on: disk), DataSource(second, on: disk))
+            let difference = resultOrExit("comparing", failingWith: 2) {
+                disk throws(StorageError) in
+                try StateDifference(DataSource(first, on: disk), DataSource(second, on: disk))
             }
             try show(difference, difference.lines, asJSON: json)
             if !difference.isEmpty { throw ExitCode(1) }
@@ -137,12 +139,14 @@ extension DataCommand {
     }
 }
 
-/// Returns the result of `body`. If it throws, prints the error and ends the program.
+/// Returns the result of `body`, and shows its progress. If it throws, prints the error and ends the
+/// program.
 private func resultOrExit<Answer>(
-    failingWith status: Int32 = 1, _ body: () throws(StorageError) -> Answer
+    _ title: String, failingWith status: Int32 = 1,
+    _ body: (any Disk) throws(StorageError) -> Answer
 ) -> Answer {
     do throws(StorageError) {
-        return try body()
+        return try withFileProgress(title, body)
     } catch {
         fail(error, status: status)
     }

@@ -36,9 +36,9 @@ struct SnapshotCommand: ClientCommand {
         }
         let entry = try taken.json()
         try await download(entry, from: taken.endpoint.map { client.pinned($0) } ?? client, to: new)
-        try await withProgress("checking") { () throws(AviaryError) in
+        try withFileProgress("checking") { disk throws(AviaryError) in
             do {
-                _ = try SnapshotStore.verifiedTree(new.temporaryPath, on: PosixDisk())
+                _ = try SnapshotStore.verifiedTree(new.temporaryPath, on: disk)
             } catch {
                 throw AviaryError(.other, "the snapshot is damaged: \(error)")
             }

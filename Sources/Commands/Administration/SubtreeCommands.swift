@@ -151,7 +151,8 @@ struct ImportCommand: WritingCommand {
         var status = stat()
         let isFile = fstat(descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
         let bytes = isFile ? status.st_size - lseek(descriptor, 0, SEEK_CUR) : nil
-        let progress = ProgressBar("importing", total: bytes)
+        let work = dryRun ? "comparing" : "importing"
+        let progress = ProgressBar(bytes == nil ? work : "uploading", total: bytes, then: work)
         defer { progress.end() }
         var request = Request(
             .PUT, "/v1/tree", path.path,

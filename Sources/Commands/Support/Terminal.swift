@@ -2,7 +2,6 @@ import AviaryKit
 import Foundation
 import JSON
 import Jute
-import Synchronization
 import Text
 
 private let isTerminal: Bool = isatty(STDOUT_FILENO) == 1
@@ -82,51 +81,6 @@ func sizeText(_ bytes: Int64) -> String {
     return String(format: bytes < 1_024 ? "%.0f " : "%.1f ", size) + (units.first ?? "")
 }
 
-/// Shows the progress of long work on standard error, if that is a terminal.
-final class ProgressBar: Sendable {
-    private let title: String
-    private let state: Mutex<(done: Int, total: Int?, isOver: Bool)>
-
-    init(_ title: String, total: Int? = nil) {
-        self.title = title
-        state = Mutex((0, total, isatty(STDERR_FILENO) != 1))
-        let start = ContinuousClock.now
-        Task {
-            while await pause(.milliseconds(200)), draw(elapsed: .now - start) {}
-        }
-    }
-
-    func advance(by count: Int, total: Int? = nil) {
-        state.withLock { $0 = ($0.done + count, total ?? $0.total, $0.isOver) }
-    }
-
-    /// Removes the bar.
-    func end() {
-        state.withLock { state in
-            if !exchange(&state.isOver, with: true) { show("") }
-        }
-    }
-
-    private func draw(elapsed: Duration) -> Bool {
-        state.withLock { state in
-            if state.isOver { return false }
-            var bar = ""
-            if let total = state.total, total > 0 {
-                let share = min(1, Double(state.done) / Double(total))
-                let filled = String(repeating: "#", count: Int(30 * share))
-                bar =
-                    " [\(filled.padding(toLength: 30, withPad: ".", startingAt: 0))] \(Int(100 * share))%"
-            }
-            show("\(title)\(bar) \(elapsed.components.seconds) s")
-            return true
-        }
-    }
-
-    private func show(_ line: String) {
-        _ = writeAll(Array("\r\u{1B}[K\(line)".utf8), to: STDERR_FILENO)
-    }
-}
-
 /// Asks the user, and throws unless the answer is yes.
 func confirm(_ what: String, in client: EnsembleClient, question: String, mayAsk: Bool)
     async throws(AviaryError)
@@ -139,13 +93,4 @@ func confirm(_ what: String, in client: EnsembleClient, question: String, mayAsk
     guard ["y", "yes"].contains(readLine()?.lowercased()) else {
         throw AviaryError(.other, "nothing was changed")
     }
-}
-
-/// Shows on a terminal for how long some work has been running.
-func withProgress<Result>(_ title: String, _ work: () async throws(AviaryError) -> Result)
-    async throws(AviaryError) -> Result
-{
-    let progress = ProgressBar(title)
-    defer { progress.end() }
-    return try await work()
 }

@@ -40,10 +40,10 @@ struct RestoredState {
             ? present.configuration.folders.logDirectory.map {
                 $0 + path.dropFirst(present.directory.count)
             } : nil
-        let source = try DataSource(
-            backup ?? path, logDirectory: logs,
-            on: disk)
-        restoration = try Restoration(to: nil, from: source, mayBeInUse: mayBeInUse)
+        restoration = try withFileProgress("reading") { disk throws(StorageError) in
+            let source = try DataSource(backup ?? path, logDirectory: logs, on: disk)
+            return try Restoration(to: nil, from: source, mayBeInUse: mayBeInUse)
+        }
         access = AccessList(in: restoration.tree)
         oldMembers = (present.servers + (Membership(in: restoration.tree)?.servers ?? [])).reduce(
             into: []) { all, server in
@@ -57,9 +57,11 @@ struct RestoredState {
             }
         }
         // Damaged data of this node are a usual reason for a restore.
-        if !isOwn, let own = try? present.data()?.readableTree(skippingDamage: true) {
-            checkForLostWrites(with: own)
+        if isOwn { return }
+        let own = withElapsedTime("reading this node's own data") {
+            try? present.data()?.readableTree(skippingDamage: true)
         }
+        if let own { checkForLostWrites(with: own) }
     }
 
     private mutating func checkForLostWrites(with own: DataTree) {

@@ -1,3 +1,4 @@
+import Commands
 import Foundation
 import Jute
 import Storage
@@ -103,8 +104,10 @@ package struct SetUpJournal {
                 try disk.write(bundle, as: name, in: staged.directory)
             }
             if let state = content.state {
-                record.history = try replacement(record).stage(
-                    state.restoration, setting: state.values, in: stagedState)
+                record.history = try withElapsedTime("writing the state") {
+                    try replacement(record).stage(
+                        state.restoration, setting: state.values, in: stagedState)
+                }
             }
             try save(record)
         } catch {

@@ -201,7 +201,8 @@ class TestThePast:
             resume.wait()
         finally:
             leader.process.resume()
-        assert status == 0 and "importing [####" in shown and "Created 2" in shown
+        assert status == 0 and "importing 1 s" in shown and "Created 2" in shown
+        assert "100%" not in shown
 
 
 class TestChanges:

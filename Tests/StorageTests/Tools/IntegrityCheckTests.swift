@@ -1,6 +1,7 @@
 import Jute
 import Simulation
 import Storage
+import Synchronization
 import Testing
 import ZnodeTree
 
@@ -32,6 +33,23 @@ import ZnodeTree
         #expect(check.snapshots == 3)
         #expect(check.through == moments.last.map { "\($0.zxid)" })
         #expect(disk.changes == before)
+    }
+
+    @Test func `a metered disk tells how far each file is read`() throws {
+        let disk = MemoryDisk()
+        var recorder = try DataRecorder.open(on: disk)
+        try recorder.perform(.create("/large", String(repeating: "x", count: 200_000)))
+        try recorder.snapshot()
+        _ = recorder.finish()
+        let finished = Mutex<Set<String>>([])
+        let metered = MeteredDisk(disk) { transfer in
+            guard case .read(let file, let offset, let size) = transfer, offset == size else {
+                return
+            }
+            finished.withLock { _ = $0.insert(file) }
+        }
+        #expect(try IntegrityCheck(of: DataSource("data", on: metered)) == check(disk))
+        #expect(finished.withLock { $0 } == ["snapshot 2 of 2", "the log"])
     }
 
     @Test func `a bit that flips anywhere in a synced log is found`() throws {

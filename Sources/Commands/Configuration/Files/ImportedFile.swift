@@ -20,7 +20,11 @@ func openImportedFile(_ name: String) throws(AviaryError) -> Int32 {
         }
     }
     let snapshot: String
-    do { snapshot = try LostWrites.writeSnapshot(of: path, in: scratch) } catch {
+    do {
+        snapshot = try withElapsedTime("reading") {
+            try LostWrites.writeSnapshot(of: path, in: scratch)
+        }
+    } catch {
         throw AviaryError(.usage, "\(name): \(error)")
     }
     return try openInput(snapshot)
