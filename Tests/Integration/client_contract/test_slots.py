@@ -56,8 +56,8 @@ class Play:
                 meanwhile()
             eventually(is_over or has_gone_on, "the client has written enough", 60)
             told = busy.finish()
-        keys = {each.body: each.key for each in self.writes}
-        assert all(keys[each.body] == each.key for each in self.writes), "a write has two keys"
+        keys = {(each.body, each.key) for each in self.writes}
+        assert len(keys) == len(told), "a write was repeated under another key"
         # Late copies of all writes change nothing.
         for each in self.writes:
             if each.number or not is_over:
@@ -66,17 +66,6 @@ class Play:
         with node.client() as http:
             self.stored = busy.stored(http)
         self.values = list(range(len(told)))
-        self._excuse_timeouts()
-
-    def _excuse_timeouts(self):
-        """On a slow machine, another write can run out of time too. Its outcome must be true."""
-        for index, told in list(self.failures.items()):
-            if index != self.index and told.startswith("unavailable:"):
-                allowed = {"applied": [1], "not-applied": [0], "unknown": [0, 1]}
-                assert self.stored.count(index) in allowed[told.partition(":")[2]]
-                del self.failures[index]
-                self.values.remove(index)
-                self.stored = [each for each in self.stored if each != index]
 
     @property
     def index(self):
