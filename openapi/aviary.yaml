@@ -1933,6 +1933,7 @@ paths:
       description: |
         There is no election, and requests only wait a moment. This also works with static members.
         The old and the new leader must run Aviary (501 `needs-aviary-leader`, 409 `cannot-lead`).
+        A voter that refuses writes, is far behind, or is stopping gets `cannot-lead` too.
       security: [{}, {admin: []}]
       requestBody:
         required: true

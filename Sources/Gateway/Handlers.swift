@@ -91,7 +91,7 @@ struct Handlers: Sendable {
             node: node, freshness: freshness, watch: watch, members: members, metrics: counts,
             authenticator: authenticator)
         memberChanges = MembersResource(
-            node: node, freshness: freshness, watch: watch,
+            node: node, freshness: freshness, watch: watch, monitor: members,
             allowsRemoteMembers: options.allowsRemoteMembers)
         let accessEditor = AccessEditor(runner: runner)
         access = AccessResource(

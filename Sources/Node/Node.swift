@@ -109,6 +109,11 @@ package final class Node: NodeInterface {
         }
     }
 
+    /// Tells this node which voters are no successors.
+    package func setLeaderObstacles(_ obstacles: LeaderObstacles) {
+        shared.post { $0.setLeaderObstacles(obstacles) }
+    }
+
     /// Begins to hand the leadership to a voter, or with nil to the nearest one. Returns whether it has.
     package func handOver(to wanted: PeerID?) async -> Bool {
         if statusPublisher.isStuck(now: shared.now) { return false }

@@ -78,6 +78,8 @@ package enum Input: Sendable {
     /// Gives the leadership to the first of these servers that has the transaction that was just
     /// proposed, as soon as it is committed. Nothing more can be proposed.
     case handOver(to: Set<PeerID>)
+    /// These voters could not use the leadership now. Replaces the earlier set.
+    case unfitVoters(Set<PeerID>)
     /// The answer to the effect `revalidate`: whether the session is alive.
     case revalidated(SessionID, valid: Bool, for: LearnerConnection)
     /// Tells a learner that one of its sessions is now used through another server. A ZooKeeper

@@ -82,6 +82,8 @@ extension Peer {
             withLeader { leader, state in leader.propose(proposal, &state) }
         case .handOver(let candidates):
             withLeader { leader, state in leader.handOver(to: candidates, state) }
+        case .unfitVoters(let voters):
+            state.unfitVoters = voters
         case .revalidated(let session, let valid, let connection):
             withLeader { _, state in
                 state.perform(.send(.revalidation(of: session, [valid]), connection))

@@ -91,6 +91,8 @@ package struct PeerState: Sendable {
     /// has failed as a leader, see `leadershipEnded`. It also asks if its disk or memory is nearly
     /// full, or if its disk is much too slow.
     var pausesUntil: Milliseconds = .min
+    /// See `Input.unfitVoters`.
+    package internal(set) var unfitVoters: Set<PeerID> = []
     /// When this server last stopped leading; nil if it has followed another leader since then.
     var lastLeadershipEnd: Milliseconds?
     /// Since this time, a quorum takes part in the present election; nil if none does.

@@ -81,6 +81,19 @@ private func change(to members: Membership) -> Proposal {
         #expect(votes.contains { $0.leader == 4 } && server.status.leader == 2)
     }
 
+    /// Servers 4 and 3 acknowledge first, and complete both quorums.
+    @Test(arguments: [([], 4), ([4], 3), ([3, 4], 2), ([2, 3, 4], 4)] as [(Set<PeerID>, PeerID)])
+    func `a removed leader prefers a fit successor`(unfit: Set<PeerID>, successor: PeerID) throws {
+        var server = PeerHarness(members: try members([1, 2, 3, 4]))
+        let connections = server.lead(with: [2, 3, 4])
+        server.step(.unfitVoters(unfit))
+        let last = zxid(server.peer.state.currentEpoch, 1)
+        server.step(.propose(change(to: try members([2, 3, 4], version: last))))
+        server.sync()
+        for index in [2, 1, 0] { server.acknowledge(last, on: connections[index]) }
+        #expect(server.peer.withReadOnlyLeader { $0.handover?.successor } == successor)
+    }
+
     @Test mutating func `a ZooKeeper leader that is no longer a voter is left`() throws {
         server.discover(epoch: 2)
         server.receive(.diff, .zero)

@@ -14,6 +14,7 @@ struct MembersResource: Sendable {
     let node: any NodeInterface
     let freshness: Freshness
     let watch: ClusterStateProvider
+    let monitor: ClusterMonitor
     let allowsRemoteMembers: Bool
 
     /// `GET /v1/cluster/members`.
@@ -140,7 +141,24 @@ struct MembersResource: Sendable {
         let body = try JSONObject(call.request.body, ["to"], else: form)
         guard let successor = try body.serverID("to") else { throw Problem(.badRequest, form) }
         if successor != node.id { _ = try node.status.membership.server(successor) }
-        return submitAsAdministrator(.handOver(to: successor), call) { zxid in
+        return .after { complete in
+            Task {
+                complete(
+                    await monitor.currentLeaderObstacles(
+                        asking: [successor], until: .now + .seconds(1)))
+            }
+        } then: { (obstacles: LeaderObstacles) in
+            .lane(.reading) { () throws(Problem) in
+                guard let obstacle = obstacles[successor],
+                    successor != node.status.protocolStatus.leader
+                else { return submitHandover(to: successor, call) }
+                throw Problem(.cannotLead, "Node \(successor) \(obstacle.text). The leader stays.")
+            }
+        }
+    }
+
+    private func submitHandover(to successor: PeerID, _ call: Call) -> Reply {
+        submitAsAdministrator(.handOver(to: successor), call) { zxid in
             .when {
                 let status = node.status.protocolStatus
                 return status.isSynchronized
@@ -223,6 +241,16 @@ struct MembersResource: Sendable {
                 json.member("client", server.clientAddress?.description)
             }
             json.member("text", String(decoding: members.text, as: UTF8.self))
+        }
+    }
+}
+
+extension LeaderObstacle {
+    fileprivate var text: String {
+        switch self {
+        case .refusesWrites: "refuses writes, because its disk or its memory is full"
+        case .behind: "is too far behind the others"
+        case .stopping: "is stopping, or does not answer"
         }
     }
 }

@@ -97,6 +97,12 @@ extension Core {
         return true
     }
 
+    package func setLeaderObstacles(_ obstacles: LeaderObstacles) {
+        let unfit = obstacles.unfitVoters
+        guard participation.isActive, replica?.peer.state.unfitVoters != unfit else { return }
+        step(.unfitVoters(unfit))
+    }
+
     package func setMembersWithFullDisks(full: Set<PeerID>) {
         space.setMembersWithFullDisks(full: full)
     }

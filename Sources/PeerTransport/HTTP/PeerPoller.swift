@@ -29,6 +29,8 @@ package final class PeerPoller: Sendable {
     private struct State {
         var reports: [PeerID: Report] = [:]
         var lastAttempt: [PeerID: ContinuousClock.Instant] = [:]
+        /// When the last attempt ended, with or without an answer.
+        var lastResult: [PeerID: ContinuousClock.Instant] = [:]
         /// The members that have been asked, but have not answered yet.
         var underWay: Set<PeerID> = []
         var task: Task<Void, Never>?
@@ -62,6 +64,19 @@ package final class PeerPoller: Sendable {
     package func pollSoon(_ peer: PeerID) {
         state.withLock { $0.lastAttempt[peer] = nil }
         looks.continuation.yield(false)
+    }
+
+    /// Polls those of these members that have been polled before. Returns when each attempt has
+    /// ended, or at the deadline.
+    package func poll(_ peers: Set<PeerID>, until deadline: ContinuousClock.Instant) async {
+        let began = ContinuousClock.now
+        let known = peers.intersection(reports.keys)
+        known.forEach(pollSoon)
+        while ContinuousClock.now < deadline {
+            let results = state.withLock { $0.lastResult }
+            if known.allSatisfy({ results[$0] ?? began > began }) { return }
+            do { try await Task.sleep(for: .milliseconds(2)) } catch { return }
+        }
     }
 
     /// Starts polling: ten times a second while `isInHurry` returns true, otherwise once in each
@@ -136,6 +151,7 @@ package final class PeerPoller: Sendable {
         let now = ContinuousClock.now
         state.withLock { state in
             state.underWay.remove(peer)
+            state.lastResult[peer] = now
             var report = state.reports[peer] ?? Report()
             report.isRefused = answer == .refused
             switch answer {

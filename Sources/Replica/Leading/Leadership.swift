@@ -177,11 +177,11 @@ final class Leadership {
         return operations.allSatisfy { $0.path?.isAtOrBelow(SystemPath.aviary) ?? false }
     }
 
-    /// Begins a handover of this leader's own accord.
+    /// Begins a handover of this leader's own accord, never to an unfit voter.
     ///
     /// - Parameters:
-    ///   - wanted: Nil before a stop. The first voter to acknowledge then takes over, which is the
-    ///     nearest one, but only if the other Aviary voters are a quorum without this server.
+    ///   - wanted: Nil before a stop. The first fit voter to acknowledge then takes over, which is
+    ///     the nearest one, but only if the other Aviary voters are a quorum without this server.
     ///   - now: The time.
     /// - Returns: False if no such successor follows, or if a handover has begun already.
     func handOver(to wanted: PeerID?, _ now: Milliseconds) -> Bool {
@@ -189,12 +189,14 @@ final class Leadership {
         let able = state.ensemble.voters.filter {
             $0 != state.id && consensus.peer.canHandOver(to: $0, now: now)
         }
-        guard wanted.map(able.contains) ?? state.ensemble.quorum.isQuorum(able),
+        let fit = able.subtracting(state.unfitVoters)
+        let candidates = wanted.map { fit.intersection([$0]) } ?? fit
+        guard !candidates.isEmpty, wanted != nil || state.ensemble.quorum.isQuorum(able),
             consensus.peer.zxidOfNextProposal(now: now) != nil
         else { return false }
         // The commit of this transaction names the successor.
         proposeInternally(.multi([]), now)
-        consensus.peer.step(.handOver(to: wanted.map { [$0] } ?? able), now: now)
+        consensus.peer.step(.handOver(to: candidates), now: now)
         return true
     }
 

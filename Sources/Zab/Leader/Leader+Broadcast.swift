@@ -105,7 +105,7 @@ extension Leader {
         state.append(proposal)
         guard proposal.isReconfig else { return }
         closeDisplacedLearners(&state)
-        if !state.mayLead(state.id) { handOver(to: nil, state) }
+        if !state.mayLead(state.id) { handOverAfterRemoval(state) }
     }
 
     mutating func logged(_ state: inout PeerState) throws(RoleEnded) {

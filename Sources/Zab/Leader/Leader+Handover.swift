@@ -22,6 +22,13 @@ extension Leader {
         handover = Handover(wanted: wanted, deadline: state.now + state.timing.tickTime)
     }
 
+    /// A leader that is no longer a voter must go. So an unfit voter takes over if no other can.
+    mutating func handOverAfterRemoval(_ state: PeerState) {
+        let able = responsiveServers(state, now: state.now).filter(state.mayLead)
+        let fit = able.subtracting(state.unfitVoters)
+        handOver(to: fit.isEmpty || fit == able ? nil : fit, state)
+    }
+
     /// The server that the commit of a transaction names: the successor after the last transaction,
     /// and otherwise this server. If no successor was found in time, it is this server too, and an
     /// election follows. Nil if the commit must wait for the successor.

@@ -70,7 +70,7 @@ final class MemberBackgroundTasks: Sendable {
             // The request that has removed this node may still wait for its answer.
             if data.managed?.removalReason(grace: .milliseconds(1_500)) != nil { onRestart() }
         }
-        tasks.start(pause: .seconds(1), of: leaderHandover) { await $0.yieldToPreferredVoter() }
+        tasks.start(pause: .seconds(1), of: leaderHandover) { await $0.reviewSuccessors() }
         if let declared {
             tasks.start(pause: .seconds(2), of: gateway) { _ in
                 declared.adoptRenewedAuthority()

@@ -4,17 +4,19 @@ import json
 import os
 import re
 import signal
+import time
 
 import pytest
-from harness import aviary
+from harness import CANNOT, aviary
 from harness.client import Client, znode
+from harness.faults import disks
 from harness.processes import Process
 from harness.waiting import eventually
 from tools.test_first_minutes import three_ports
 
 from .handover import Logs, successor_in
 from .machines import run, wait_for_status
-from .managed import succeeded
+from .managed import refused, succeeded
 from .test_jobs import INIT, join
 
 
@@ -34,6 +36,50 @@ def test_a_stop_of_the_leader_needs_no_election(three):
     for node in (b, c):
         node.wait_until_current()
     assert b.cluster()["leader"] == logs.successor()
+
+
+@pytest.fixture
+def third_is_full(founded):
+    """The disk of the third member is in memory, so that member acknowledges first."""
+    if reason := disks.why_no_mounts():
+        pytest.skip(f"{CANNOT} mount: {reason}")
+    a, b, c, _ = founded
+    disk = disks.SmallDisk(c.folder, "64m")
+    try:
+        b.join(a)
+        c.run("join", a.invitation(), *c.place)
+        c.configure({"disk.reserve": "2MiB", "preAllocSize": 1024})
+        c.start().wait_for_voters(1, 2, 3)
+        wait_until_all_follow(a)
+        disk.fill(leaving=1 << 20)
+        eventually(lambda: "no-space" in c.get("/v1/node").json["alarms"], "the disk is full")
+        yield a, b, c
+    finally:
+        if c.process.alive:
+            c.process.kill()
+        disk.unmount()
+
+
+def test_a_member_with_a_full_disk_is_no_successor(third_is_full):
+    a, b, c = third_is_full
+    logs = Logs([b.process, c.process])
+    assert a.process.terminate() == 0
+    b.wait_until_current()
+    c.wait_until_current()
+    assert logs.successor() == b.number
+    b.run("set", "/after", "the stop")
+    assert "Node 3 refuses writes" in refused(b.attempt("members", "lead", c.number))
+
+
+@pytest.mark.long
+def test_a_removed_leader_avoids_a_member_with_a_full_disk(third_is_full):
+    a, b, c = third_is_full
+    # The leader reviews its successors once a second.
+    eventually(lambda: "no-space" in a.cluster()["members"][2]["alarms"], "the leader knows")
+    time.sleep(2)
+    b.run("members", "remove", a.number)
+    b.wait_until_current()
+    assert f"server {b.number} takes over the leadership" in b.process.output()
 
 
 def test_a_move_away_from_a_preferred_leader_has_a_note(three):
