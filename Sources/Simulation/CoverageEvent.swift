@@ -27,6 +27,7 @@ package enum CoverageEvent: Int, CaseIterable, Sendable {
 
     // Changes of the members and of the leader.
     case membersChanged, changeDisturbed, leadershipHandedOver, changesWentSmoothly
+    case leaderStoppedDuringFaults, unfitSuccessorAvoided
 
     // Packets.
     case followerInfo, observerInfo, leaderInfo, ackEpoch, diff, trunc, snap, newLeader, upToDate

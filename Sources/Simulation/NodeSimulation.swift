@@ -33,6 +33,8 @@ package final class NodeSimulation {
     private let hasSlots: Bool
     private let hasHandovers: Bool
     let hasPortClients: Bool
+    /// Nil in a run whose leaders are not told to stop during the disturbances.
+    private(set) var plannedStops: PlannedStops?
     /// When the port of some node first served in each epoch.
     var epochStarts: [Epoch: Int64] = [:]
     /// For each write of a `SimulatedZooKeeperClient`, the one before it on the same connection.
@@ -94,6 +96,9 @@ package final class NodeSimulation {
         self.strangeDisk = voters > 1 ? strangeDisk : nil
         nodes = (1...voters + observers).map { SimulatedNode(id: $0, environment: self) }
         clients = (0..<5).map { SimulatedClient(number: $0, hasSession: $0 < 3) }
+        if [2, 3, 9].contains(seed % 19), strangeDisk == nil {
+            plannedStops = PlannedStops(in: self)
+        }
     }
 
     subscript(id: PeerID) -> SimulatedNode { nodes[Int(id) - 1] }
@@ -140,6 +145,7 @@ package final class NodeSimulation {
             }
         }
         if hasHandovers { changeMembersPeriodically() }
+        plannedStops?.start()
         try run(for: faults.chaosDuration)
         if random.oneIn(4) { try loseDataDuringElection() }
         isChaotic = false

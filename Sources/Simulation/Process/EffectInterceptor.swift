@@ -56,8 +56,9 @@ final class EffectInterceptor: ReplicaEnvironment {
     }
 
     func report(_ notice: Notice) {
-        if case .roleEnded(let ending) = notice, ending.successor == node.id {
-            environment.count(.leadershipHandedOver)
+        if case .roleEnded(let ending) = notice {
+            if ending.successor == node.id { environment.count(.leadershipHandedOver) }
+            environment.plannedStops?.checkSuccessor(ending.successor, of: node)
         }
         if case .metStranger(let server, _) = notice {
             environment.didMeetStranger(node.id, server)
