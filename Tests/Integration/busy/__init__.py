@@ -1,0 +1,1 @@
+"""The procedures of the manual, while an application keeps writing."""
