@@ -30,7 +30,7 @@ FIRST_LEVEL := contract/ compatibility/ \
 IDLE := chrt --idle 0
 FRESH_SEED := export AVIARY_SEED=$${AVIARY_SEED:-$$SRANDOM}; echo "AVIARY_SEED=$$AVIARY_SEED"
 # The versions from which upgrades are tested.
-RELEASES := b223883 2af00509 4cecbe40 e01a2121 38845cf0 146a9b74
+RELEASES := b223883 2af00509 4cecbe40 e01a2121 38845cf0 146a9b74 7995897a
 
 run: ## Start three nodes on loopback and show their log; Ctrl-C stops them.
 	@scripts/install-dependencies run
@@ -185,7 +185,7 @@ test-image: ## Build docker/Dockerfile with buildah, and run three nodes from it
 test-kubernetes: release ## The Helm chart on a real API server, and the workflows. Needs root and micromamba.
 	@scripts/install-dependencies test
 	scripts/install-applications kubernetes
-	$(call use-release,146a9b74)
+	$(call use-release,7995897a)
 	$(INTEGRATION) -m kubernetes -o faulthandler_timeout=900 Tests/Integration/pods
 
 .PHONY: test-clean

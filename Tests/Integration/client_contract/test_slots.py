@@ -1,6 +1,6 @@
 """Each library uses its keys again, and every write stays exactly once.
 
-docs/internals/semantics.md has the rules. compatibility/test_going_back.py has real members of 0.6.
+docs/internals/semantics.md has the rules.
 """
 
 import shutil

@@ -7,7 +7,7 @@ from harness import aviary, earlier
 from harness.waiting import eventually
 from operations.managed import Node, code_in, succeeded
 
-from . import fifth_release, sixth_release
+from . import fifth_release, seventh_release, sixth_release
 from .issuer import Issuer
 
 DOCUMENT = {"version": "1.10", "debug": False, "hosts": ["a"], "a/b": {"empty": {}, "port": 80}}
@@ -95,6 +95,8 @@ def fill(node, issuer):
         expected["0.5"] = fifth_release.fill(node, issuer)
     if version >= (0, 6):
         expected["0.6"] = sixth_release.fill(node, issuer)
+    if version >= (0, 7):
+        expected["0.7"] = seventh_release.fill(node)
     expected["entries"] = node.get("/v1/access").expect(200).json["entries"]
     return expected
 
@@ -113,10 +115,14 @@ def check(node, issuer, expected, has_history=True):
         fifth_release.check(node, issuer, expected["0.5"], has_history)
     if "0.6" in expected:
         sixth_release.check(node, issuer, expected["0.6"])
+    if "0.7" in expected:
+        seventh_release.check(node, expected["0.7"], has_history)
 
 
 def check_changes(node, issuer, expected, faults):
     """Comes last, because `check` fails afterwards."""
+    if "0.7" in expected:
+        seventh_release.check_changes(node, expected["0.7"])
     if "0.6" in expected:
         sixth_release.check_changes(node, issuer)
     if "0.5" in expected:

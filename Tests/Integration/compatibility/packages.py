@@ -19,6 +19,7 @@ COMMITS = {
     "0.4.0": "e01a2121",
     "0.5.0": "38845cf0",
     "0.6.0": "146a9b74",
+    "0.7.0": "7995897a",
 }
 CONFIGURATION = "/etc/aviary/aviary.cfg"
 

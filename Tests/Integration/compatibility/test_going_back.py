@@ -131,7 +131,7 @@ def test_members_that_never_ran_the_previous_release_go_back(tmp_path):
                 load.check(http)
 
 
-def test_busy_clients_lose_no_write_when_their_slots_end(tmp_path):
+def test_busy_clients_lose_no_write_while_they_use_slots(tmp_path):
     previous = previous_executable()
     with managed.opened(tmp_path) as site, ExitStack() as stack:
         members = site.nodes[:3]

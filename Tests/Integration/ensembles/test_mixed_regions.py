@@ -1,4 +1,4 @@
-"""A leader stops while one member still runs 0.6. The round trips decide who takes over."""
+"""A leader stops while one member runs an earlier release. Round trips decide who takes over."""
 
 import os
 import time
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.old_binary
 @pytest.mark.parametrize("old", [2, 3], ids=["successor", "follower"])
 def test_an_old_member_takes_part_in_a_handover(managed, old):
     executable = os.environ["AVIARY_OLD_BINARY"]
-    if earlier.version_of(executable)[:2] != (0, 6):
+    if earlier.version_of(executable) < (0, 6):
         pytest.skip(f"{CANNOT} mix this release with one before 0.6")
     ensemble = managed.found_in_regions("abc")
     leader, nearest, distant = ensemble

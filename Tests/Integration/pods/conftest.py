@@ -46,7 +46,7 @@ def root(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def earlier_image(root):
-    """The image of version 0.5, whose executable `make test-kubernetes` builds."""
+    """The image of the last release, whose executable `make test-kubernetes` builds."""
     install(os.environ["AVIARY_OLD_BINARY"], root / "earlier")
     return EARLIER_IMAGE
 
