@@ -6,7 +6,7 @@ import Node
 import SetUp
 
 struct Aviary: AsyncParsableCommand {
-    static let version = "0.7.0"
+    static let version = "0.8.0"
 
     static let configuration = CommandConfiguration(
         commandName: "aviary",
