@@ -5526,6 +5526,24 @@ components:
         lost:
           description: How many committed transactions would be lost; null for all.
           type: [integer, 'null']
+        writesByPath:
+          description: >-
+            All writes that would be lost, except those to `/aviary` and `/zookeeper`, in at most
+            50 rows that are sorted by path. Since 0.8.
+          type: array
+          items:
+            type: object
+            required: [path, subtree, writes, zxid, time]
+            properties:
+              path: {type: string}
+              subtree:
+                description: >-
+                  Whether the row counts the writes at or below `path` that no other row counts.
+                  Sequential children share such a row, and so do the znodes of a wide folder.
+                type: boolean
+              writes: {type: integer}
+              zxid: {$ref: '#/components/schemas/Zxid'}
+              time: {type: integer, description: 'Of the newest write, in milliseconds since 1970.'}
         transactions:
           description: The newest 1,000 of the transactions that would be lost.
           type: array

@@ -16,6 +16,8 @@ package struct RecoveryReport: Equatable, Sendable {
     /// The committed transactions that would be lost, the oldest first. If there are many, only the
     /// newest ones.
     package var lost: [Transaction]
+    /// The writes of all these transactions, without those to the system's znodes.
+    package var writesByPath: [WriteSummary.Row]
 
     /// SHA-256 of the values that identify the report, as 64 hex digits. They determine the list of lost
     /// transactions. The leader's last transaction is not among them, because it changes all the time.
@@ -103,8 +105,10 @@ package final class RecoveryCoordinator: Sendable {
         // its transactions would be lost.
         let first = if case .wouldLose(let lost) = hold { lost.common } else { Zxid.zero }
         lane.run {
-            let lost = self.transactions(after: first, through: end)
-            let report = RecoveryReport(node: node, hold: hold, end: end, lost: lost)
+            let lost = self.lostWrites(after: first, through: end)
+            let report = RecoveryReport(
+                node: node, hold: hold, end: end, lost: lost.transactions, writesByPath: lost.byPath
+            )
             if self.current.withLock({ exchange(&$0, with: report) })?.digest == report.digest {
                 return
             }
@@ -112,30 +116,20 @@ package final class RecoveryCoordinator: Sendable {
         }
     }
 
-    private static let maxTransactions = 1_000
-    private static let maxPaths = 10
-
-    private func transactions(after first: Zxid, through end: Zxid) -> [RecoveryReport.Transaction]
-    {
-        var found: [RecoveryReport.Transaction] = []
+    private func lostWrites(after first: Zxid, through end: Zxid) -> LostWrites {
+        var lost = LostWrites()
         do throws(StorageError) {
             _ = try directory.auditLogs { record throws(StorageError) in
                 // A stop waits for this lane, and the logs may be long.
                 if isStopped.load(ordering: .relaxed) { throw .refused("the node is stopping") }
                 guard record.zxid > first, record.zxid <= end else { return }
                 // An unreadable transaction would be lost too, so it is counted.
-                let decoded = try? TxnRecord(payload: record.payload)
-                let paths = Array(decoded?.txn.paths.prefix(Self.maxPaths) ?? [])
-                found.append(
-                    .init(zxid: record.zxid, time: decoded?.header.time ?? 0, paths: paths))
-                if found.count > 2 * Self.maxTransactions {
-                    found.removeFirst(Self.maxTransactions)
-                }
+                lost.add(try? TxnRecord(payload: record.payload), zxid: record.zxid)
             }
         } catch {
             logger.error("the report cannot read the log: \(error)")
         }
-        return found.suffix(Self.maxTransactions)
+        return lost
     }
 
     // MARK: Orders
@@ -264,20 +258,5 @@ package final class RecoveryCoordinator: Sendable {
         try file.write(Array((text + "\n").utf8), at: try file.size())
         try file.sync()
         if isNew { try disk.syncDirectory(dataDirectory) }
-    }
-}
-
-extension Txn {
-    /// The paths that the transaction changes, if it contains them.
-    fileprivate var paths: [ZnodePath] {
-        switch self {
-        case .create(let create): [create.path]
-        case .delete(let path, _), .setData(let path, _, _), .reconfig(let path, _, _),
-            .setACL(let path, _, _):
-            [path]
-        case .closeSession(let paths): paths ?? []
-        case .multi(let txns): txns.contains { $0.type == .error } ? [] : txns.flatMap(\.paths)
-        case .check, .createSession, .error: []
-        }
     }
 }

@@ -156,14 +156,10 @@ struct RecoveryCommand: AdministrativeCommand {
                 line:
                     "\nNode \(report[cell: "node"]) is held (\(report[cell: "cause"])): \(report[cell: "detail"])"
             )
-            let rows = report[all: "transactions"].filter { !$0[all: "paths"].isEmpty }.suffix(20)
-                .map {
-                    [
-                        $0[cell: "zxid"], TimeText.exact($0["time"]?.integer ?? 0),
-                        $0[all: "paths"].compactMap(\.string).joined(separator: " "),
-                    ]
-                }
-            output(line: "The newest writes that it would lose:")
+            let rows = WriteSummary.table(ofLostWritesIn: report)
+            output(
+                line: rows.isEmpty
+                    ? "Its report lists no write of a client." : "The writes that it would lose:")
             output(table: rows)
             if action == .show, !areTooManyHeld {
                 let options = connection.dir == nil ? "" : ", each with the same --dir"

@@ -181,6 +181,13 @@ struct ReportDocument: Sendable {
         json.member("theirs", lost?.theirs)
         json.member("common", lost?.common)
         json.member("lost", lost?.count)
+        json.objects("writesByPath", elements: report.writesByPath) { json, row in
+            json.member("path", row.path)
+            json.member("subtree", row.isSubtree)
+            json.member("writes", row.writes)
+            json.member("zxid", row.zxid)
+            json.member("time", row.time)
+        }
         json.objects("transactions", elements: report.lost) { json, transaction in
             json.member("zxid", transaction.zxid)
             json.member("time", transaction.time)

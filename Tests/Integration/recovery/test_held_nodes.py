@@ -92,6 +92,8 @@ def test_a_node_that_would_lose_committed_transactions_waits_for_the_flag(make_e
         f"/lost/{number}" for number in range(LOST)
     ]
     assert len(report["transactions"]) == report["lost"]
+    by_path = [(row["path"], row["subtree"], row["writes"]) for row in report["writesByPath"]]
+    assert by_path == [("/lost", True, LOST + 1)]
     assert all(one["time"] > 1_600_000_000_000 for one in report["transactions"])
     held.http.get(REPORT, If_None_Match=answer.etag).expect(304)
 

@@ -1,0 +1,30 @@
+import JSON
+import Jute
+import Testing
+
+@testable import Commands
+
+struct WriteSummaryTextTests {
+    private func cells(_ report: String) throws -> [String] {
+        WriteSummary.table(ofLostWritesIn: try JSONParser.parse(Array(report.utf8)))
+            .map { "\($0[0]) \($0[1])" }
+    }
+
+    @Test func `the report of an older node is grouped by the command`() throws {
+        let report = """
+            {"transactions":[{"zxid":"0000000100000001","time":1,"paths":["/a","/aviary/outcomes/1"]},
+            {"zxid":"0000000100000002","time":2,"paths":["/a","/q/0000000007"]}]}
+            """
+        #expect(try cells(report) == ["PATH WRITES", "/a 2", "/q/* 1"])
+        #expect(try cells(#"{"transactions":[],"writesByPath":[]}"#).isEmpty)
+    }
+
+    @Test func `a cut history names the paths that fill it`() throws {
+        let paths = ["/color"] + (0..<9).flatMap { ["/beat", "/beat", "/a/000000000\($0)"] }
+        let changes = try paths.map { try JSONParser.parse(Array(#"{"path":"\#($0)"}"#.utf8)) }
+        #expect(
+            WriteSummary.notice(ofCutHistory: changes)
+                == "there are more changes than these 28. Most frequent: /beat (18), /a/* (9). Name a narrower path, or raise --limit."
+        )
+    }
+}
