@@ -51,8 +51,10 @@ struct HistoryCommand: ClientCommand {
             changes += page[all: "transactions"].prefix(limit - changes.count)
             cursor = page["next"]?.string
             beginning = page["beginning"]
-        } while cursor != nil && changes.count < limit
+        } while cursor != nil && !isCut
         defer {
+            // With a limit of one, the caller wants only the newest change.
+            if isCut, limit > 1 { printNotice(WriteSummary.notice(ofCutHistory: changes)) }
             if let beginning, changes.count < limit {
                 let start = beginning["time"]?.integer.map { "on " + TimeText.local($0) }
                 printNotice(
@@ -66,7 +68,7 @@ struct HistoryCommand: ClientCommand {
         }
         if diff {
             try await showValues(of: changes, client)
-            if isCut || cursor != nil {
+            if isCut {
                 output(line: "(There are more changes than these \(limit). --limit shows more.)")
             }
             return

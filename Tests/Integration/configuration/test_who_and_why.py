@@ -48,6 +48,17 @@ def test_the_history_has_the_lines_of_the_preview(cli, top):
     assert "more changes" in cli.run("history", top, "--diff").stdout.splitlines()[-1]
 
 
+def test_a_cut_history_names_the_paths_that_fill_it(cli, http, top):
+    http.put(znode(f"{top}/color", parents=True), "red").expect(201)
+    for beat in range(50):
+        http.put(znode(f"{top}/heartbeat"), f"{beat}").expect(200, 201)
+    cut = cli.run("history", top, "--since", "1h")
+    assert len(cut.stdout.splitlines()) == 51
+    assert f"more changes than these 50. Most frequent: {top}/heartbeat (50)" in cut.stderr
+    assert cli.run("history", f"{top}/heartbeat").stderr == ""
+    assert cli.run("history", top, "-n", "1").stderr == ""
+
+
 def test_a_later_file_overrides_or_warns(cli, top):
     (cli.folder / "base.yaml").write_text("other: 1\n---\ndb: {host: a}\n")
 
