@@ -242,6 +242,30 @@ static const unsigned char signed_in_html[] = {
 static const unsigned char menu_js[] = {
 #embed "files/menu.js"
 };
+static const unsigned char history_pages_js[] = {
+#embed "files/history-pages.js"
+};
+static const unsigned char lost_writes_js[] = {
+#embed "files/lost-writes.js"
+};
+static const unsigned char paths_js[] = {
+#embed "files/paths.js"
+};
+static const unsigned char rollback_plan_js[] = {
+#embed "files/rollback-plan.js"
+};
+static const unsigned char rollback_preview_js[] = {
+#embed "files/rollback-preview.js"
+};
+static const unsigned char rollback_js[] = {
+#embed "files/rollback.js"
+};
+static const unsigned char deletion_js[] = {
+#embed "files/deletion.js"
+};
+static const unsigned char document_review_js[] = {
+#embed "files/document-review.js"
+};
 static const unsigned char rebase_js[] = {
 #embed "files/rebase.js"
 };
@@ -316,6 +340,14 @@ static const struct {
     {"signed-in.js", signed_in_js, sizeof signed_in_js},
     {"signed-in.html", signed_in_html, sizeof signed_in_html},
     {"menu.js", menu_js, sizeof menu_js},
+    {"history-pages.js", history_pages_js, sizeof history_pages_js},
+    {"lost-writes.js", lost_writes_js, sizeof lost_writes_js},
+    {"paths.js", paths_js, sizeof paths_js},
+    {"rollback-plan.js", rollback_plan_js, sizeof rollback_plan_js},
+    {"rollback-preview.js", rollback_preview_js, sizeof rollback_preview_js},
+    {"rollback.js", rollback_js, sizeof rollback_js},
+    {"deletion.js", deletion_js, sizeof deletion_js},
+    {"document-review.js", document_review_js, sizeof document_review_js},
     {"rebase.js", rebase_js, sizeof rebase_js},
     {"keys.js", keys_js, sizeof keys_js},
     {"notes.js", notes_js, sizeof notes_js},

@@ -1,6 +1,7 @@
 // The connection to the ensemble: the user's rights, and the choice of a node that may get the token.
 
 import { Aviary, sleep } from '../client.js'
+import { isWithin } from './paths.js'
 
 export { sleep }
 
@@ -43,8 +44,6 @@ let keepsSignIn = false
 const refusals = new Map()
 /** Is aborted when the token changes. */
 let connection = new AbortController()
-
-const isWithin = (path, top) => top === '/' || `${path}/`.startsWith(top + '/')
 
 /**
  * The tops of the subtrees that the user may read.

@@ -60,8 +60,10 @@ export function protectionWarning(deletions) {
   return first && h('p.notice.warning', `This deletes the protected znode ${first.path}${others.length ? ` and ${others.length} more` : ''}. A new znode with the same value does not get its ACL.`)
 }
 
+export const stepsWarning = () => h('p.notice.warning', 'This is too large for one transaction. It can go in steps, but clients then see the states in between.')
+
 /** The answer to a dry run of a document or an undo. Deletions come first, so that none is overlooked. */
-export function editList({ results, kept = [] }) {
+export function editList({ results, kept = [], skipped = [] }) {
   if (!results.length) return empty('Nothing differs.')
   const valueOf = value => value ? valueOfLeaf(value) : null
   const isOnlyNote = edit => edit.op === 'set' && edit.notes && !edit.old && !edit.new
@@ -73,5 +75,8 @@ export function editList({ results, kept = [] }) {
       Boolean(edit.old || edit.new) && edit.old !== edit.new && maskedIfProtected(edit, difference(valueOf(edit.old), valueOf(edit.new), 200)),
     ]),
     results.length > mostShownEdits && h('p.muted', `and ${plural(results.length - mostShownEdits, 'other znode')}`),
-    kept.length > 0 && h('p.muted', `${plural(kept.length, 'ephemeral')} will stay.`))
+    kept.length > 0 && h('p.muted', `${plural(kept.length, 'ephemeral')} will stay.`),
+    skipped.length > 0 && h('p.notice.warning', 'Ephemerals belong to their sessions, so only their clients can bring these back:'),
+    skipped.slice(0, mostShownEdits).map(path => h('div.change', h('span.tag.warning', 'skip'), h('span.path', revealLine(path)))),
+    skipped.length > mostShownEdits && h('p.muted', `and ${plural(skipped.length - mostShownEdits, 'other ephemeral')}`))
 }

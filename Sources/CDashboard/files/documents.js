@@ -48,14 +48,14 @@ function znodeName(name) {
 }
 
 /**
- * A PATCH deletes nothing, because the `null` of a downloaded document is a value.
+ * Without `prunes`, a PATCH deletes nothing, because the `null` of a downloaded document is a value.
  * @param {'PUT' | 'PATCH'} method
  * @param {string} path
  * @param {string | Uint8Array} body
- * @param {{ headers?: object, dryRun?: boolean }} options
+ * @param {{ headers?: object, dryRun?: boolean, prunes?: boolean }} options
  */
-export const writeDocument = (method, path, body, { headers, dryRun = false }) =>
-  request(resource(path), { method, body, headers, query: { values, dryRun, prune: method === 'PATCH' && 'false' }, onlyReads: dryRun })
+export const writeDocument = (method, path, body, { headers, dryRun = false, prunes = false }) =>
+  request(resource(path), { method, body, headers, query: { values, dryRun, prune: method === 'PATCH' && !prunes && 'false' }, onlyReads: dryRun })
 
 /**
  * A leaf of a document, or `old` or `new` of a dry run.

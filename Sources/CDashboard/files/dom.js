@@ -120,6 +120,7 @@ export function ask({ title, content, action, isDangerous = false, submit, mayCl
       if (await submit(event.target.elements) !== false) dialog.close()
     } catch (error) {
       render(errors, failure(error))
+      errors.scrollIntoView({ block: 'nearest' })
     }
     confirm.ariaDisabled = null
   }

@@ -5,24 +5,25 @@ import './codemirror.js'
 import './codemirror-json.js'
 import './codemirror-yaml.js'
 import { follow, request } from './api.js'
-import { difference, editList } from './diff.js'
-import { readDocument, writeDocument } from './documents.js'
+import { difference } from './diff.js'
+import { readOrEmpty, reviewDocument } from './document-review.js'
 import { button, h, render } from './dom.js'
 import { bytesOf, escapePath, hex, indentJSON, parseHex } from './format.js'
 import { planEdit } from './keys.js'
 import { askToWrite } from './message.js'
-import { rebase } from './rebase.js'
 
 /** @typedef {{ text?: string, base64?: string, tag: string }} Version */
 /**
+ * @typedef {object} Review
+ * @property {unknown} view The difference.
+ * @property {() => Promise<unknown>} save Fails with 412 if the difference has changed.
+ */
+/**
  * @typedef {object} Subject
  * @property {string} hint
- * @property {boolean} [merges] Whether a save keeps the keys that another client has changed.
  * @property {string} text
- * @property {Version} seen
- * @property {() => Promise<Version>} read
- * @property {(text: string, present: Version) => Promise<unknown>} review Gives the difference.
- * @property {(text: string, present: Version) => Promise<unknown>} save
+ * @property {(text: string) => Promise<Review>} review
+ * @property {() => Promise<unknown>} [lookForChange] Describes a change by another client that is new since the last call.
  */
 
 const missing = '"0"'
@@ -41,28 +42,35 @@ export async function editValue(path) {
   const shown = (/** @type {Version} */ version) => isHex ? hex(bytesOf(version)) : version.text?.replace(/\r\n/g, '\n') ?? ''
   const plan = async (/** @type {string} */ text, /** @type {any} */ present) =>
     !isHex && present.stat ? planEdit(path, present, `${valueOf(text)}`) : null
+  let present = seen
   return edit(path, {
-    seen, read, text: shown(seen),
+    text: shown(seen),
     hint: isHex ? 'The bytes, as hex digits.' : ends.has('\r\n') ? 'The Windows line ends are kept.' : '',
-    review: async (text, present) => {
-      const warning = (await plan(text, present))?.warning
-      const changes = difference({ text: shown(present) }, { text: isHex ? hex(parseHex(text)) : text })
-      return warning ? h('div', h('p.notice.warning', warning), changes) : changes
+    async lookForChange() {
+      const now = await read()
+      if (now.tag === present.tag) return null
+      present = now
+      return [h('p.notice.warning', `Another client has ${now.tag === missing ? 'deleted' : 'changed'} this meanwhile. If you save, you overwrite its change:`), difference(seen, now)]
     },
-    save: async (text, present) => (await plan(text, present))?.save() ?? request(target, { method: 'PUT', body: valueOf(text), headers: condition(present) }),
+    async review(text) {
+      const over = present
+      const warning = (await plan(text, over))?.warning
+      const changes = difference({ text: shown(over) }, { text: isHex ? hex(parseHex(text)) : text })
+      return {
+        view: warning ? h('div', h('p.notice.warning', warning), changes) : changes,
+        save: async () => (await plan(text, over))?.save() ?? request(target, { method: 'PUT', body: valueOf(text), headers: condition(over) }),
+      }
+    },
   })
 }
 
 /** @param {string} path */
 export async function editDocument(path) {
-  const read = () => readDocument(path).then(({ text, tag }) => ({ text, tag }), orMissing)
-  const put = (/** @type {string} */ body, /** @type {Version} */ present, dryRun = false) =>
-    writeDocument('PUT', path, present.text && present.tag !== seen.tag ? rebase(seen.text || '{}', body, present.text) : body, { dryRun, headers: condition(present) })
-  const seen = await read()
+  const seen = await readOrEmpty(path) || '{}'
   return edit(path, {
-    seen, read, save: put, merges: true, text: indentJSON(seen.text) ?? '{}',
+    text: indentJSON(seen) ?? '{}',
     hint: 'Each member is a znode. A member that you remove is deleted.',
-    review: async (text, present) => editList((await put(text, present, true)).json),
+    review: text => reviewDocument(path, seen, text),
   })
 }
 
@@ -82,41 +90,41 @@ function jsonFault(text) {
 function edit(path, subject) {
   const [area, warning, conflict, review] = [h('div'), h('div'), h('div'), h('div')]
   const end = new AbortController()
-  let present = subject.seen
-  /** @type {{ text: string, over: Version } | null} What the shown difference is about. */
+  /** @type {Review | null} */
   let reviewed = null
 
-  /** @param {{ text: string, over: Version } | null} what @param {unknown} [view] */
-  function setReviewed(what, view) {
-    reviewed = what
-    render(review, what && [h('h3', 'Saving makes these changes:'), view])
-    dialog.querySelector('.primary').textContent = what ? 'Save' : 'Review'
-    if (what) review.scrollIntoView({ block: 'nearest' })
+  /** @param {Review | null} shown */
+  function setReviewed(shown) {
+    reviewed = shown
+    render(review, shown && [h('h3', 'Saving makes these changes:'), shown.view])
+    dialog.querySelector('.primary').textContent = shown ? 'Save' : 'Review'
+    if (shown) review.scrollIntoView({ block: 'nearest' })
   }
 
   async function lookForChange() {
-    const now = await subject.read()
-    if (now.tag === present.tag) return
-    present = now
+    const change = await subject.lookForChange?.()
+    if (!change) return
     setReviewed(null)
-    render(conflict,
-      h('p.notice.warning', `Another client has ${now.tag === missing ? 'deleted' : 'changed'} this meanwhile. ${subject.merges && now.tag !== missing ? 'Its change stays, except in the keys that you edit' : 'If you save, you overwrite its change'}:`),
-      difference(subject.seen, now))
+    render(conflict, change)
+  }
+
+  async function showReview() {
+    setReviewed(null)
+    await lookForChange()
+    const text = editor.getValue()
+    const result = await subject.review(text)
+    if (text === editor.getValue()) setReviewed(result)
+    return false
   }
 
   async function submit() {
+    if (!reviewed) return showReview()
     try {
-      if (reviewed) return await subject.save(reviewed.text, reviewed.over)
-      await lookForChange()
-      const [text, over] = [editor.getValue(), present]
-      const view = await subject.review(text, over)
-      if (text === editor.getValue()) setReviewed({ text, over }, view)
-      return false
+      return await reviewed.save()
     } catch (error) {
       if (/** @type {any} */ (error).status !== 412) throw error
-      setReviewed(null)
-      await lookForChange()
-      throw new Error('Another client was faster, so nothing was saved. Review your change again.')
+      await showReview()
+      throw new Error('Another client was faster, so nothing was saved. Check the new difference, and save again.')
     }
   }
 
@@ -145,5 +153,5 @@ function edit(path, subject) {
   dialog.addEventListener('close', () => end.abort())
   addEventListener('beforeunload', event => { if (isChanged()) event.preventDefault() }, { signal: end.signal })
   // A failure here shows at the review.
-  follow(path, end.signal, lookForChange, () => {})
+  if (subject.lookForChange) follow(path, end.signal, lookForChange, () => {})
 }

@@ -2,8 +2,10 @@
 
 import { hasRole, may, news, ownToken, repeat, request, state, urls } from './api.js'
 import { curlButton } from './curl.js'
+import { stepsWarning } from './diff.js'
 import { ask, button, facts, field, h, render, row, table } from './dom.js'
-import { plural, size, time } from './format.js'
+import { plural, size } from './format.js'
+import { lostWritesTable } from './lost-writes.js'
 import { download } from './transfer.js'
 
 const levels = { healthy: 'good', repairing: 'warning', stranded: 'critical', held: 'critical', down: 'critical', foreign: 'critical', unknown: 'warning' }
@@ -109,7 +111,6 @@ function nodeView(id, details) {
   if (!hasRole('admin')) return [view, signIn, commandsFor(id)]
   const ownPage = refused !== undefined && h('p', 'It does not accept your token. ', h('a', { href: `${urls.get(id)}/#/recovery` }, 'Open its own dashboard'))
   if (!report) return [view, ownPage, commandsFor(id)]
-  const lost = report.transactions.filter(each => each.paths.length).reverse()
   return [
     view,
     facts({
@@ -117,8 +118,7 @@ function nodeView(id, details) {
       'Its last transaction': h('code', report.mine),
       ...report.common && { 'Last in common': h('code', report.common) },
     }),
-    lost.length > 0 && h('div.versions', table(['Transaction', 'Time', 'Znodes'], lost.map(
-      each => row(each.zxid, h('code', each.zxid), time(each.time), h('code', each.paths.join(', ')))))),
+    lostWritesTable(report),
     may('admin') ? h('div.actions',
       button('Rescue these writes', () => askToRescue(id).catch(error => referToCommand(error, id, 'rescue')), { class: 'primary' }),
       button('Discard…', () => askToReplace(id, report), { class: 'risky', 'data-key': report.digest })) : signIn,
@@ -149,8 +149,9 @@ async function askToRescue(id) {
     content: [
       h('p', `This creates ${plural(counts.create, 'znode')} through node ${healthy.id}. Deletions are not repeated.`), conflicts,
       table(['Will', 'Znode'], [rows('conflict', kept), rows('create', create)]),
+      !fits && stepsWarning(),
     ],
-    action: 'Rescue',
+    action: fits ? 'Rescue' : 'Rescue in steps',
     submit: counts.create > 0 && submit,
   })
 }

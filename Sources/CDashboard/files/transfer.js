@@ -131,7 +131,7 @@ export const askToUpload = path => ask({
       title: `Upload ${file.name} to ${path}?`,
       content: !isValue ? editList(json) : text == null ? h('p', `${size(file.size)} replace the present ${size(json.stat.dataLength)}.`) : difference(json, { text }),
       action: 'Upload',
-      submit: () => write({ headers: { 'If-Match': tag } }),
+      submit: () => write({ headers: { 'If-Match': isValue ? tag : json.plan } }),
     })
   },
 })

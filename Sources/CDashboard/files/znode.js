@@ -4,9 +4,10 @@ import { editACL } from './acl-editor.js'
 import { hasRole, may, news, request, state } from './api.js'
 import { contentsView } from './contents.js'
 import { curlButton } from './curl.js'
-import { button, empty, facts, failure, field, h, render, row, table } from './dom.js'
+import { askToDelete } from './deletion.js'
+import { button, empty, facts, failure, h, render, row, table } from './dom.js'
 import { editDocument, editValue } from './editor.js'
-import { bytesOf, count, duration, escapePath, hexDump, indentJSON, parentPath, plural, size, time, treeLink } from './format.js'
+import { bytesOf, count, duration, escapePath, hexDump, indentJSON, size, time } from './format.js'
 import { historyView } from './history.js'
 import { noteIn } from './notes.js'
 import { quotaReader, quotaView } from './quota.js'
@@ -14,7 +15,6 @@ import { sizesView } from './search.js'
 import { askToCopy, askToCreate, askToDownload, askToUpload } from './transfer.js'
 import { compareVersions } from './versions.js'
 import { maskButton, protects } from './mask.js'
-import { askToWrite } from './message.js'
 import { buttonsWithMenu } from './menu.js'
 
 /** A longer value is cut, because a browser takes long to show it. */
@@ -58,6 +58,7 @@ export function znodePanel(path, signal) {
 
   function choose(wanted) {
     tab = wanted
+    history.release()
     draw()
     load().catch(error => content.replaceChildren(failure(error)))
   }
@@ -86,7 +87,7 @@ export function znodePanel(path, signal) {
         exists && button('Download', () => askToDownload(path, znode.json)),
         mayWrite && button('Upload', () => askToUpload(path)),
         canChange && isFolder && button('Edit own value', () => editValue(path)),
-        canChange && path !== '/' && button('Delete', () => askToDelete(path, znode.json), { class: 'risky' }),
+        canChange && path !== '/' && button('Delete', () => askToDelete(path, znode.json, protects(acl?.json ?? [])), { class: 'risky' }),
       ]))
     if (tab === 'History') return content.firstChild === history.element || content.replaceChildren(history.element)
     if (content.firstChild === history.element) content.replaceChildren()
@@ -130,22 +131,3 @@ const statFacts = stat => facts({
 
 const aclTable = acl =>
   table(['Scheme', 'Identity', 'May'], acl.map((entry, n) => row(`${n}`, entry.scheme, h('code', entry.id), entry.perms.join(', '))))
-
-function askToDelete(path, { stat }) {
-  const recursive = stat.numChildren > 0
-  const name = path.slice(path.lastIndexOf('/') + 1)
-  askToWrite({
-    title: `Delete ${path}?`,
-    content: recursive
-      ? [h('p', `This also deletes its ${plural(stat.numChildren, 'child', 'children')}, and everything below them.`),
-        field(`To confirm, type ${name}`, h('input', { name: 'typed', required: true, autocomplete: 'off' }))]
-      : h('p', 'An owner can restore it from the history.'),
-    action: 'Delete',
-    isDangerous: true,
-    async submit({ typed }) {
-      if (recursive && typed.value !== name) throw new Error('This is not the name of the znode.')
-      await request('znodes' + escapePath(path), { method: 'DELETE', query: { recursive }, headers: { 'If-Match': `"${stat.mzxid}"` } })
-      if (hasRole('read', parentPath(path))) location.hash = treeLink(parentPath(path))
-    },
-  })
-}

@@ -162,9 +162,6 @@ def test_folder_as_one_document(node, top, enter):
     expect(page.locator("dialog .change")).to_have_text([f"delete{top}/{ODD}", f"set{top}/db/pool"])
     examine(page, "editor")
     node.http.put(znode(f"{top}/late"), "x", **BOB).expect(201)
-    expect(page.get_by_text("Another client has changed")).to_be_visible()
-    press(page, "Review")
-    expect(page.locator("dialog .change")).to_have_count(2)
     finish(page, "Save")
     assert document(node, top) == {"db": {"host": MARKUP, "pool": "30"}, "late": "x"}
 
@@ -191,6 +188,7 @@ def test_undo_and_restore(node, top, enter):
     # As ZooKeeper's clients do it.
     for name in ("/db/host", "/db/pool", "/db", f"/{ODD}", ""):
         node.http.delete(znode(top + name), **BOB).expect(204)
+    press(page, "5 newer changes")
     press(page, f"Restore {top}")
     finish(page, "Restore")
     assert document(node, top) == before
