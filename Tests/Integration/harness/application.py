@@ -133,7 +133,7 @@ class Application:
         self._failures = []
         self._expected = set()
         self._holders = set()
-        self._added_jobs = 0
+        self.added_jobs = 0
         self._done_jobs = set()
         # The last value that a node has acknowledged.
         self.count = 0
@@ -237,8 +237,8 @@ class Application:
     def _produce(self, connection):
         while True:
             target = znode(QUEUE, name="job-", sequential=True)
-            connection.write("POST", target, str(self._added_jobs)).expect(201)
-            self._added_jobs += 1
+            connection.write("POST", target, str(self.added_jobs)).expect(201)
+            self.added_jobs += 1
             yield 0.15
 
     def _consume(self, connection):
@@ -251,8 +251,8 @@ class Application:
                     self._do_job(int(job.text))
                     connection.send("DELETE", znode(path)).expect(204, 404)
             # All jobs that were waiting at a check have had their turn two rounds later.
-            added = self._added_jobs
-            while self._added_jobs <= added + _WAITING_JOBS:
+            added = self.added_jobs
+            while self.added_jobs <= added + _WAITING_JOBS:
                 connection.pause(0.05)
             yield 0
 

@@ -29,6 +29,10 @@ class BusyEnsemble(RecommendedEnsemble):
         self._nodes.append(Node(self.folder / f"node{len(self._nodes) + 1}"))
         return self._nodes[-1]
 
+    def client(self):
+        """A connection to the first running member, with the administrator's token."""
+        return next(node for node in self.members if node.process.alive).client(self.token)
+
     def start_application(self):
         self.app = Application(
             ports=lambda: [node.port for node in self.members],
@@ -70,8 +74,14 @@ class BusyEnsemble(RecommendedEnsemble):
 @contextlib.contextmanager
 def busy_ensemble(folder, prepare=lambda node: None):
     """For a fixture with another scope. `prepare` can change a member before its first start."""
+
+    def prepare_member(node):
+        # A debug build is slow to read the unused end of a large log.
+        node.configure({"preAllocSize": 1024})
+        prepare(node)
+
     with contextlib.closing(BusyEnsemble(folder)) as ensemble:
-        ensemble.found(prepare)
+        ensemble.found(prepare_member)
         ensemble.start_application()
         yield ensemble
         ensemble.app.check()
