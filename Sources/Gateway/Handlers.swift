@@ -51,6 +51,7 @@ struct Handlers: Sendable {
         let (authenticator, memory) = (admission.authenticator, ProcessMemory(on: disk))
         let past = PastReads(
             node: node, members: members, freshness: freshness, memory: memory,
+            budget: TreeBudget(maxBytes: memory.plan.allTreesBytes),
             maxBytes: memory.plan.lookBackBytes, requestTimeout: options.requestTimeout)
         // Each download keeps a copy of the tree, or an open file, for as long as its client likes.
         let downloads = ConcurrencyLimit(32, else: "Too many exports and snapshots are being sent.")

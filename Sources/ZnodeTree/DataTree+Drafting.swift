@@ -69,7 +69,7 @@ extension DataTree {
 
 extension ZnodeMode {
     /// The value of `ephemeralOwner` in the stored stat.
-    fileprivate var owner: Int64 {
+    var owner: Int64 {
         switch self {
         case .persistent: 0
         case .ephemeral(let session): session.rawValue

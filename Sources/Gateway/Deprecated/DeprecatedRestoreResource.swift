@@ -39,7 +39,9 @@ struct DeprecatedRestoreResource {
             throw Problem(.badSnapshot, "The body is empty.")
         }
         return .task { () throws(Problem) in
-            let target = try await trees.tree(in: upload, at: .root, mustBeSnapshot: true).tree
+            let (target, _, share) = try await trees.tree(
+                in: upload, at: .root, mustBeSnapshot: true)
+            defer { withExtendedLifetime(share) {} }
             try await node.awaitLinearization(call)
             guard node.status.protocolStatus.isLedByAviary else {
                 throw Problem(.needsAviaryLeader)

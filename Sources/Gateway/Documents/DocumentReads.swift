@@ -64,12 +64,17 @@ struct DocumentReads: Sendable {
         _ key: RenderingCache.Key, at point: HistoryPoint, condition: ReadCondition, for call: Call
     ) throws(Problem) -> Reply {
         try past.readPast(key.path, at: point, call) { reader, moment throws(HistoryGone) in
-            (try reader.tree(key.path, at: moment, maxBytes: 2 * Document.maxBytes), moment)
-        } answer: { tree, moment throws(Problem) in
+            let maxBytes = 2 * Document.maxBytes
+            return (
+                try past.tree(key.path, at: moment, maxBytes: maxBytes, call: call, reader: reader),
+                moment
+            )
+        } answer: { earlier, moment throws(Problem) in
             // As for one znode, the present ACLs must allow the read too.
             try SubtreeSurvey(key.path, in: moment.present, .document).requireDocument(
                 for: call.credentials)
-            guard let tree else { throw Problem(.documentTooLarge, path: key.path) }
+            let tree = try earlier.get(else: Problem(.documentTooLarge, path: key.path))
+            defer { withExtendedLifetime(earlier.share) {} }
             return .now(
                 try answer(
                     RenderedDocument(key.path, in: tree, key.values), zxid: moment.zxid, patch: nil,

@@ -18,6 +18,7 @@ struct PastReads: Sendable {
     let members: ClusterMonitor
     let freshness: Freshness
     let memory: ProcessMemory
+    let budget: TreeBudget
     let maxBytes: Int
     let requestTimeout: Duration
 
@@ -244,16 +245,6 @@ extension Problem {
             A leader's clock was wrong, so this time can mean any state from \(states.lowerBound) to \
             \(states.upperBound). Choose a zxid from the history, and name it instead of the time.
             """, path: path, members: ["earliest": states.lowerBound, "latest": states.upperBound])
-    }
-}
-
-extension HistoryReader {
-    /// The tree with an earlier state of a subtree; nil if what differs needs more than `maxBytes`.
-    func tree(_ path: ZnodePath, at moment: PastReads.PastMoment, maxBytes: Int)
-        throws(HistoryGone) -> DataTree?
-    {
-        try tree(
-            path, at: moment.zxid, now: moment.present, through: moment.now, maxBytes: maxBytes)
     }
 }
 

@@ -14,6 +14,7 @@ struct TreeBody {
     private let top: ZnodePath
     /// How much memory the tree may need, in bytes.
     private let maxBytes: Int
+    private let share: TreeBudget.Share?
     private var extraBytes = 0
     private var tree = DataTree()
     private var topKey: SubtreeRootEntry = SubtreeRootEntry()
@@ -39,12 +40,13 @@ struct TreeBody {
     ///   - mustBeSnapshot: Whether JSON lines are refused.
     ///   - extraBytes: `GatewayOptions.extraBytes`.
     ///   - isOwners: Whether the limits of an owner apply.
+    ///   - share: Gets the memory of the tree while it grows.
     /// - Returns: A tree with the subtree at `top`. ACLs that are not in the body are empty.
     /// - Throws: `too-large`; `bad-snapshot` for a snapshot file; `bad-request`, `bad-path`,
     ///   `bad-acl` and `forbidden` for JSON lines.
     static func read(
         _ path: String, on disk: any Disk, at top: ZnodePath, mustBeSnapshot: Bool = false,
-        extraBytes: Int = 0, isOwners: Bool = false
+        extraBytes: Int = 0, isOwners: Bool = false, share: TreeBudget.Share? = nil
     ) throws(Problem) -> (tree: DataTree, top: SubtreeRootEntry) {
         let file = try mappingStorageErrors { () throws(StorageError) in try disk.open(path, .read)
         }
@@ -58,6 +60,8 @@ struct TreeBody {
             }
             let size = try mappingStorageErrors { () throws(StorageError) in try file.size() }
             guard size <= maxBytes else { throw needsTooMuchMemory }
+            // A znode needs up to twice as much memory as it takes in a snapshot.
+            try share?.reserveImport(treeBytes: 2 * size)
             do throws(StorageError) {
                 let tree = try SnapshotStore.verifiedTree(path, on: disk)
                 return (tree, SubtreeRootEntry(top, in: tree))
@@ -68,7 +72,7 @@ struct TreeBody {
         if magic.starts(with: [0x1F, 0x8B]) {
             throw Problem(.badRequest, "The body is compressed with gzip: unpack it first.")
         }
-        var body = TreeBody(top, maxBytes: maxBytes)
+        var body = TreeBody(top, maxBytes: maxBytes, share: share)
         body.extraBytes = extraBytes
         do throws(Problem) {
             try body.read(file)
@@ -97,9 +101,10 @@ struct TreeBody {
         }
     }
 
-    private init(_ top: ZnodePath, maxBytes: Int) {
+    private init(_ top: ZnodePath, maxBytes: Int, share: TreeBudget.Share?) {
         self.top = top
         self.maxBytes = maxBytes
+        self.share = share
         tree.createAncestors(of: top)
     }
 
@@ -161,6 +166,7 @@ struct TreeBody {
         let acl = try object["acl"].map(ACL.parseList)
         try ZnodeSize.check(path, data: data ?? [], acl: acl, extra: extraBytes)
         guard !tree.isNearlyFull, tree.liveBytes <= maxBytes else { throw Self.needsTooMuchMemory }
+        try share?.reserveImport(treeBytes: tree.liveBytes)
         guard try tree.upsert(path, Self.mode(object, path), data: data, acl: acl ?? []) else {
             throw Problem(
                 .badRequest, "The parent must be on an earlier line, and must not be ephemeral.",

@@ -44,15 +44,17 @@ struct TreesResource: Sendable {
         if let point = try call.query.zxidOrTime("at", now: node.wallClock) {
             return try past.readPast(path, at: point, call) { reader, moment throws(HistoryGone) in
                 (
-                    try reader.tree(path, at: moment, maxBytes: call.pastBytes),
+                    try past.tree(
+                        path, at: moment, maxBytes: call.pastBytes, call: call, reader: reader),
                     try SubtreeRootEntry(path, at: moment, reader), moment
                 )
-            } answer: { tree, top, moment throws(Problem) in
+            } answer: { earlier, top, moment throws(Problem) in
                 try OwnerAccess.requireSubtreeReadable(path, in: moment.present, call.credentials)
-                guard let tree else { throw OwnerAccess.tooLarge }
+                let tree = try earlier.get(else: OwnerAccess.tooLarge)
                 return .now(
                     try self.export(
-                        tree, path: path, depth: depth, zxid: moment.zxid, for: call, key: top))
+                        tree, path: path, depth: depth, zxid: moment.zxid, for: call, key: top,
+                        share: earlier.share))
             }
         }
         return try freshness.whenFresh(call) { () throws(Problem) in
@@ -84,7 +86,7 @@ struct TreesResource: Sendable {
 
     private func export(
         _ tree: DataTree, path: ZnodePath, depth: Int, zxid: Zxid, for call: Call,
-        only: Set<ZnodeID>? = nil, key: SubtreeRootEntry? = nil
+        only: Set<ZnodeID>? = nil, key: SubtreeRootEntry? = nil, share: TreeBudget.Share? = nil
     ) throws(Problem) -> HTTPResponse {
         try OwnerAccess.requireSubtreeReadable(path, in: tree, call.credentials)
         guard let top = tree.find(path) else { throw Problem(.noNode, path: path, zxid: zxid) }
@@ -99,7 +101,9 @@ struct TreesResource: Sendable {
             if let own = try slot(for: call) { own } else {
                 try downloads.take(for: call.credentials)
             }
-        stream.send(to: call, in: slot) { lines.withLock { $0.next() } }
+        stream.send(to: call, in: slot) {
+            withExtendedLifetime(share) { lines.withLock { $0.next() } }
+        }
         return HTTPResponse(status: 200, headers: headers, stream: stream)
     }
 
@@ -156,8 +160,9 @@ struct TreesResource: Sendable {
             throw Problem(.forbidden, "Only an administrator can import in several transactions.")
         }
         return .task { () throws(Problem) in
-            defer { withExtendedLifetime(slot) {} }
-            let (target, top) = try await self.tree(in: upload, at: path, isOwners: slot != nil)
+            let (target, top, share) = try await self.tree(
+                in: upload, at: path, isOwners: slot != nil)
+            defer { withExtendedLifetime((slot, share)) {} }
             let change = TreeChange(
                 path: path, target: target, top: top,
                 rules: .init(replaces: rule == .replace, prunes: prunes),
@@ -167,11 +172,11 @@ struct TreesResource: Sendable {
         }
     }
 
-    /// Reads an uploaded body, and removes its file.
+    /// Reads an uploaded body, and removes its file. The caller must keep `share` as long as the tree.
     func tree(
         in upload: UploadFile, at path: ZnodePath, mustBeSnapshot: Bool = false,
         isOwners: Bool = false
-    ) async throws(Problem) -> (tree: DataTree, top: SubtreeRootEntry) {
+    ) async throws(Problem) -> (tree: DataTree, top: SubtreeRootEntry, share: TreeBudget.Share) {
         defer { upload.abandon() }
         do throws(StorageError) {
             try await upload.finish()
@@ -182,9 +187,12 @@ struct TreesResource: Sendable {
             throw Problem(.noSpace, "The body cannot be stored: \(error)")
         }
         return try await runner.lanes.comparing.run { () throws(Problem) in
-            try TreeBody.read(
+            let share = past.budget.share(
+                isAdministrator: !isOwners, servedBytes: node.served.view().liveBytes)
+            let (tree, top) = try TreeBody.read(
                 upload.path, on: disk, at: path, mustBeSnapshot: mustBeSnapshot,
-                extraBytes: options.extraBytes, isOwners: isOwners)
+                extraBytes: options.extraBytes, isOwners: isOwners, share: share)
+            return (tree, top, share)
         }
     }
 
@@ -216,11 +224,13 @@ struct TreesResource: Sendable {
         return past.answerFromHistory(to: request.to, of: subject, call, isCurrent: true) {
             reader, moment throws(HistoryGone) in
             (
-                try reader.tree(path, at: moment, maxBytes: call.pastBytes),
+                try past.tree(
+                    path, at: moment, for: .rollback, maxBytes: call.pastBytes, call: call,
+                    reader: reader),
                 try SubtreeRootEntry(path, at: moment, reader), moment
             )
-        } answer: { tree, top, moment throws(Problem) in
-            guard let tree else { throw OwnerAccess.tooLarge }
+        } answer: { earlier, top, moment throws(Problem) in
+            let tree = try earlier.get(else: OwnerAccess.tooLarge)
             try OwnerAccess.requireSubtreeReadable(path, in: tree, call.credentials)
             let change = TreeChange(
                 path: path, target: tree, top: top, moment: moment.zxid,
@@ -229,7 +239,7 @@ struct TreesResource: Sendable {
                 changesACL: request.restoresACL, isAtomic: request.isAtomic,
                 isDryRun: request.isDryRun, approved: approved, limit: request.limit)
             return .task { () throws(Problem) in
-                defer { withExtendedLifetime(slot) {} }
+                defer { withExtendedLifetime((slot, earlier.share)) {} }
                 return try await change.answer(call, runner)
             }
         }

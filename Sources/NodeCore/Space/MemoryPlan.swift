@@ -17,8 +17,13 @@ package struct MemoryPlan: Sendable {
     /// The log after a snapshot. If its sidecar is lost, a start does not know what is committed, and
     /// keeps this whole log in memory.
     package var logBytes: Int { totalBytes / 8 }
-    /// One read of an earlier state.
+    /// By how much the process may grow during one read of an earlier state.
     package var lookBackBytes: Int { totalBytes / 8 }
+    /// The served tree together with the trees of requests: earlier states, imports, and their dry runs.
+    /// The history's buffers do not shrink with the memory, so a small node keeps more for the rest.
+    package var allTreesBytes: Int {
+        max(totalBytes / 2, min(totalBytes / 10 * 7, totalBytes - (128 << 20)))
+    }
 
     /// What a leader queues for one learner. A ZooKeeper follower that has received a state reads
     /// nothing until it has written its own snapshot, so this must be much. Each member may also have

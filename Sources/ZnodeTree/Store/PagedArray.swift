@@ -9,6 +9,7 @@
 struct PagedArray<Element: BitwiseCopyable & Sendable>: Sendable {
     private var pages: [Page] = []
     private(set) var count = 0
+    private var copiedPageCount: Int = 0
 
     private static var pageSize: Int { (14 << 10) / MemoryLayout<Element>.stride }
 
@@ -41,6 +42,7 @@ struct PagedArray<Element: BitwiseCopyable & Sendable>: Sendable {
             let (page, element) = Self.location(of: index)
             if !isKnownUniquelyReferenced(&pages[page].owner) {
                 pages[page] = Page(copying: pages[page], capacity: Self.pageSize)
+                copiedPageCount &+= 1
             }
             yield &pages[page].elements[element]
         }
@@ -49,6 +51,9 @@ struct PagedArray<Element: BitwiseCopyable & Sendable>: Sendable {
     var allocatedBytes: Int {
         pages.count * (Self.pageSize * MemoryLayout<Element>.stride + 64)
     }
+
+    /// See `ZnodeStore.everAllocatedBytes`.
+    var everAllocatedBytes: Int { (pages.count + copiedPageCount) * ((14 << 10) + 64) }
 
     /// Sendable because it is only written while a single array refers to it.
     private struct Page: @unchecked Sendable {

@@ -49,7 +49,9 @@ extension PathKey {
 
 package enum NameOrder {
     @inline(__always)
-    static func isLess(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Bool {
+    package static func isLess(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer)
+        -> Bool
+    {
         let common = min(left.count, right.count)
         var offset = 0
         while common - offset >= 8 {

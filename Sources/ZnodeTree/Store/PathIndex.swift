@@ -8,6 +8,7 @@ struct PathIndex: Sendable {
     /// For each value of the first `depth` bits, the index of its bucket in `buckets`.
     private var directory: [UInt32] = [0]
     private var depth = 0
+    private var copiedBucketCount: Int = 0
 
     private static let bucketCapacity = 512
 
@@ -66,6 +67,11 @@ struct PathIndex: Sendable {
         buckets.reduce(directory.count * 4) { $0 + $1.allocatedBytes }
     }
 
+    /// See `ZnodeStore.everAllocatedBytes`.
+    var everAllocatedBytes: Int {
+        (buckets.count + copiedBucketCount) * (5 * Self.bucketCapacity + 64)
+    }
+
     private func bucket(of hash: UInt32) -> Int {
         Int(directory[Int(hash >> UInt32(32 - depth))])
     }
@@ -73,6 +79,7 @@ struct PathIndex: Sendable {
     private mutating func makeUnique(_ index: Int) {
         if !isKnownUniquelyReferenced(&buckets[index]) {
             buckets[index] = HashBucket(copying: buckets[index])
+            copiedBucketCount &+= 1
         }
     }
 

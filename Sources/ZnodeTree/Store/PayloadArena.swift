@@ -50,6 +50,8 @@ struct PayloadArena: Sendable {
     private(set) var liveBytes = 0
     /// The allocator gives whole pages to a large block, so up to a page is unused for each.
     private(set) var paddingBytes = 0
+    /// See `ZnodeStore.everAllocatedBytes`.
+    private(set) var everAllocatedBytes: Int = 0
 
     /// - Parameter chunkLimit: At most `maxChunks`. Tests use a lower limit.
     init(chunkLimit: Int) {
@@ -149,6 +151,7 @@ struct PayloadArena: Sendable {
 
     private mutating func openChunk(capacity: Int) -> Int {
         capacityBytes += capacity
+        everAllocatedBytes &+= capacity == Self.chunkSize ? capacity : capacity + Self.pageSize
         let entry = Entry(chunk: Chunk(capacity: capacity))
         if let index = freeEntries.popLast() {
             entries[index] = entry

@@ -22,6 +22,9 @@ struct ZnodeStore: Sendable {
     private(set) var nodeCount = 1
     private(set) var dataBytes = 0
     private(set) var pathBytes = 0
+    /// Whether chunks that are partly unused are emptied. That frees nothing while another store shares
+    /// them.
+    var compacts: Bool = true
 
     /// A store with only a root, which has empty data.
     init(seed: UInt64, chunkLimit: Int) {
@@ -240,6 +243,13 @@ struct ZnodeStore: Sendable {
             indexBytes: index.allocatedBytes)
     }
 
+    /// The sum of all allocations, including those that were freed since. So the difference between a
+    /// copy and its original bounds the memory that the two do not share.
+    var everAllocatedBytes: Int {
+        records.everAllocatedBytes + links.everAllocatedBytes + payloads.everAllocatedBytes
+            + index.everAllocatedBytes
+    }
+
     /// The memory of the records, of their entries in the index, and of names and data.
     ///
     /// The record of a deleted znode is kept for a new znode, and counts half. If it did not count,
@@ -268,7 +278,7 @@ struct ZnodeStore: Sendable {
     /// passing over 16 times the length keeps up with any changes, and no change takes long.
     private mutating func compactSome(afterChanging length: Int) {
         var rest = 16 * min(length + 128, PayloadArena.dedicatedSize)
-        while rest > 0, payloads.isSparse, let block = payloads.nextBlockToMove() {
+        while rest > 0, compacts, payloads.isSparse, let block = payloads.nextBlockToMove() {
             rest -= block.size
             let record = self[block.owner]
             guard record.flags.contains(.inUse), record.payload == block.reference,
