@@ -160,23 +160,12 @@ extension ChildrenNames {
         moment: PastReads.PastMoment
     ) throws(HistoryGone) {
         self.init()
-        let (tree, start) = (moment.present, request.start)
         var bytes = 0
-        if let parent = tree.find(path) {
-            tree.forEachChild(of: parent, after: start) { child in
-                guard tree.withName(of: child, { $0.starts(with: request.prefix) }) else {
-                    return false
-                }
-                guard tree.stat(of: child).czxid <= moment.zxid else { return true }
-                hasMore = isFull(names[...], bytes: bytes, request)
-                if hasMore { return false }
-                names.append(tree.name(of: child))
-                bytes += names[names.count - 1].count
-                return true
-            }
-        }
-        try reader.forEachDeletedChild(of: path, at: moment.zxid, now: moment.now) { name in
-            guard name.starts(with: request.prefix), start?.precede(name) != false else { return }
+        // One more name than the page has shows that there is another page.
+        try reader.forEachChildName(
+            of: path, in: NameRange(prefix: request.prefix, after: request.cursor?.name),
+            count: request.limit + 1, at: moment.zxid, now: moment.present, through: moment.now
+        ) { name in
             names.append(name)
             bytes += name.count
             if names.count > 2 * request.limit || bytes > 2 * ChildrenRequest.maxPageBytes {

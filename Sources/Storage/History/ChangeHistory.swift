@@ -49,6 +49,8 @@ package final class ChangeHistory: Sendable {
     let lastExport = Mutex<(path: String, place: HistoryPosition, offset: Int)?>(nil)
     /// The content of the file that was read last, cached for a while.
     let cache = Mutex<(path: String, content: HistorySegment.Content)?>(nil)
+    /// The last search for a time.
+    let lastTimeSearch: Mutex<SavedTimeSearch?> = Mutex(nil)
     let disk: any Disk
     private let windowLimit: Int
     let retention: RetentionPolicy

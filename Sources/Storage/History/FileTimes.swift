@@ -5,7 +5,8 @@ struct FileTimes: Equatable, Sendable {
     let latest: Int64
 }
 
-// An index stores the distance between the two in three bytes, as minutes. 0 means that it is unknown.
+// The header of an index stores the distance between the two in three bytes, as minutes. 0 means that it
+// is unknown. Versions up to 0.7 know the earliest time only from these bytes.
 extension FileTimes {
     private static let endlessSpan: Int64 = 0xFF_FFFF
 

@@ -26,11 +26,16 @@ struct HistoryFileScanner {
     ///   - last: The part of the file before `offset` is complete up to this zxid.
     ///   - offset: The offset of a transaction or a mark.
     ///   - end: The offset at which reading ends.
-    init(_ file: any DiskFile, after last: Zxid, from offset: Int, to end: Int) {
+    ///   - subject: If given, a part has only the changes that concern it, so it may have none.
+    init(
+        _ file: any DiskFile, after last: Zxid, from offset: Int, to end: Int,
+        concerning subject: HistoryFilter? = nil
+    ) {
         records = RecordScanner(file, from: offset, to: end)
         self.last = last
         validBytes = offset
         transactionOffset = offset
+        parts.subject = subject
     }
 
     /// The position after the last part or mark.
@@ -177,12 +182,13 @@ extension HistorySegment {
         _ body: (HistoricTransaction) -> Bool
     ) throws(StorageError) -> Bool {
         var walk = HistoryFileScanner(
-            file, after: place.zxid.previous, from: place.offset, to: try file.size())
+            file, after: place.zxid.previous, from: place.offset, to: try file.size(),
+            concerning: subject.showsMessages ? nil : subject)
         while walk.last < place.zxid {
             guard case .part(var part)? = try walk.next(), part.zxid == place.zxid else {
                 throw .damagedFile(path: path, problem: "a record is not where it was written")
             }
-            if !subject.showsMessages || Attribution(stored: part.author).message == nil {
+            if subject.showsMessages, Attribution(stored: part.author).message == nil {
                 part.changes.removeAll { !subject.matches($0) }
             }
             guard part.changes.isEmpty || body(part) else { return false }

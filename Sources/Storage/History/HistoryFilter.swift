@@ -23,6 +23,8 @@ package struct HistoryFilter: Equatable, Sendable {
     /// Whether a transaction from the disk also keeps its other changes, if it has a message.
     /// `forget` of any of them hides the message.
     package var showsMessages: Bool = false
+    /// Narrows the scopes `children` and `childAttributes` to some of the children.
+    var names: NameRange?
 
     package init(_ path: ZnodePath, _ scope: Scope) {
         self.path = path.isRoot ? .root : path
@@ -30,19 +32,35 @@ package struct HistoryFilter: Equatable, Sendable {
     }
 
     package func matches(_ change: Change) -> Bool {
+        matches(change.path, changesParent: change.parent != nil)
+    }
+
+    func matches(_ changed: ZnodePath, changesParent: Bool) -> Bool {
         switch scope {
-        case .node: isPath(change.path)
-        case .attributes: isPath(change.path) || (change.parent != nil && isParent(of: change.path))
-        case .children: isParent(of: change.path)
+        case .node: isPath(changed)
+        case .attributes: isPath(changed) || (changesParent && isParent(of: changed))
+        case .children: isInNames(changed) && isParent(of: changed)
         case .childAttributes:
-            isParent(of: change.path)
-                || (change.parent != nil && change.path.parent.map { isParent(of: $0) } ?? false)
-        case .subtree: change.path.isAtOrBelow(path)
+            isInNames(changed)
+                && (isParent(of: changed)
+                    || (changesParent && changed.parent.map { isParent(of: $0) } ?? false))
+        case .subtree: changed.isAtOrBelow(path)
         }
     }
 
     package func matches(_ transaction: HistoricTransaction) -> Bool {
-        transaction.changes.contains { matches($0) }
+        // A search through the elements would copy each change, which is slow.
+        transaction.changes.indices.contains { matches(transaction.changes[$0]) }
+    }
+
+    /// Whether `names` has the child at or above a path that is below `path`.
+    private func isInNames(_ other: ZnodePath) -> Bool {
+        guard let names else { return true }
+        return other.bytes.withUnsafeBytes { bytes in
+            let name = bytes.dropFirst(path.isRoot ? 1 : path.bytes.count + 1)
+                .prefix { $0 != UInt8(ascii: "/") }
+            return names.contains(UnsafeRawBufferPointer(rebasing: name))
+        }
     }
 
     private func isPath(_ other: ZnodePath) -> Bool {
@@ -127,12 +145,19 @@ struct HistoryKey: PathKey, Comparable, Sendable {
                 lower = first
                 upper = HistoryKey(bytes: first.bytes + [HistoryKey.childrenMark + 1])
             case .children, .childAttributes:
-                lower = HistoryKey(bytes: prefix)
-                upper = HistoryKey(bytes: behind)
+                lower = HistoryKey(bytes: prefix + (subject.names?.lower ?? []))
+                upper = HistoryKey(
+                    bytes: subject.names.map { [prefix] in prefix + $0.upper } ?? behind)
             case .subtree:
                 lower = first
                 upper = HistoryKey(bytes: behind)
             }
+        }
+
+        /// The name of the child in a key below the subject's path.
+        func childName(in key: HistoryKey) -> [UInt8] {
+            let rest = key.bytes.dropFirst(prefix.count)
+            return Array(rest.prefix { $0 != HistoryKey.slash && $0 != HistoryKey.childrenMark })
         }
 
         /// Visits the next key of the list, and raises `lower`.

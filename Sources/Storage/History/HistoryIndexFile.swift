@@ -3,7 +3,8 @@ import Jute
 /// The index of a finished file of the history. The index has its own file.
 ///
 /// The index file has a header, then blocks of keys in the order of their bytes, then a table of
-/// the blocks' first keys. Each key has the positions of its transactions. The header, the table
+/// the blocks' first keys. The table ends with the earliest time, unless version 0.7 or an earlier
+/// one has written it. Each key has the positions of its transactions. The header, the table
 /// and each block have a CRC-32C. A reader reads only the table and the blocks that it needs. If
 /// the index is lost or damaged, it is built again from the file of the history.
 struct HistoryIndexFile: Sendable {
@@ -22,7 +23,7 @@ struct HistoryIndexFile: Sendable {
     private static let magic: [UInt8] = Array("AVHX".utf8)
     private static let format: UInt32 = 2
     private static let headerSize = 64
-    private static let blockBytes = 16 << 10
+    static let blockBytes: Int = 16 << 10
 
     /// The beginning of the header. It tells which file of the history the index describes.
     private static func headerPrefix(about segment: HistorySegment, size: Int) -> JuteWriter {
@@ -71,6 +72,7 @@ struct HistoryIndexFile: Sendable {
             table.write(long: Int64(block.length))
             table.write(int: Int32(bitPattern: block.checksum))
         }
+        table.write(long: index.times?.lowerBound ?? 0)
         var header = headerPrefix(about: segment, size: size)
         header.write(bool: index.times != nil)
         header.write(raw: index.times.map(FileTimes.storedSpan) ?? [0, 0, 0])
@@ -102,7 +104,6 @@ struct HistoryIndexFile: Sendable {
             let span = header.dropFirst(beginning.count + 1).prefix(3)
             try reader.skip(3)
             let time = try reader.readLong()
-            times = hasTime ? FileTimes(latest: time, storedSpan: span) : nil
             let count = Int(try reader.readInt())
             let tableOffset = Int(try reader.readLong())
             let tableLength = Int(try reader.readLong())
@@ -119,10 +120,18 @@ struct HistoryIndexFile: Sendable {
                     offset: Int(try rows.readLong()), length: Int(try rows.readLong()),
                     checksum: UInt32(bitPattern: try rows.readInt()))
             }
+            let bounds =
+                rows.remaining > 0
+                ? FileTimes(earliest: try rows.readLong(), latest: time)
+                : FileTimes(latest: time, storedSpan: span)
+            times = hasTime ? bounds : nil
         } catch {
             return nil
         }
     }
+
+    /// The first key of each block.
+    var firstKeys: [HistoryKey] { blocks.map(\.first) }
 
     /// The positions of the transactions that concern a subject, in their order. A transaction with
     /// several matching keys is listed once for each key.
@@ -136,7 +145,7 @@ struct HistoryIndexFile: Sendable {
             defer { index += 1 }
             // Skips the block if all its keys come before `lower`.
             if index + 1 < blocks.count, blocks[index + 1].first <= walk.lower { continue }
-            guard let entries = try entries(of: blocks[index]) else { return nil }
+            guard let entries = try entries(of: blocks[index], for: walk) else { return nil }
             for (key, places) in entries where walk.lower <= key && key < walk.upper {
                 if walk.advanceAndMatch(key) { found.append((key: key, places: places)) }
             }
@@ -145,7 +154,7 @@ struct HistoryIndexFile: Sendable {
     }
 
     private func entries(
-        of block: Block
+        of block: Block, for walk: HistoryKey.Walk
     ) throws(StorageError) -> [(HistoryKey, [RecordPosition])]? {
         let bytes = try file.read(block.length, at: block.offset)
         guard bytes.count == block.length, CRC32C.checksum(of: bytes) == block.checksum else {
@@ -156,6 +165,11 @@ struct HistoryIndexFile: Sendable {
         do throws(JuteError) {
             while reader.remaining > 0 {
                 let key = HistoryKey(bytes: try reader.readBuffer() ?? [])
+                guard key < walk.upper else { break }
+                guard walk.lower <= key else {
+                    try reader.skip(16 * max(0, Int(try reader.readInt())))
+                    continue
+                }
                 let places = try reader.readVector(minimumSize: 16) {
                     reader throws(JuteError) in
                     RecordPosition(

@@ -45,6 +45,8 @@ struct HistoryPartReader {
     /// How many changes of the last transaction follow in further parts.
     private(set) var remaining = 0
     private var lists = ACLDecoder()
+    /// Changes that do not concern this subject are skipped, which is much faster than decoding them.
+    var subject: HistoryFilter?
 
     /// Reads the next part.
     ///
@@ -69,14 +71,17 @@ struct HistoryPartReader {
         } else {
             lists = ACLDecoder(areCopies: tag == .transactionWithCopies)
         }
+        var count = 0
         while reader.remaining > 0 {
-            part.changes.append(try Change(from: &reader, &lists))
+            if let change = try Change(from: &reader, &lists, concerning: subject) {
+                part.changes.append(change)
+            }
+            count += 1
         }
-        guard !part.changes.isEmpty, part.changes.count <= left,
-            part.changes.count == left || tag != .transactionWithCopies
+        guard count > 0, count <= left, count == left || tag != .transactionWithCopies
         else { throw .badValue }
         zxid = part.zxid
-        remaining = left - part.changes.count
+        remaining = left - count
         return part
     }
 }
@@ -124,10 +129,17 @@ private struct ACLDecoder {
 // MARK: - Changes
 
 extension Change {
-    fileprivate init(from reader: inout JuteReader, _ lists: inout ACLDecoder) throws(JuteError) {
+    /// Nil if the change does not concern `subject`.
+    fileprivate init?(
+        from reader: inout JuteReader, _ lists: inout ACLDecoder, concerning subject: HistoryFilter?
+    ) throws(JuteError) {
         guard let kind = Kind(rawValue: try reader.readByte()) else { throw .badValue }
         let position = try reader.readInt()
         let path = try reader.readPath()
+        guard subject?.matches(path, changesParent: kind.changesParent) != false else {
+            try Change.skipRest(of: kind, in: &reader, &lists)
+            return nil
+        }
         let znode = try ZnodeAttributes(from: &reader, &lists)
         let data = try reader.readBuffer()
         let parent = try reader.readBool() ? try ZnodeAttributes(from: &reader, &lists) : nil
@@ -139,6 +151,22 @@ extension Change {
         if kind == .aclChanged { replaced.acl = try lists.nextReplaced(&reader) }
         if parent != nil { replaced.parent = try Stat(from: &reader) }
     }
+
+    /// Passes the fields after the path. Later changes can refer to the ACLs in them.
+    private static func skipRest(
+        of kind: Kind, in reader: inout JuteReader, _ lists: inout ACLDecoder
+    ) throws(JuteError) {
+        _ = try ZnodeAttributes(from: &reader, &lists)
+        _ = try reader.readBufferRange()
+        let hasParent = try reader.readBool()
+        if hasParent { _ = try ZnodeAttributes(from: &reader, &lists) }
+        if !kind.changesParent { try reader.skip(statBytes) }
+        if kind == .dataChanged || kind == .deleted { _ = try reader.readBufferRange() }
+        if kind == .aclChanged { _ = try lists.nextReplaced(&reader) }
+        if hasParent { try reader.skip(statBytes) }
+    }
+
+    private static let statBytes: Int = 68
 
     private var replacesStat: Bool { kind == .dataChanged || kind == .aclChanged }
 }

@@ -86,8 +86,10 @@ extension HistoryReader {
     ) throws(HistoryGone) -> [(name: [UInt8], znode: PastZnode)] {
         let wanted = Set(names)
         var earlier: [[UInt8]: ZnodeAttributes?] = [:]
-        let own = HistoryFilter(path, .children)
-        let subject = HistoryFilter(path, .childAttributes)
+        var own = HistoryFilter(path, .children)
+        own.names = NameRange(around: names)
+        var subject = own
+        subject.scope = .childAttributes
         try forEach(
             subject, after: zxid, through: now,
             where: { key in
@@ -95,7 +97,10 @@ extension HistoryReader {
                 return wanted.contains(name) && earlier[name] == nil
             }
         ) { transaction in
-            for change in transaction.changes where subject.matches(change) {
+            // A loop over the elements would copy each change.
+            for index in transaction.changes.indices
+            where subject.matches(transaction.changes[index]) {
+                let change = transaction.changes[index]
                 let isOwn = own.matches(change)
                 let child = isOwn ? change.path : change.path.parent
                 guard let name = child.map({ Array($0.name) }), wanted.contains(name),
@@ -151,26 +156,6 @@ extension HistoryReader {
                 replaced[name] ?? tree.find(path.appending(name)).flatMap { tree.data(of: $0) }
         }
         return children
-    }
-
-    /// Visits the names of the children that existed directly after the transaction `zxid`, and were
-    /// deleted later. The other children of that time are the present ones whose czxid is not above
-    /// `zxid`.
-    ///
-    /// - Throws: An error if the history does not reach back to `zxid`.
-    package func forEachDeletedChild(
-        of path: ZnodePath, at zxid: Zxid, now: Zxid, _ body: ([UInt8]) -> Void
-    ) throws(HistoryGone) {
-        let list = HistoryFilter(path, .children)
-        // Reads only transactions that have created or deleted children.
-        try forEachChange(
-            HistoryFilter(path, .attributes), after: zxid, through: now,
-            where: { $0.isOfChildren }
-        ) { change, _ in
-            guard change.kind == .deleted, change.znode.stat.czxid <= zxid, list.matches(change)
-            else { return }
-            body(Array(change.path.name))
-        }
     }
 }
 

@@ -161,8 +161,10 @@ package struct HistoryReader {
         where isWanted: (HistoryKey) -> Bool, _ body: (Change, Zxid) -> Void
     ) throws(HistoryGone) {
         try forEach(subject, after: after, through: through, where: isWanted) { transaction in
-            for change in transaction.changes where subject.matches(change) {
-                body(change, transaction.zxid)
+            // A loop over the elements would copy each change.
+            for index in transaction.changes.indices
+            where subject.matches(transaction.changes[index]) {
+                body(transaction.changes[index], transaction.zxid)
             }
             return true
         }

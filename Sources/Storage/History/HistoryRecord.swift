@@ -18,6 +18,8 @@ enum HistoryRecord {
     /// The beginning of a payload.
     struct Head {
         var zxid: Zxid
+        /// Nil for a mark.
+        var time: Int64?
         /// The number of changes in this record and in the transaction's later records; 0 for a
         /// mark.
         var remaining = 0
@@ -30,8 +32,9 @@ enum HistoryRecord {
             guard let tag = Tag(rawValue: try reader.readByte()) else { return nil }
             zxid = try reader.readZxid()
             if tag == .mark { return }
-            // Skips the time, the session and the operation.
-            try reader.skip(20)
+            time = try reader.readLong()
+            // Skips the session and the operation.
+            try reader.skip(12)
             remaining = Int(try reader.readInt())
             guard tag == .authoredPart else { return }
             let start = reader.index - payload.index

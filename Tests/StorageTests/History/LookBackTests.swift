@@ -58,18 +58,24 @@ import ZnodeTree
     {
         let life = try RandomLife(seed: seed)
         life.live(200)
-        let now = life.now
+        let (tree, now) = (life.tree, life.now)
         for copy in life.copies {
             let zxid = copy.lastApplied
             for path in ["/", "/a", "/a/a"] as [ZnodePath] {
-                let deleted = try await life.lookBack { reader throws(HistoryGone) in
-                    try reader.deletedChildren(of: path, at: zxid, now: now)
+                let count = 1 + Int(zxid.rawValue % 4)
+                let prefix = Array((zxid.rawValue % 3 == 0 ? "a" : "").utf8)
+                let names = try await life.lookBack { reader throws(HistoryGone) in
+                    var names: [[UInt8]] = []
+                    while true {
+                        let page = try reader.names(
+                            below: path, in: NameRange(prefix: prefix, after: names.last),
+                            count: count, at: zxid, now: tree, through: now)
+                        names += page
+                        if page.count < count { return names }
+                    }
                 }
-                let kept = (life.tree.names(below: path) ?? []).filter { name in
-                    life.tree.stat(of: path.appending(name)).map { $0.czxid <= zxid } == true
-                }
-                let names = (kept + deleted).sorted { $0.precede($1) }
-                #expect(names == copy.names(below: path) ?? [], "\(path) at \(zxid)")
+                let expected = (copy.names(below: path) ?? []).filter { $0.starts(with: prefix) }
+                #expect(names == expected, "\(path) at \(zxid)")
             }
         }
     }
@@ -135,7 +141,10 @@ import ZnodeTree
 
     private static func content(_ path: ZnodePath, in tree: DataTree) -> String? {
         tree.find(path).map {
-            "\(tree.mode(of: $0)) \(String(describing: tree.data(of: $0))) \(tree.acl(of: $0))"
+            """
+            \(tree.mode(of: $0)) \(String(describing: tree.data(of: $0))) \(tree.acl(of: $0)) \
+            \(tree.stat(of: $0).mzxid) \(tree.stat(of: $0).version)
+            """
         }
     }
 
@@ -247,11 +256,11 @@ import ZnodeTree
             life.perform(.delete(path: path, version: -1))
         }
         life.perform(.create(CreateOperation(path: "/p/back")))
-        let now = life.now
-        let deleted = try await life.lookBack { reader throws(HistoryGone) in
-            try reader.deletedChildren(of: "/p", at: then, now: now)
+        let (tree, now) = (life.tree, life.now)
+        let names = try await life.lookBack { reader throws(HistoryGone) in
+            try reader.names(below: "/p", at: then, now: tree, through: now)
         }
-        #expect(deleted.isEmpty)
+        #expect(names.isEmpty)
     }
 
     @Test func `only the first change of a znode is read`() async throws {
@@ -270,15 +279,15 @@ import ZnodeTree
             life.disk.flip(bit: 1, at: 60, of: "/data/history/\(name)")
         }
         let (tree, now) = (life.tree, life.now)
-        let (deleted, children, past) = try await life.lookBack { reader throws(HistoryGone) in
+        let (names, children, past) = try await life.lookBack { reader throws(HistoryGone) in
             (
-                try reader.deletedChildren(of: "/p", at: then, now: now),
+                try reader.names(below: "/p", at: then, now: tree, through: now),
                 try reader.children(
                     [Array("a".utf8)], of: "/p", at: then, now: tree, through: now, dataLimit: .max),
                 try reader.tree("/p", at: then, now: tree, through: now) ?? DataTree()
             )
         }
-        #expect(deleted.isEmpty)
+        #expect(names == [Array("a".utf8)])
         #expect(children.map(\.znode) == [PastZnode("/p/a", in: before)])
         #expect(PastZnode("/p/a", in: past)?.data == [1])
     }
@@ -368,11 +377,15 @@ extension DataTree {
 }
 
 extension HistoryReader {
-    fileprivate func deletedChildren(
-        of path: ZnodePath, at zxid: Zxid, now: Zxid
+    /// A page of the earlier names of children.
+    func names(
+        below path: ZnodePath, in range: NameRange = NameRange(), count: Int = 100, at zxid: Zxid,
+        now tree: DataTree, through now: Zxid
     ) throws(HistoryGone) -> [[UInt8]] {
         var names: [[UInt8]] = []
-        try forEachDeletedChild(of: path, at: zxid, now: now) { names.append($0) }
-        return names
+        try forEachChildName(of: path, in: range, count: count, at: zxid, now: tree, through: now) {
+            names.append($0)
+        }
+        return Array(names.sorted { $0.precede($1) }.prefix(count))
     }
 }
