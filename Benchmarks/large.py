@@ -4,6 +4,7 @@
     Benchmarks/large.py [--znodes N]
 
 Each node needs a quarter of its memory for the tree, so ten million znodes need 10 GiB.
+Then past.py measures how the cost of reading the past grows.
 """
 
 import argparse
@@ -16,6 +17,7 @@ import time
 from pathlib import Path
 
 import outages
+import past
 from systems import Aviary, http, load
 
 
@@ -62,6 +64,8 @@ def main():
     finally:
         system.end()
         shutil.rmtree(folder)
+    print()
+    sys.exit(past.report(count=min(count, past.CHILDREN)))
 
 
 if __name__ == "__main__":
