@@ -1,12 +1,9 @@
 """The commands that keep a configuration in files, and give it to programs."""
 
 import json
-import os
-import pty
 import subprocess
 
 import pytest
-from harness import aviary
 from harness.client import document, znode
 from harness.waiting import eventually
 
