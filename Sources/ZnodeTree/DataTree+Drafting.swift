@@ -43,11 +43,6 @@ extension DataTree {
         }
     }
 
-    /// Records which transaction wrote the value of a placed znode.
-    package mutating func setMzxid(of path: ZnodePath, to zxid: Zxid) {
-        if let znode = find(path) { store[znode.number].stat.mzxid = zxid.rawValue }
-    }
-
     /// Creates the missing ancestors of a path, so that `upsert` can create the znode. If an
     /// ancestor is an ephemeral, it becomes persistent, because an ephemeral cannot have children.
     @export(interface)
