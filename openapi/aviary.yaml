@@ -4728,8 +4728,7 @@ components:
           items: {$ref: '#/components/schemas/Path'}
         inUse:
           description: >-
-            Up to 100 znodes of the difference that programs seem to be using. Missing for an import
-            that neither replaces nor prunes.
+            Up to 100 znodes of the difference that programs seem to be using. Missing if there are none.
           type: array
           items: {$ref: '#/components/schemas/SignOfUse'}
     SignOfUse:

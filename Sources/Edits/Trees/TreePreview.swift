@@ -115,9 +115,9 @@ extension TreePlan {
             difference.currentTree.find($0) == nil && difference.targetTree.find($0) == nil
         }
         if !unknown.isEmpty { json.member("exceptNotFound", unknown) }
-        guard change.rules.replaces || change.rules.prunes else { return }
-        json.objects("inUse", elements: SignOfUse.all(in: difference, since: change.moment)) {
-            json, sign in
+        let signs = SignOfUse.all(in: difference, since: change.moment)
+        if signs.isEmpty { return }
+        json.objects("inUse", elements: signs) { json, sign in
             json.member("path", sign.path)
             switch sign.kind {
             case .sequentialChildren: json.member("sequentialChildren", sign.count)

@@ -135,6 +135,12 @@ def test_an_import_that_replaces_warns_of_what_is_in_use(cli, http, top, good):
     assert f"{top}/count (12 writes), {top}/jobs (1 sequential" in ended.stderr
 
 
+def test_an_import_that_brings_jobs_back_warns_too(cli, http, top, good):
+    (cli.folder / "old").write_bytes(http.get(tree(top)).expect(200).body)
+    http.delete(znode(f"{top}/jobs/job-0000000000")).expect(204)
+    assert f"using {top}/jobs (1 sequential" in cli.run("import", top, "old").stderr
+
+
 @pytest.mark.parametrize("prune", [[], ["--prune"]])
 def test_apply_asks_again_only_for_another_difference(cli, http, top, prune):
     http.put(document(top), {"a": "1", "b": "1"}).expect(200)
