@@ -124,6 +124,7 @@ import ZnodeTree
         }
         #expect(steps.filter { $0.condition != .none }.map(\.operation.path) == ["/app/f"])
         change.rules = .init(except: ["/app/f/busy"])
+        change.approved = [.missing]
         let refusal = #expect(throws: Problem.self) { try change.plan(basis(now)) }
         #expect(refusal?.detail.contains("--in-steps") == true)
     }

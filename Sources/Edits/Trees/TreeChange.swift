@@ -61,7 +61,8 @@ package struct TreeChange: Sendable {
     /// Like `compare`, and refuses what a dry run only reports.
     package func plan(_ basis: PlanningContext) throws(Problem) -> TreePlan {
         let plan = try compare(basis)
-        if let approved {
+        // A new approval would not help a change that is too large.
+        if let approved, plan.fits || !isAtomic {
             // The client has approved the whole difference. If a part of it has already been
             // applied, the remaining changes need a new approval.
             guard !basis.progress.hasBegun,
