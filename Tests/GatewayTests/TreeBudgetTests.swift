@@ -33,9 +33,15 @@ import Testing
         #expect(zip(shares, [50, 1, 50]).map { $0.grow(to: $1) } == [true, false, true])
     }
 
-    @Test func `an import of any size may run alone`() throws {
-        let shares = [true, true].map(share)
+    @Test func `an import of any size may run beside small requests`() throws {
+        let shares = [true, true, false].map(share)
+        #expect(shares[2].grow(to: 5))
         try shares[0].reserveImport(treeBytes: 1_000)
-        #expect(throws: Problem.self) { try shares[1].reserveImport(treeBytes: 1) }
+        #expect(throws: Problem.self) { try shares[1].reserveImport(treeBytes: 4) }
+        #expect(shares[1].grow(to: 5))
+    }
+
+    @Test func `a tree that fills the memory leaves room for a small rollback`() {
+        #expect(budget.share(isAdministrator: true, servedBytes: 200).grow(to: 4))
     }
 }

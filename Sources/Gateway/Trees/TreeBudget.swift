@@ -46,11 +46,13 @@ final class TreeBudget: Sendable {
         }
 
         /// Like `grow`, for an imported tree and its dry run. An import has a limit of its own, so it may
-        /// always run alone.
+        /// always run alone, and beside small requests.
         ///
         /// - Throws: `busy`.
         func reserveImport(treeBytes: Int) throws(Problem) {
-            guard grow(to: min(2 * treeBytes, maxBytes)) else { throw TreeBudget.busy }
+            guard grow(to: min(2 * treeBytes, maxBytes - maxBytes / 8)) else {
+                throw TreeBudget.busy
+            }
         }
 
         /// Returns whether the budget has these bytes. A negative number gives bytes back.
@@ -83,6 +85,8 @@ final class TreeBudget: Sendable {
 
     /// A share that has no memory yet. `servedBytes` is the size of the served tree.
     func share(isAdministrator: Bool, servedBytes: Int) -> Share {
-        Share(of: self, isAdministrator: isAdministrator, freeBytes: max(0, maxBytes - servedBytes))
+        // A tree that has outgrown the memory still needs small repairs.
+        let freeBytes = max(maxBytes / 32, maxBytes - servedBytes)
+        return Share(of: self, isAdministrator: isAdministrator, freeBytes: freeBytes)
     }
 }
