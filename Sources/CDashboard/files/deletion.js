@@ -8,7 +8,7 @@ import { maskedIfProtected } from './mask.js'
 import { askToWrite } from './message.js'
 import { noteIn } from './notes.js'
 
-/** @typedef {{ text?: string, base64?: string, stat: { mzxid: string, numChildren: number } }} Znode */
+/** @typedef {{ text?: string, base64?: string, stat: { mzxid: string, aversion: number, numChildren: number } }} Znode */
 /** @typedef {'if unchanged' | 'any value' | 'in steps'} Manner What the user is asked to confirm. */
 
 /** How often one click sends the deletion, while the value stays the same. */
@@ -70,7 +70,7 @@ export function askToDelete(path, seen, isProtected) {
       // A value that a client keeps writing would fail each new condition too.
       askAgain('any value', 'Delete anyway', [
         h('p.notice.warning', 'Another client has written this znode meanwhile, so nothing was deleted. “Delete anyway” deletes it, even if it changes again.'),
-        maskedIfProtected({ path, protected: isProtected }, difference(seen, now, 200)),
+        maskedIfProtected({ path, protected: isProtected || now.stat.aversion !== seen.stat.aversion }, difference(seen, now, 200)),
       ])
     }
     return false
