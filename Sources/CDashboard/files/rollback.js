@@ -68,7 +68,7 @@ export async function askToRollBack({ action, path, to, moment, onApplied }) {
     const paths = [...except].sort()
     let plan = `${paths}` === `${seen.except}` ? seen : await dryRun(path, to, paths)
     let hasBegun = false
-    for (let attempt = 0; attempt < mostAttempts && !hasBegun && isApproved(plan); attempt++) {
+    for (let attempt = 0; attempt < mostAttempts && dialog.open && !hasBegun && isApproved(plan); attempt++) {
       try {
         const body = { ...bodyOf(path, to, paths), atomic: plan.fits }
         await request('rollbacks', { method: 'POST', patience: 600_000, body, headers: { 'If-Match': plan.tag } })
