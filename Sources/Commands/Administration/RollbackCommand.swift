@@ -63,6 +63,12 @@ struct RollbackCommand: WritingCommand {
         var skipped = except.map(\.path)
         guard var seen = try await change(to: nil, except: skipped, client).review(flags, client)
         else { return nil }
+        if yes, try !unknownExceptions(in: seen.json()).isEmpty, try seen.json()["inUse"] != nil {
+            throw AviaryError(
+                .usage,
+                "nothing was changed, because --except may be mistyped while other paths look in use. Correct it, or leave out --yes"
+            )
+        }
         // A time can mean a later zxid by now.
         let moment = try seen.json()["to"]?.string
         if yes, size.inSteps {
@@ -140,9 +146,13 @@ struct RollbackCommand: WritingCommand {
         return (paths.sorted(), answer)
     }
 
-    private func warnOfTypingErrors(in preview: JSONValue) {
+    private func unknownExceptions(in preview: JSONValue) -> [ZnodePath] {
         let unknown = Set(preview[all: "exceptNotFound"].compactMap(\.string))
-        let stated = except.filter { unknown.contains($0.text) }.map(\.path)
+        return except.filter { unknown.contains($0.text) }.map(\.path)
+    }
+
+    private func warnOfTypingErrors(in preview: JSONValue) {
+        let stated = unknownExceptions(in: preview)
         if stated.isEmpty { return }
         printNotice(
             "warning: --except spares nothing at \(Self.list(stated)): no such znode exists now, or did at that moment"

@@ -105,6 +105,7 @@ def test_a_rollback_of_a_busy_queue_gives_up(cli, http, top, good):
 
 
 def test_a_rollback_with_yes_warns_and_takes_exceptions(cli, http, top, good):
+    cli.run("rollback", top, "--to", good, "-y", "--except", f"{top}/job", status=64)
     ended = cli.run("rollback", top, "--to", good, "-y", "--json", "--except", f"{top}/jobs")
     assert f"using {top}/count (12 writes)." in ended.stderr
     assert json.loads(ended.stdout)["except"] == [f"{top}/jobs"]
