@@ -46,6 +46,8 @@ struct ConfirmedChange {
 
     /// How often a write is sent again for a difference that looks the same, but has a new tag.
     static let maxRepetitions: Int = 16
+    /// A key that a program keeps writing would cause questions without end.
+    private static let maxQuestions: Int = 2
 
     /// As in "add --yes to apply the rollback".
     let name: String
@@ -71,6 +73,7 @@ struct ConfirmedChange {
     {
         guard var seen = try await review(flags, client) else { return nil }
         var repetitions = 0
+        var questions = 1
         while true {
             do {
                 return try await apply(ifMatch: approval.tag(of: seen), client)
@@ -83,6 +86,13 @@ struct ConfirmedChange {
                     guard repetitions < Self.maxRepetitions else { throw error }
                     continue
                 }
+                guard questions < Self.maxQuestions else {
+                    throw AviaryError(
+                        error.kind, code: error.code,
+                        "nothing was changed: other clients keep writing \(shortList(news.paths)). Remove such keys from the source, or use a narrower path"
+                    )
+                }
+                questions += 1
                 printNotice("other clients have changed the difference meanwhile. \(news.heading)")
                 guard await show(news.preview, false) else { return nil }
                 try await ask(client)

@@ -49,6 +49,11 @@ struct PreviewNews {
     /// Whether the difference is still the one that the person has seen.
     var isEmpty: Bool { added.isEmpty && removed.isEmpty && !isCut }
 
+    /// The znodes whose rows differ, for a terminal.
+    var paths: [String] {
+        Set((added + removed).map(\.path)).sorted().map { oneLine(Array($0.utf8)) }
+    }
+
     /// Whether the new rows alone tell all that has changed.
     private var isOnlyAdded: Bool {
         !isCut && !added.isEmpty && Set(removed.map(\.path)).isSubset(of: added.map(\.path))

@@ -159,6 +159,16 @@ def test_apply_asks_again_only_for_another_difference(cli, http, top, prune):
     assert http.get(document(top)).json == {"a": "2", "b": "2", "e": ""}
 
 
+def test_apply_gives_up_on_a_key_that_keeps_changing(cli, http, top):
+    (cli.folder / "a.yaml").write_text("count: 0")
+    with person(cli, "apply", top, "a.yaml", status=65) as asked:
+        for number in "12":
+            asked.read()
+            http.put(znode(f"{top}/count", parents=True), number).expect(200, 201)
+            asked.agree()
+    assert f"{top}/count. Remove such keys" in cli.text("screen")
+
+
 @pytest.mark.parametrize("options", [[], ["--prune"], ["--values", "exact"]])
 @pytest.mark.parametrize("is_held_later", [True, False])
 def test_a_file_with_the_entry_of_a_lock_can_be_applied(cli, http, top, options, is_held_later):
