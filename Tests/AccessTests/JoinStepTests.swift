@@ -95,6 +95,17 @@ import Zab
         #expect(members.servers.map(\.id) == remaining && members.voters.sorted() == remaining)
     }
 
+    @Test mutating func `a vote stays at the end of a chain of unfinished replacements`() throws {
+        let chain: [(id: PeerID, key: String)] = [(3, "c"), (4, "d"), (5, "e")]
+        for (id, key) in chain {
+            try admit(key, replacing: id - 1)
+            _ = try finish(id, key: key, keepsReplaced: true)
+        }
+        for (id, key) in chain { #expect(try finish(id, key: key, keepsReplaced: true) == []) }
+        #expect(try finish(5, key: "e").last == "joined")
+        #expect(members.servers.map(\.id) == [1, 5])
+    }
+
     @Test mutating func `a kept member does not take its vote back to finish its own join`() throws
     {
         try admit("c", replacing: 2)

@@ -48,10 +48,15 @@ extension MemberRegistry {
         return try members.applyingRequest(joining: [server] + observers, leaving: [])
     }
 
-    /// Whether a later node has already taken the vote of this one, which must not take it back.
+    /// Whether a later node has already taken the vote of this one, which must not take it back. That
+    /// node may itself have been replaced since.
     private func hasPassedVoteOn(_ record: Record, among members: Membership) -> Bool {
-        records.drop(while: { $0.key != record.key }).contains {
-            $0.replaces == record.id && members[$0.id]?.role == .participant
+        var holders: Set<PeerID?> = [record.id]
+        for later in records.drop(while: { $0.key != record.key }).dropFirst()
+        where holders.contains(later.replaces) {
+            if members[later.id]?.role == .participant { return true }
+            holders.insert(later.id)
         }
+        return false
     }
 }
