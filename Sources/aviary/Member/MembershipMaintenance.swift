@@ -42,9 +42,13 @@ final class MembershipMaintenance: Sendable {
 
     func perform() async {
         refuseRemovedKeys()
-        guard gateway.accessList?.members.record(of: management.key)?.stage != .joined,
-            node.status.isSynchronized
-        else { return }
+        guard gateway.accessList?.members.record(of: management.key)?.stage != .joined else {
+            return
+        }
+        // An outage of this node is no reason to give up the history of another member.
+        guard node.status.isSynchronized else {
+            return handover.withLock { $0 = HistoryHandover() }
+        }
         do throws(Problem) {
             try await takeNextStep()
         } catch {
