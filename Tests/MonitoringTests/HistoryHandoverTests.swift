@@ -69,7 +69,7 @@ import Testing
             ),
             (HistoryReport(floor: .zero, awaited: 1), "waiting for the history of node 1"),
             (HistoryReport(floor: .zero, shortfall: .noRoom), "only the newest part"),
-            (HistoryReport(floor: .zero, shortfall: .stalled), "stopped sending"),
+            (HistoryReport(floor: .zero, shortfall: .stalled), "did not send it"),
         ] as [(HistoryReport, String?)])
     func `a report reaches other members, and becomes a notice`(
         report: HistoryReport, problem: String?

@@ -19,7 +19,7 @@ package struct HistoryReport: Equatable, Sendable, JSONWritable {
     package enum Shortfall: String, Sendable {
         /// Its disk or its retention is too small.
         case noRoom = "no-room"
-        /// The member that it has replaced stopped sending.
+        /// The member that it has replaced did not send it.
         case stalled
     }
 
@@ -105,7 +105,7 @@ extension HistoryReport {
             Advice(
                 member: member,
                 problem:
-                    "Node \(member) has no history up to zxid \(floor), because the member that it replaced stopped sending it.",
+                    "Node \(member) has no history up to zxid \(floor), because the member that it replaced did not send it.",
                 action:
                     "Present values are not affected. For earlier ones, use a backup. Next time, keep the old machine running until `aviary members` no longer lists it."
             )

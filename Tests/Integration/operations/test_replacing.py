@@ -141,7 +141,7 @@ def test_a_stopped_member_is_removed_with_a_warning(machine, faults, tmp_path):
     new.run("set", "/works", "without the old member")
     eventually(lambda: roles(new) == {2: "participant"}, "it is removed", timeout=60, pause=0.5)
     new.wait_for_log("the fetch made no progress for 30 s")
-    new.wait_for_notice("stopped sending")
+    new.wait_for_notice("did not send it")
     eventually(lambda: version_at(new, zxids[0]).status == 410, "the history is gone", timeout=90)
 
 

@@ -47,7 +47,7 @@ package struct JoinProgress: Sendable {
         guard let history, let shortfall = history["shortfall"]?.string else { return nil }
         let reason =
             shortfall == "no-room"
-            ? "it has no room for more" : "the replaced member stopped sending it"
+            ? "it has no room for more" : "the replaced member did not send it"
         return
             "this node has only the history after zxid \(history[cell: "oldest"]), because \(reason)"
     }
