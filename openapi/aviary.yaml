@@ -5404,6 +5404,10 @@ components:
       properties:
         readsPerSecond: {type: integer}
         writesPerSecond: {type: integer}
+        failedReadsPerSecond:
+          description: The part of `readsPerSecond` that got 429, or 500 or more. A node of 0.7 lacks it.
+          type: integer
+        failedWritesPerSecond: {type: integer, description: The same for `writesPerSecond`.}
         p50Us:
           description: >-
             The median duration in microseconds, estimated from a histogram. Requests that wait for

@@ -18,8 +18,9 @@ final class RequestMetrics: Sendable {
         var committed = Histogram()
         /// The requests for data since `intervalStart`.
         var interval = (reads: Int64(0), writes: Int64(0), durations: Histogram())
+        var failures: (reads: Int64, writes: Int64) = (0, 0)
         var intervalStart = Uptime.now
-        var traffic = RequestRates()
+        var traffic = RequestRates.idle
     }
 
     private let state = Mutex(State())
@@ -60,6 +61,9 @@ final class RequestMetrics: Sendable {
             if let nanoseconds { state.durations[place].add(nanoseconds: nanoseconds) }
             guard isData else { return }
             if isRead { state.interval.reads += 1 } else { state.interval.writes += 1 }
+            if RequestRates.isFailure(status: status) {
+                if isRead { state.failures.reads += 1 } else { state.failures.writes += 1 }
+            }
             if let nanoseconds { state.interval.durations.add(nanoseconds: nanoseconds) }
         }
     }
@@ -74,11 +78,14 @@ final class RequestMetrics: Sendable {
             func rate(_ count: Int64) -> Int64 { (count * 1_000 + milliseconds / 2) / milliseconds }
             state.traffic.readsPerSecond = rate(state.interval.reads)
             state.traffic.writesPerSecond = rate(state.interval.writes)
+            state.traffic.failedReadsPerSecond = rate(state.failures.reads)
+            state.traffic.failedWritesPerSecond = rate(state.failures.writes)
             state.traffic.p50Us = state.interval.durations.percentileMicroseconds(atShare: 0.5)
             state.traffic.p99Us = state.interval.durations.percentileMicroseconds(atShare: 0.99)
             state.traffic.waiting = Int64(waiting)
             state.traffic.isShedding = isShedding
             state.interval = (0, 0, Histogram())
+            state.failures = (0, 0)
             state.intervalStart = .now
         }
     }

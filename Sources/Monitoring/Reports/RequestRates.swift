@@ -5,6 +5,9 @@ package import JSON
 package struct RequestRates: Equatable, Sendable, JSONWritable {
     package var readsPerSecond: Int64 = 0
     package var writesPerSecond: Int64 = 0
+    /// The part of these requests that got 429, or 500 or more. Nil for a member before 0.8.
+    package var failedReadsPerSecond: Int64?
+    package var failedWritesPerSecond: Int64?
     /// The median time of a request, in microseconds. Nil if there was no request. Requests that
     /// wait for a change are left out.
     package var p50Us: Int64?
@@ -17,6 +20,18 @@ package struct RequestRates: Equatable, Sendable, JSONWritable {
 
     package init() {}
 
+    /// The rates of a node that has had no request.
+    package static var idle: RequestRates {
+        var rates = RequestRates()
+        rates.failedReadsPerSecond = 0
+        rates.failedWritesPerSecond = 0
+        return rates
+    }
+
+    /// Whether a request with this status has failed because of the node, and not because of what it
+    /// has asked for.
+    package static func isFailure(status: Int) -> Bool { status == 429 || status >= 500 }
+
     /// Reads what `write` has written.
     init?(_ json: JSONValue?) {
         guard let reads = json?["readsPerSecond"]?.integer,
@@ -24,6 +39,8 @@ package struct RequestRates: Equatable, Sendable, JSONWritable {
         else { return nil }
         readsPerSecond = reads
         writesPerSecond = writes
+        failedReadsPerSecond = json?["failedReadsPerSecond"]?.integer
+        failedWritesPerSecond = json?["failedWritesPerSecond"]?.integer
         self.waiting = waiting
         p50Us = json?["p50Us"]?.integer
         p99Us = json?["p99Us"]?.integer
@@ -34,6 +51,8 @@ package struct RequestRates: Equatable, Sendable, JSONWritable {
         json.object { json in
             json.member("readsPerSecond", readsPerSecond)
             json.member("writesPerSecond", writesPerSecond)
+            json.member("failedReadsPerSecond", ifPresent: failedReadsPerSecond)
+            json.member("failedWritesPerSecond", ifPresent: failedWritesPerSecond)
             json.member("p50Us", p50Us)
             json.member("p99Us", p99Us)
             json.member("waiting", waiting)
