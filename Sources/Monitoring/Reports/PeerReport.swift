@@ -19,6 +19,8 @@ package struct PeerReport: Equatable, Sendable {
     package var historyFloor: Zxid? { history?.floor }
     /// The digests of the member's state, by zxid.
     package var digests: [Zxid: UInt64] = [:]
+    /// If the member leads: the last transaction that each active learner has acknowledged.
+    package var acknowledged: [PeerID: Zxid] = [:]
     /// What the member reports about other members.
     package var peers: [PeerID: Peer] = [:]
     /// The member's wall clock, as the time since 1970.
@@ -79,6 +81,10 @@ package struct PeerReport: Equatable, Sendable {
             let free = object["disk"]?["freeBytes"]?.integer
         {
             disk = DiskSpace(totalBytes: total, freeBytes: free)
+        }
+        for learner in object["learners"]?.array ?? [] where learner["active"] == .bool(true) {
+            guard let id = learner["id"]?.integer else { continue }
+            acknowledged[id] = learner["acknowledged"]?.text.flatMap(Zxid.init(parsing:))
         }
         for other in object["peers"]?.array ?? [] {
             guard let id = other["id"]?.integer, case .bool(let isUp)? = other["up"] else {
