@@ -56,6 +56,27 @@ import Zab
         #expect(view(["leader", "follower", "down"], quorum).tag != tag)
     }
 
+    /// The zxids of the leader and two followers, of which the asked one is at 20.
+    @Test(
+        arguments: [
+            (2, [10, 20, 5], [3: 10], "20/0 20/0 10/0"), (2, [10, 20, 5], [3: 7], "20/0 20/0 7/3"),
+            (2, [10, 20, 15], [3: 12], "20/0 20/0 15/0"),
+            (2, [25, 20, 25], [2: 25], "25/0 20/5 25/0"),
+            (1, [20, 10, 10], [2: 22, 3: 12], "20/0 20/0 12/8"),
+        ] as [(PeerID, [UInt32], [PeerID: UInt32], String)])
+    func `no member is shown behind what it is known to have`(
+        own: PeerID, reported: [UInt32], acknowledged: [PeerID: UInt32], wanted: String
+    ) throws {
+        func zxid(_ counter: UInt32) -> Zxid { Zxid(epoch: 3, counter: counter) }
+        var view = view(
+            ["leader", "follower", "follower"], .majority(voters: [1, 2, 3]), zxid: zxid(20))
+        for index in 0..<3 { view.members[index].zxid = zxid(reported[index]) }
+        view.catchUp(with: own, acknowledged: acknowledged.mapValues(zxid))
+        let lags = try JSONParser.parse(view.json)["members"]?.array?.map { $0["lag"]?.integer }
+        let shown = zip(view.members, lags ?? []).map { "\($0.zxid?.counter ?? 0)/\($1 ?? -1)" }
+        #expect(shown.joined(separator: " ") == wanted)
+    }
+
     private static let told = """
         {"id":2,"role":"follower","phase":"broadcast","zxid":"0000000300000007",\
         "synchronized":true,"version":"1","alarms":[]}

@@ -154,6 +154,14 @@ final class ClusterStateProvider: Sendable {
             alarms: alarms, historyFloor: node.history.floor,
             recovery: RecoveryResource(node: node, options: options).nodeHealth(),
             znodes: znodes, sessions: status.sessions)
+        if status.isSynchronized, let leader {
+            let learners = status.learners.filter(\.isActive).map { ($0.id, $0.acknowledged) }
+            view.catchUp(
+                with: status.id,
+                acknowledged: leader == status.id
+                    ? Dictionary(learners) { max($0, $1) }
+                    : reports[leader]?.report.acknowledged ?? [:])
+        }
         view.keyRetentionMs = context.keyRetentionMs.load(ordering: .relaxed)
         view.findings = view.collectFindings(
             now: node.wallClock, expectsBackups: options.expectsBackups)

@@ -22,6 +22,8 @@ package struct ClusterView: Equatable, Sendable {
     var znodes: Int
     package var sessions: Int
     package var findings: [Finding] = []
+    /// Lags are measured against this zxid, because a newer one would count the age of the reports.
+    private var leaderZxidOfReports: Zxid?
     /// The shortest `idempotency.retention` among the members.
     package var keyRetentionMs: Int64 = KeyRetention.usualMs
 
@@ -53,6 +55,22 @@ package struct ClusterView: Equatable, Sendable {
     var failureTolerance: Int {
         let live = Set(members.filter { $0.isVoter && $0.takesPart }.map(\.id))
         return isHealthy ? quorum.failureTolerance(of: live) : 0
+    }
+
+    /// Corrects the zxids of reports, which are up to a second old, with what is known for certain.
+    ///
+    /// - Parameters:
+    ///   - own: This node, which must be synchronized. The leader has all that it has applied.
+    ///   - acknowledged: What the learners had acknowledged at the leader's zxid in `members`.
+    package mutating func catchUp(with own: PeerID, acknowledged: [PeerID: Zxid]) {
+        guard let committed = members.first(where: { $0.id == leader })?.zxid else { return }
+        leaderZxidOfReports = committed
+        for index in members.indices where members[index].id != own && members[index].takesPart {
+            let member = members[index]
+            let known =
+                member.id == leader ? zxid : acknowledged[member.id].map { min($0, committed) }
+            members[index].zxid = [member.zxid, known].compactMap(\.self).max()
+        }
     }
 
     /// The voters to which this leader will hand over by itself: the preferred ones, unless it is one.
@@ -99,7 +117,9 @@ package struct ClusterView: Equatable, Sendable {
     }
 
     package var json: [UInt8] {
-        let leaderZxid = members.first { $0.id == leader }?.zxid ?? (isHealthy ? zxid : nil)
+        let leaderZxid =
+            leaderZxidOfReports ?? members.first { $0.id == leader }?.zxid
+            ?? (isHealthy ? zxid : nil)
         return JSONWriter.object(reserving: 512 + 384 * members.count) { json in
             json.member("id", id)
             json.member("name", name)
