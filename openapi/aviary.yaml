@@ -5350,6 +5350,7 @@ components:
         - `one-way`: packets between this node and the member arrive in only one direction.
 
         `gone` is detected at once, a silent leader in a second, the rest in `syncLimit` ticks.
+        `/v1/cluster` calls a member of Aviary `silent` after 4 s at the latest.
       enum: [gone, silent, cut, one-way]
     Timeline:
       type: object
@@ -5667,7 +5668,7 @@ components:
         lagMs: {type: [integer, 'null'], description: For how long the member has lacked a write that another has applied.}
         behind: {type: boolean, description: Whether the quorum has gone on without the member. It is then not ready.}
         lastContactMs: {type: [integer, 'null'], description: Time since this node last heard the member.}
-        up: {type: boolean, description: Whether this node hears the member.}
+        up: {type: boolean, description: 'Whether this node hears the member. If not, its role is `down`.'}
         foreign: {type: boolean, description: Whether its role is in another ensemble. It then counts for no quorum.}
         failure:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Failure'}]

@@ -39,10 +39,21 @@ import Testing
     @Test func `nobody is told to wait for a leader that exists`() {
         func mute(_ member: inout ClusterMember) {
             member.role = "down"
-            member.isUp = true
+            member.fill(from: PeerHealth(isUp: true), now: .now)
         }
         #expect(text(mute).contains("MTU") && !text(mute).contains("Wait"))
         #expect(text(leader: nil, mute).contains("when there is a leader"))
+    }
+
+    @Test(arguments: ["down", "follower"])
+    func `a member that answers nothing is silent, whatever else is known`(role: String) {
+        func freeze(_ member: inout ClusterMember) {
+            (member.role, member.wasHeard) = (role, true)
+            member.fill(from: PeerHealth(isUp: true), isOverdue: true, now: .now)
+        }
+        let member = FindingTests().view(freeze).members[2]
+        #expect(member.role == "down" && !member.isUp && member.failure == .silent)
+        #expect(text(freeze).contains("does not answer") && !text(freeze).contains("MTU"))
     }
 
     @Test func `a node without a leader says that others have one`() {

@@ -3,6 +3,7 @@ import Jute
 import Monitoring
 import Node
 import NodeCore
+import PeerTransport
 import Replica
 import Storage
 import Synchronization
@@ -124,9 +125,10 @@ final class ClusterStateProvider: Sendable {
                         status.silentLeaders[id].map {
                             ContinuousClock.Instant(nodeTime: $0) >= dated.receivedAt
                         } == true
+                    // The report stays valid until the detector's next look can call its member silent.
                     member.fill(
                         from: dated.report, age: now - dated.receivedAt,
-                        maxSilence: isOutdated ? .zero : maxSilence,
+                        maxSilence: isOutdated ? .zero : maxSilence + 2 * SharedTimer.period,
                         ensemble: status.isSynchronized ? name : nil)
                     // A leader that stops closes its HTTP port before it hands over.
                     if status.isSynchronized, member.role == "leader",
@@ -139,7 +141,9 @@ final class ClusterStateProvider: Sendable {
                 member.refusesHTTP =
                     withoutHTTP.contains(id) && node.served.read { $0.hasRecord(ofMember: id) }
                 member.fill(from: status)
-                member.fill(from: detector.health(of: id), now: now)
+                member.fill(
+                    from: detector.health(of: id),
+                    isOverdue: detector.silence(of: id) >= maxSilence, now: now)
             }
             return member
         }

@@ -110,6 +110,12 @@ package struct FailureDetector: Sendable {
 
     package func health(of peer: PeerID) -> PeerHealth { memories[peer]?.health ?? PeerHealth() }
 
+    /// For how long this node has listened to a member in vain. Its own pauses do not count.
+    package func silence(of peer: PeerID) -> Duration {
+        guard let memory = memories[peer] else { return .zero }
+        return lastLook - max(memory.health.heardAt ?? memory.knownSince, listeningSince)
+    }
+
     /// How often each kind of failure has begun.
     package func failureCounts(of peer: PeerID) -> [PeerFailure: Int] {
         memories[peer]?.counts ?? [:]

@@ -61,7 +61,7 @@ extension ClusterView {
                 action: leaderLinkAdvice(of: "this node"))
         }
         let voters = members.filter(\.isVoter)
-        let running = voters.count { $0.role != "down" || $0.isUp }
+        let running = voters.count { $0.role != "down" }
         guard running == voters.count else {
             return Advice(
                 isCritical: true,
@@ -92,7 +92,7 @@ extension ClusterView {
         if member.isRemoved {
             found.append(
                 Advice(problem: "\(node) was removed, but still runs.", action: "Stop it."))
-        } else if member.role == "down", member.isUp, member.failure == nil {
+        } else if member.lacksReport, member.failure == nil {
             let action =
                 isHealthy
                 ? "That is normal for a few seconds after its start. Otherwise only some of its "

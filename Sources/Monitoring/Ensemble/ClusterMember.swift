@@ -37,6 +37,8 @@ package struct ClusterMember: Equatable, Sendable {
     var failure: PeerFailure?
     /// Whether the member has ever answered over HTTP.
     var wasHeard = false
+    /// Whether its packets arrive, but no recent report.
+    var lacksReport: Bool = false
     package var setUp: MemberSetUp?
     package var history: HistoryReport?
     /// Whether it leads or follows in another ensemble.
@@ -96,13 +98,31 @@ package struct ClusterMember: Equatable, Sendable {
         }
     }
 
-    /// Fills in what this node's failure detector knows. If the member has failed, its role is
-    /// `down`, whatever it has reported.
-    package mutating func fill(from health: PeerHealth, now: ContinuousClock.Instant) {
-        isUp = health.isUp
+    /// Fills in what this node's failure detector knows. The role is `down` exactly if the member is not
+    /// up, whatever it has reported.
+    ///
+    /// - Parameters:
+    ///   - health: The detector's verdict.
+    ///   - isOverdue: Whether nothing has arrived for as long as a report is valid. The detector waits
+    ///     longer, for members that are not polled.
+    ///   - now: The present time.
+    package mutating func fill(
+        from health: PeerHealth, isOverdue: Bool = false, now: ContinuousClock.Instant
+    ) {
+        // A report or a packet may have come since the detector's last look.
+        isUp = health.isUp || health.failure == nil && role != "down"
         failure = health.failure
+        if isUp, isOverdue, wasHeard {
+            isUp = false
+            failure = .silent
+        }
         if let heardAt = health.heardAt { lastContactMs = max(0, (now - heardAt).milliseconds) }
-        guard failure != nil, !isUp else { return }
+        if isUp, role == "down" {
+            // It sends packets, but is neither this node's leader nor its learner.
+            role = Status.Role.looking.rawValue
+            lacksReport = true
+        }
+        guard !isUp else { return }
         role = "down"
         phase = nil
         lagMs = nil
