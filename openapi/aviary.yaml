@@ -3661,7 +3661,7 @@ paths:
       operationId: readCluster
       summary: The ensemble as this node sees it. Works without a quorum.
       description: |
-        The `ETag` stays the same if only zxids, lags or times change. With a wait and
+        The `ETag` changes with `condition`, and stays the same if only zxids, lags or times change. With a wait and
         `If-None-Match`, the request is held until the tag changes. With `Accept:
         text/event-stream`, the response is a stream of messages. Each message `cluster` contains the
         whole object. The node sends it at once, then whenever the tag changes, and at least once a
@@ -5445,7 +5445,17 @@ components:
         epoch: {type: integer, format: int64}
         leader: {type: [integer, 'null'], format: int64}
         zxid: {$ref: '#/components/schemas/Zxid'}
+        condition:
+          description: >-
+            The verdict. `down`: there is no leader, so writes fail. `attention`: there is one, but
+            `advice` is not empty. `ok`: neither. A node of 0.7 lacks it.
+          type: string
+          enum: [ok, attention, down]
         healthy: {type: boolean, description: Whether there is a leader with a quorum.}
+        electing:
+          description: >-
+            Present in the first 5 s without a leader, unless too many voters are known to have failed.
+          type: boolean
         failureTolerance:
           type: integer
           description: How many more voters may fail before there is no quorum.

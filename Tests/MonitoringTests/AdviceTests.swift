@@ -1,6 +1,8 @@
+import JSON
 import Jute
 import Testing
 
+@testable import APITypes
 @testable import Monitoring
 
 @Suite struct AdviceTests {
@@ -54,6 +56,31 @@ import Testing
         let member = FindingTests().view(freeze).members[2]
         #expect(member.role == "down" && !member.isUp && member.failure == .silent)
         #expect(text(freeze).contains("does not answer") && !text(freeze).contains("MTU"))
+    }
+
+    @Test(arguments: [(1, 0, true), (1, 1, true), (1, 2, false), (5, 0, false)])
+    func `an election that has just begun is called that`(
+        seconds: Int, failures: Int, isElecting: Bool
+    ) {
+        var view = FindingTests().view(leader: nil) { $0.role = "down" }
+        view.leaderlessFor = .seconds(seconds)
+        for index in (0..<3).suffix(failures) { view.members[index].failure = .gone }
+        #expect(view.advice[0].problem.contains("just begun") == isElecting)
+        #expect(view.advice.contains(where: \.isCritical) == !isElecting)
+        if isElecting { #expect(view.advice.count == 1 + failures) }
+    }
+
+    @Test func `the condition is the verdict, and a change of it wakes a long poll`() throws {
+        let views = [
+            FindingTests().view { _ in },
+            FindingTests().view { $0.setUp?.recordTreeUsage(usedPercent: 90, isFull: false) },
+            FindingTests().view { $0.alarms = ["held"] },
+            FindingTests().view { $0.isRemoved = true },
+            FindingTests().view(leader: nil) { _ in },
+        ]
+        let conditions = try views.map { try JSONParser.parse($0.json)["condition"]?.text }
+        #expect(conditions == ["ok", "ok", "attention", "attention", "down"])
+        #expect(Set(views.map(\.tag.opaque)).count == views.count)
     }
 
     @Test func `a node without a leader says that others have one`() {

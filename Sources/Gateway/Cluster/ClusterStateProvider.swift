@@ -166,6 +166,7 @@ final class ClusterStateProvider: Sendable {
                     ? Dictionary(learners) { max($0, $1) }
                     : reports[leader]?.report.acknowledged ?? [:])
         }
+        view.leaderlessFor = status.leaderlessFor
         view.keyRetentionMs = context.keyRetentionMs.load(ordering: .relaxed)
         view.findings = view.collectFindings(
             now: node.wallClock, expectsBackups: options.expectsBackups)

@@ -52,6 +52,11 @@ extension ClusterView {
 
     private var leaderAdvice: Advice? {
         if isHealthy { return nil }
+        if isElecting {
+            return Advice(
+                problem: "An election has just begun, and writes wait for its end.",
+                action: "Look again in a few seconds.")
+        }
         if members.contains(where: { $0.role == "follower" && $0.phase == "broadcast" }) {
             return Advice(
                 isCritical: true,
@@ -92,6 +97,8 @@ extension ClusterView {
         if member.isRemoved {
             found.append(
                 Advice(problem: "\(node) was removed, but still runs.", action: "Stop it."))
+        } else if isElecting, member.failure == nil {
+            // Members report to each other once there is a leader.
         } else if member.lacksReport, member.failure == nil {
             let action =
                 isHealthy

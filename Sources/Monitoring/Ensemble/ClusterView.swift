@@ -24,8 +24,13 @@ package struct ClusterView: Equatable, Sendable {
     package var findings: [Finding] = []
     /// Lags are measured against this zxid, because a newer one would count the age of the reports.
     private var leaderZxidOfReports: Zxid?
+    /// For how long this node has had no leader; nil while it has one.
+    package var leaderlessFor: Duration?
     /// The shortest `idempotency.retention` among the members.
     package var keyRetentionMs: Int64 = KeyRetention.usualMs
+
+    /// A longer election needs an administrator's attention.
+    private static let usualElection: Duration = .seconds(5)
 
     package init(
         id: String? = nil, name: String? = nil, epoch: Epoch, leader: PeerID? = nil, zxid: Zxid,
@@ -49,6 +54,14 @@ package struct ClusterView: Equatable, Sendable {
     /// Whether there is a leader. A leader always has a quorum, because a leader that loses its
     /// quorum stops leading.
     var isHealthy: Bool { leader != nil }
+
+    /// Whether an election has just begun, and nothing is known that could prevent its end.
+    var isElecting: Bool {
+        guard !isHealthy, let leaderlessFor, leaderlessFor < Self.usualElection,
+            recovery.state != .held
+        else { return false }
+        return quorum.isQuorum(Set(members.filter { $0.failure == nil }.map(\.id)))
+    }
 
     /// How many more voters can fail while the ensemble keeps its quorum. In a hierarchical quorum
     /// some voters have more weight than others, so this is the number for the worst case.
@@ -97,6 +110,7 @@ package struct ClusterView: Equatable, Sendable {
     /// important for a waiting client.
     package var tag: EntityTag {
         var text = "\(id ?? "")|\(epoch)|\(leader ?? -1)|\(isHealthy)|\(alarms)|\(recovery)"
+        text += isElecting ? "|electing" : advice.isEmpty ? "" : "|attention"
         for member in members {
             text += "|\(member.id) \(member.role) \(member.phase ?? "") \(member.alarms)"
             text += " \(member.isUp) \(member.failure?.rawValue ?? "") \(member.isLeftBehind)"
@@ -120,13 +134,16 @@ package struct ClusterView: Equatable, Sendable {
         let leaderZxid =
             leaderZxidOfReports ?? members.first { $0.id == leader }?.zxid
             ?? (isHealthy ? zxid : nil)
+        let advice = advice
         return JSONWriter.object(reserving: 512 + 384 * members.count) { json in
             json.member("id", id)
             json.member("name", name)
             json.member("epoch", epoch)
             json.member("leader", leader)
             json.member("zxid", zxid)
+            json.member("condition", Condition(isHealthy: isHealthy, advice: advice).rawValue)
             json.member("healthy", isHealthy)
+            if isElecting { json.member("electing", true) }
             json.member("failureTolerance", failureTolerance)
             json.member("znodes", znodes)
             json.member("sessions", sessions)
@@ -139,5 +156,14 @@ package struct ClusterView: Equatable, Sendable {
             json.member("notices", notices)
             json.member("recovery", recovery)
         }
+    }
+}
+
+/// The verdict on the ensemble. The exit status of `aviary status` follows it.
+private enum Condition: String {
+    case ok, attention, down
+
+    init(isHealthy: Bool, advice: [Advice]) {
+        self = !isHealthy ? .down : advice.isEmpty ? .ok : .attention
     }
 }
