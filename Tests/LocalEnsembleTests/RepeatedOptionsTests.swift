@@ -105,7 +105,7 @@ import Testing
                 }
             }
         }
-        #expect(repeating == ["--acl", "--allow", "--claim", "--rights"])
+        #expect(repeating == ["--acl", "--allow", "--claim", "--except", "--rights"])
         #expect(
             hidden.subtracting(ConfigurationKey.all.filter(\.isSecret).map(\.flag)) == [
                 "--cancel", "--check", "--check-command", "--held-token", "--message", "--prefix",
