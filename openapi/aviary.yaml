@@ -1703,11 +1703,14 @@ paths:
     get:
       tags: [cluster]
       operationId: readTimeline
-      summary: The ensemble's load in the last hour, and its last 200 incidents.
-      description: Each node keeps what it has seen in memory, so the lists begin with its start.
+      summary: The last hour of the ensemble, with its outages, its load and each member's role.
+      description: |
+        Each node keeps this in memory. A node that has restarted, or was paused or cut off, asks
+        another member for what it has missed, a few seconds after it has a leader again. Times are
+        milliseconds since 1970, by this node's clock. A node of 0.7 has only `samples` and `incidents`.
       responses:
         '200':
-          description: Both lists, oldest first.
+          description: Each list begins with its oldest entry.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Timeline'}
@@ -5356,6 +5359,63 @@ components:
       type: object
       required: [samples, incidents]
       properties:
+        now: {type: integer, format: int64}
+        outages:
+          description: >-
+            Each time of at least half a second without a leader. It begins when the last leader and a
+            quorum were last heard.
+          type: array
+          items:
+            type: object
+            required: [from, to, durationMs, cutOff]
+            properties:
+              from: {type: integer, format: int64}
+              to: {type: [integer, 'null'], format: int64, description: Null while the outage lasts.}
+              durationMs: {type: integer, format: int64}
+              cutOff:
+                description: >-
+                  Whether the node that saw it reached no quorum. Until it has asked them, the other
+                  members may have had a leader.
+                type: boolean
+        elections:
+          description: Each change of the leader, also a planned one.
+          type: array
+          items:
+            type: object
+            required: [time, leader]
+            properties:
+              time: {type: integer, format: int64}
+              leader: {type: integer, format: int64}
+        lanes:
+          description: What each member has done. Nothing is known of a time between two spans.
+          type: array
+          items:
+            type: object
+            required: [member, spans]
+            properties:
+              member: {type: integer, format: int64}
+              spans:
+                type: array
+                items:
+                  type: object
+                  required: [from, to, state]
+                  properties:
+                    from: {type: integer, format: int64}
+                    to: {type: integer, format: int64}
+                    state:
+                      description: >-
+                        `leading`, `following` (also an observer), `electing` (also while it
+                        synchronizes), `down` or `held`.
+                      type: string
+        unknown:
+          description: The parts of the last hour that this node cannot tell.
+          type: array
+          items:
+            type: object
+            required: [from, to]
+            properties:
+              from: {type: integer, format: int64}
+              to: {type: integer, format: int64}
         samples:
           description: >-
             One for each five seconds. The rates are means for all nodes together, rounded up. The
@@ -5368,12 +5428,15 @@ components:
               time: {type: integer, format: int64}
               readsPerSecond: {type: integer}
               writesPerSecond: {type: integer}
+              failedReadsPerSecond: {type: integer}
+              failedWritesPerSecond: {type: integer}
               p50Us: {type: [integer, 'null']}
               p99Us: {type: [integer, 'null']}
               waiting: {type: integer}
               sessions: {type: integer}
               diskPercent: {type: [integer, 'null']}
         incidents:
+          description: The last 200. A failure has the time at which its member was last heard.
           type: array
           items:
             type: object

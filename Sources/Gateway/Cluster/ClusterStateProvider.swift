@@ -19,7 +19,7 @@ final class ClusterStateProvider: Sendable {
     private let gate: OriginCheck
     private let metrics: RequestMetrics
     let meter: ProcessMeter
-    private let past: Mutex<Timeline> = Mutex(Timeline())
+    private let past: Mutex<Timeline>
     private let keyRetention: Mutex<KeyRetention> = Mutex(KeyRetention())
     /// The newest result of `clusterState`, for `recentClusterState`.
     private let lastClusterState = Mutex<ClusterState?>(nil)
@@ -38,10 +38,24 @@ final class ClusterStateProvider: Sendable {
         self.members = members
         self.gate = gate
         self.metrics = metrics
+        past = Mutex(Timeline(of: context.node.id))
         meter = ProcessMeter(context, members)
     }
 
     var timeline: Timeline { past.withLock { $0 } }
+
+    /// Asks another member for the time that this node has missed, if that is due.
+    func completeTimeline() async {
+        guard past.withLock({ $0.isDueToAsk(at: node.wallClock) }) else { return }
+        // The member that has run longest knows most.
+        let uptimes = members.provenReports.compactMapValues { $0.process?.uptimeMs }
+        guard !uptimes.isEmpty else { return }
+        past.withLock { $0.noteAsked() }
+        for (id, _) in uptimes.sorted(by: { $0.value > $1.value }) {
+            let answer = await members.queryMember(id, "/v1/cluster/timeline")
+            guard past.withLock({ $0.merge(answer, at: node.wallClock) }) == .hasGaps else { break }
+        }
+    }
 
     /// The state of the cluster now.
     func clusterState() -> ClusterState {
@@ -128,7 +142,7 @@ final class ClusterStateProvider: Sendable {
                     // The report stays valid until the detector's next look can call its member silent.
                     member.fill(
                         from: dated.report, age: now - dated.receivedAt,
-                        maxSilence: isOutdated ? .zero : maxSilence + 2 * SharedTimer.period,
+                        maxSilence: isOutdated ? .zero : maxSilence + SharedTimer.period * 2,
                         ensemble: status.isSynchronized ? name : nil)
                     // A leader that stops closes its HTTP port before it hands over.
                     if status.isSynchronized, member.role == "leader",
@@ -159,12 +173,11 @@ final class ClusterStateProvider: Sendable {
             recovery: RecoveryResource(node: node, options: options).nodeHealth(),
             znodes: znodes, sessions: status.sessions)
         if status.isSynchronized, let leader {
-            let learners = status.learners.filter(\.isActive).map { ($0.id, $0.acknowledged) }
-            view.catchUp(
-                with: status.id,
-                acknowledged: leader == status.id
-                    ? Dictionary(learners) { max($0, $1) }
-                    : reports[leader]?.report.acknowledged ?? [:])
+            var acknowledged: [PeerID: Zxid] = reports[leader]?.report.acknowledged ?? [:]
+            for learner in status.learners where learner.isActive {
+                acknowledged[learner.id] = learner.acknowledged
+            }
+            view.catchUp(with: status.id, acknowledged: acknowledged)
         }
         view.leaderlessFor = status.leaderlessFor
         view.keyRetentionMs = context.keyRetentionMs.load(ordering: .relaxed)

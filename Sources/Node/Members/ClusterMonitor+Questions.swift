@@ -16,7 +16,8 @@ extension ClusterMonitor {
         }
     }
 
-    private func queryMember(_ id: PeerID, _ target: String) async -> JSONValue {
+    /// Sends a GET to one member. Without a usable answer, the result is `.null`.
+    package func queryMember(_ id: PeerID, _ target: String) async -> JSONValue {
         var request = PeerRequest(target)
         request.maxBodyBytes = 2 << 20
         guard let url = addresses[id],

@@ -267,7 +267,7 @@ def test_an_outage_is_told_truly_and_stays_in_the_timeline(make_ensemble, visit)
     examine(page, "help")
     ensemble.start(2, 3).wait_ready()
     page = visit(ensemble[1])
-    for text in ("Node 2 is not heard", "There is no leader.", "Node 3 is back."):
+    for text in ("Node 2 has stopped.", "There is no leader.", "Node 3 is back."):
         expect(page.locator(".timeline")).to_contain_text(text)
     page.locator("svg").first.hover()
     expect(page.locator("figcaption").first).to_contain_text(re.compile(r"at \d\d:\d\d:\d\d"))

@@ -1,0 +1,219 @@
+import JSON
+import Jute
+import Testing
+import Zab
+
+@testable import Monitoring
+
+/// One node of three, which gets a view four times a second.
+private struct Watcher {
+    static let start: Int64 = 10_000_000
+
+    let id: PeerID
+    var timeline: Timeline
+    var now = start
+
+    init(_ id: PeerID, from second: Int64 = 0) {
+        self.id = id
+        timeline = Timeline(of: id)
+        now += second * 1_000
+    }
+
+    /// Sees these roles until a second. `silent` has the second in which members were last heard.
+    mutating func see(
+        _ roles: String, until second: Int64, silent: [PeerID: Int64] = [:], failedWrites: Int64 = 0
+    ) {
+        while now < Self.start + second * 1_000 {
+            now += 250
+            let members = roles.split(separator: " ").enumerated().map { index, role in
+                var member = ClusterMember(id: PeerID(index + 1), isVoter: true)
+                member.role = role == "held" ? "looking" : String(role)
+                member.alarms = role == "held" ? ["held"] : []
+                member.isUp = role != "down"
+                member.failure = member.isUp ? nil : .gone
+                member.lastContactMs = silent[member.id].map { now - Self.start - $0 * 1_000 } ?? 0
+                member.traffic = member.id == id ? .idle : nil
+                member.traffic?.failedWritesPerSecond = failedWrites
+                return member
+            }
+            let view = ClusterView(
+                epoch: 1, leader: members.first { $0.role == "leader" }?.id, zxid: .zero,
+                members: members, quorum: .majority(voters: [1, 2, 3]), alarms: [],
+                recovery: NodeHealth(state: .healthy))
+            timeline.record(view, at: now)
+        }
+    }
+
+    var json: JSONValue {
+        get throws { try JSONParser.parse(JSONWriter.object { timeline.write(to: &$0, now: now) }) }
+    }
+
+    @discardableResult
+    mutating func ask(_ other: Watcher) throws -> Timeline.MergeResult {
+        #expect(timeline.isDueToAsk(at: now))
+        timeline.noteAsked()
+        return try timeline.merge(other.json, at: now)
+    }
+
+    private func second(_ time: JSONValue?) -> String {
+        time?.integer.map { "\(max(0, $0 - Self.start) / 1_000)" } ?? ""
+    }
+
+    func periods(_ list: StaticString) throws -> [String] {
+        try (json[list]?.array ?? []).map { "\(second($0["from"]))-\(second($0["to"]))" }
+    }
+
+    func lane(_ id: Int) throws -> String {
+        try (json["lanes"]?.array?[id - 1]["spans"]?.array ?? []).map {
+            "\(second($0["from"])) \($0["state"]?.text ?? "")"
+        }.joined(separator: ", ")
+    }
+
+    var texts: [String] {
+        get throws { try (json["incidents"]?.array ?? []).compactMap { $0["text"]?.text } }
+    }
+
+    var leaders: [Int64] {
+        get throws { try (json["elections"]?.array ?? []).compactMap { $0["leader"]?.integer } }
+    }
+}
+
+@Suite struct TimelineTests {
+    /// Node 1 dies at 10. Node 2 freezes at 20, which its leader notices at 28. Both are back at 50.
+    private func survivor() -> Watcher {
+        var node = Watcher(3)
+        node.see("leader follower follower", until: 10)
+        node.see("down follower leader", until: 20, silent: [1: 10])
+        node.see("down follower leader", until: 28, silent: [1: 10, 2: 20])
+        node.see("down down looking", until: 50, silent: [1: 10, 2: 20], failedWrites: 40)
+        node.see("follower follower leader", until: 60)
+        return node
+    }
+
+    @Test func `the start of an ensemble is no outage and no election`() throws {
+        var node = Watcher(1)
+        node.see("looking looking looking", until: 3)
+        node.see("leader follower follower", until: 10)
+        #expect(try node.periods("outages") == [] && node.leaders == [])
+        #expect(try node.periods("unknown") == ["0-4"])
+    }
+
+    @Test func `an outage begins when its quorum was last heard`() throws {
+        let node = survivor()
+        #expect(try node.periods("outages") == ["20-50"] && node.leaders == [3, 3])
+        #expect(try node.lane(1) == "1 leading, 10 down, 50 following")
+        #expect(try node.lane(2) == "1 following, 20 down, 50 following")
+        #expect(try node.json["outages"]?.array?[0]["durationMs"] == .integer(30_000))
+    }
+
+    @Test func `an outage that lasts has no end, also at a node that has just started`() throws {
+        var node = Watcher(1)
+        node.see("looking down down", until: 4, silent: [2: -9, 3: -9])
+        #expect(try node.periods("outages") == [])
+        node.see("looking down down", until: 8, silent: [2: -9, 3: -9])
+        #expect(try node.periods("outages") == ["0-"])
+        #expect(!node.timeline.isDueToAsk(at: node.now))
+    }
+
+    @Test func `causes come first`() throws {
+        var node = Watcher(3)
+        node.see("leader follower follower", until: 10)
+        node.see("looking looking looking", until: 11, silent: [1: 10])
+        node.see("looking follower leader", until: 12, silent: [1: 10])
+        node.see("down follower leader", until: 13, silent: [1: 10])
+        let wanted = [
+            "Node 1 leads.", "Node 1 has stopped.", "There is no leader.", "Node 3 leads.",
+        ]
+        #expect(try node.texts == wanted)
+    }
+
+    @Test(arguments: [0, 3_000_000, -60_000] as [Int64])
+    func `a restarted node tells the same story, by its own clock`(skew: Int64) throws {
+        var other = survivor()
+        var node = Watcher(1, from: 48)
+        node.see("looking down looking", until: 50, silent: [2: 20])
+        node.see("follower follower leader", until: 60)
+        let answer = try other.json
+        // The other clock shows 60 s, whatever this one shows.
+        var shifted = Watcher(1, from: 48 + skew / 1_000)
+        shifted.see("follower follower leader", until: 60 + skew / 1_000)
+        _ = shifted.timeline.merge(answer, at: shifted.now)
+        let outage = try shifted.json["outages"]?.array?.first
+        #expect(outage?["from"] == .integer(Watcher.start + 20_000 + skew))
+        #expect(try node.ask(other) == .done)
+        #expect(try node.periods("outages") == ["20-50"] && node.periods("unknown") == ["0-1"])
+        #expect(try node.lane(1) == other.lane(1) && node.leaders == other.leaders)
+        #expect(try node.texts.contains("Node 1 has stopped."))
+        let failed = try node.json["samples"]?.array?.map { $0["failedWritesPerSecond"]?.integer }
+        #expect(failed?.contains(40) == true)
+        other.see("follower follower leader", until: 70)
+        node.see("follower follower leader", until: 70)
+        #expect(!node.timeline.isDueToAsk(at: node.now))
+    }
+
+    @Test func `a frozen node asks for its pause, and says if the other has missed it too`() throws
+    {
+        var node = Watcher(2)
+        node.see("leader follower follower", until: 10)
+        node.see("down follower leader", until: 20, silent: [1: 10])
+        node.now += 30_000
+        node.see("follower follower leader", until: 60)
+        #expect(try node.periods("unknown") == ["0-1", "20-51"])
+        var restarted = Watcher(1, from: 50)
+        restarted.see("follower follower leader", until: 60)
+        #expect(try node.ask(restarted) == .hasGaps)
+        #expect(try node.timeline.merge(survivor().json, at: node.now) == .done)
+        #expect(try node.lane(2) == "1 following, 20 down, 50 following")
+    }
+
+    @Test func `a node that was cut off learns that the others had a leader`() throws {
+        var (node, other) = (Watcher(1), Watcher(2))
+        node.see("follower leader follower", until: 10)
+        node.see("looking down down", until: 30, silent: [2: 10, 3: 10])
+        node.see("follower leader follower", until: 40)
+        other.see("follower leader follower", until: 10)
+        other.see("down leader follower", until: 30, silent: [1: 10])
+        other.see("follower leader follower", until: 40)
+        #expect(try node.periods("outages") == ["10-30"])
+        try node.ask(other)
+        #expect(try node.periods("outages") == [] && node.leaders == [])
+        #expect(try node.lane(2) == "1 leading" && !node.texts.contains("Node 2 has stopped."))
+    }
+
+    @Test(arguments: [
+        "null", #"{"samples":[],"incidents":[]}"#, #"{"now":-9223372036854775808}"#,
+    ])
+    func `a refusal leaves the time unknown`(answer: String) throws {
+        var node = Watcher(1, from: 48)
+        node.see("follower held leader", until: 60)
+        #expect(
+            try node.timeline.merge(JSONParser.parse(Array(answer.utf8)), at: node.now) == .done)
+        #expect(try node.periods("unknown") == ["0-49"] && node.lane(2) == "49 held")
+    }
+
+    @Test func `no number of another member makes the timeline trap`() throws {
+        let numbers = ["0", "-1", "10020000", "1125899906842624", "9223372036854775807", "null"]
+        for (now, from, to) in numbers.flatMap({ a in
+            numbers.flatMap { b in numbers.map { (a, b, $0) } }
+        }) {
+            let span =
+                #"[{"from":\#(from),"to":\#(to),"time":\#(from),"state":"down","kind":"alarm","text":"","writesPerSecond":\#(to)}]"#
+            let answer =
+                #"{"now":\#(now),"outages":\#(span),"samples":\#(span),"incidents":\#(span),"lanes":[{"member":1,"spans":\#(span)}]}"#
+            var node = Watcher(1, from: 48)
+            node.see("follower follower leader", until: 52)
+            _ = try node.timeline.merge(JSONParser.parse(Array(answer.utf8)), at: node.now)
+            node.see("follower follower leader", until: 53)
+            #expect(try node.lane(1).hasSuffix("following"))
+        }
+    }
+
+    @Test func `a clock that is set back drops its future, and an hour drops the past`() throws {
+        var node = survivor()
+        node.now -= 45_000
+        node.see("follower follower leader", until: 30)
+        #expect(try node.periods("outages") == [])
+        node.see("follower follower leader", until: 3_700)
+        #expect(try node.periods("unknown") == [] && node.lane(1) == "16 following")
+    }
+}
