@@ -27,7 +27,9 @@ struct StatusCommand: AdministrativeCommand {
         if format.json {
             output(json: cluster)
         } else {
-            show(cluster, seenBy: answer.header("Aviary-Node") ?? "?")
+            show(
+                cluster, lastHour: await lastHour(of: cluster, client),
+                seenBy: answer.header("Aviary-Node") ?? "?")
         }
         reportMissingMembers(of: cluster, client)
         let others = await endpoints(outside: cluster, client)
@@ -75,19 +77,24 @@ struct StatusCommand: AdministrativeCommand {
         return found
     }
 
-    private func show(_ cluster: JSONValue, seenBy node: String) {
-        let tolerance = cluster["failureTolerance"]?.integer ?? 0
-        let failures =
-            tolerance == 0
-            ? "if a node fails, writes stop"
-            : tolerance == 1 ? "1 node may fail" : "\(tolerance) nodes may fail"
-        let isFollowed = cluster[all: "members"].contains {
-            $0["role"]?.string == "follower" && $0["phase"]?.string == "broadcast"
+    /// The line about the last hour. Nil if there is nothing to say.
+    private func lastHour(of cluster: JSONValue, _ client: EnsembleClient) async
+        -> String?
+    {
+        // A node of 0.7 knows no outages.
+        guard cluster["condition"] != nil else { return nil }
+        do {
+            let request = Request(.GET, "/v1/cluster/timeline")
+            let timeline = try await client.send(request, within: .zero).json()
+            return StatusText.lastHour(of: timeline) { TimeText.local($0, "%H:%M:%S") }
+        } catch {
+            printNotice("the last hour is not shown: \(error)")
+            return nil
         }
-        let summary =
-            cluster["healthy"] == .bool(true)
-            ? "Node \(cluster[cell: "leader"]) leads; \(failures)."
-            : isFollowed ? "This node has no leader." : "There is no leader."
+    }
+
+    private func show(_ cluster: JSONValue, lastHour: String?, seenBy node: String) {
+        let summary = StatusText.summary(of: cluster)
         output(line: "\(summary) \(cluster[cell: "znodes"]) znodes. As seen by node \(node):\n")
         let head = [
             "NODE", "ROLE", "ADDRESS", "ZXID", "LAG", "READS/S", "WRITES/S", "DISK FREE", "VERSION",
@@ -101,7 +108,9 @@ struct StatusCommand: AdministrativeCommand {
             return [
                 member[cell: "id"], isHeld ? "held" : role + (phase ?? behind),
                 member["addresses"]?[cell: "url"] ?? "-", member[cell: "zxid"], member[cell: "lag"],
-                traffic[cell: "readsPerSecond"], traffic[cell: "writesPerSecond"],
+                StatusText.rate(traffic["readsPerSecond"], failed: traffic["failedReadsPerSecond"]),
+                StatusText.rate(
+                    traffic["writesPerSecond"], failed: traffic["failedWritesPerSecond"]),
                 member["disk"]?["freeBytes"]?.integer.map(sizeText) ?? "-", member[cell: "version"],
             ]
         }
@@ -112,12 +121,7 @@ struct StatusCommand: AdministrativeCommand {
         if cluster["id"]?.string != nil {
             output(line: "\nEnsemble: \(cluster[cell: "id"]).\(backup)")
         }
-        let all =
-            cluster[all: "advice"].map { ($0[cell: "severity"].uppercased(), $0) }
-            + cluster[all: "notices"].map { ("NOTICE", $0) }
-        for (label, advice) in all {
-            output(line: "\n\(label): \(advice[cell: "problem"])")
-            output(line: "  What to do: \(advice[cell: "action"])")
-        }
+        if let lastHour { output(line: (cluster["id"]?.string == nil ? "\n" : "") + lastHour) }
+        for line in StatusText.advice(of: cluster) { output(line: line) }
     }
 }

@@ -1,0 +1,69 @@
+import JSON
+import Text
+
+/// The sentences and cells of `aviary status` that are more than a copy of one field.
+enum StatusText {
+    /// The first line, without the name of the node that has answered.
+    static func summary(of cluster: JSONValue) -> String {
+        guard cluster["healthy"] == .bool(true) else {
+            if cluster["electing"] == .bool(true) { return "An election has just begun." }
+            let isFollowed = cluster[all: "members"].contains {
+                $0["role"]?.string == "follower" && $0["phase"]?.string == "broadcast"
+            }
+            return isFollowed ? "This node has no leader." : "There is no leader."
+        }
+        let tolerance = cluster["failureTolerance"]?.integer ?? 0
+        let failures =
+            tolerance == 0
+            ? "if a node fails, writes stop" : "\(counted(Int(tolerance), "node")) may fail"
+        return "Node \(cluster[cell: "leader"]) leads; \(failures)."
+    }
+
+    /// The requests that have succeeded, and beside them those that have failed.
+    static func rate(_ answered: JSONValue?, failed: JSONValue?) -> String {
+        guard let answered = answered?.integer else { return "-" }
+        guard let failed = failed?.integer, failed > 0, answered >= 0 else { return "\(answered)" }
+        return "\(max(0, answered - failed)) (\(failed) failed)"
+    }
+
+    /// The line about the outages and elections of a timeline; nil if it has none.
+    static func lastHour(of timeline: JSONValue, clock: (Int64) -> String) -> String? {
+        let outages = timeline[all: "outages"]
+        let elections = timeline[all: "elections"].count
+        var parts: [String] = []
+        let lengths = outages.map { (outage: $0, milliseconds: $0["durationMs"]?.integer ?? 0) }
+        if let (outage, milliseconds) = lengths.max(by: { $0.milliseconds < $1.milliseconds }) {
+            let length = "\(max(1, (milliseconds / 500 + 1) / 2)) s"
+            let start = clock(outage["from"]?.integer ?? 0)
+            let details =
+                outage["to"] == .null
+                ? "\(length) so far, from \(start)" : "\(length), from \(start)"
+            parts.append(
+                "\(counted(outages.count, "outage")) (\(outages.count > 1 ? "the longest " : "")\(details))"
+            )
+        }
+        if elections > 0 { parts.append(counted(elections, "election")) }
+        return parts.isEmpty ? nil : "In the last hour: \(parts.joined(separator: ", "))."
+    }
+
+    /// The advice and the notices. Problems with one remedy stand together, above that remedy.
+    static func advice(of cluster: JSONValue) -> [String] {
+        let all =
+            cluster[all: "advice"].map { (label: $0[cell: "severity"].uppercased(), json: $0) }
+            + cluster[all: "notices"].map { (label: "NOTICE", json: $0) }
+        var groups: [(problems: [String], action: String)] = []
+        for (label, advice) in all {
+            let problem = "\(label): \(advice[cell: "problem"])"
+            if let index = groups.firstIndex(where: { $0.action == advice[cell: "action"] }) {
+                groups[index].problems.append(problem)
+            } else {
+                groups.append(([problem], advice[cell: "action"]))
+            }
+        }
+        return groups.flatMap { [""] + $0.problems + ["  What to do: \($0.action)"] }
+    }
+
+    private static func counted(_ count: Int, _ noun: String) -> String {
+        "\(count) \(noun)\(count == 1 ? "" : "s")"
+    }
+}
