@@ -115,6 +115,23 @@ private struct Watcher {
         #expect(!node.timeline.isDueToAsk(at: node.now))
     }
 
+    @Test func `a failure is dated back across the guesses that came before its detection`() throws
+    {
+        var node = Watcher(1)
+        node.see("leader follower follower", until: 13, silent: [:])
+        node.see("leader looking follower", until: 14, silent: [2: 10])
+        node.see("leader down follower", until: 15, silent: [2: 10])
+        #expect(try node.lane(2) == "1 following, 10 down")
+    }
+
+    @Test func `the age of a poll does not lengthen an election`() throws {
+        var node = Watcher(1)
+        node.see("follower leader follower", until: 10)
+        node.see("looking down looking", until: 11, silent: [1: 9, 2: 10, 3: 9])
+        node.see("leader down follower", until: 12, silent: [2: 10])
+        #expect(try node.periods("outages") == ["10-11"])
+    }
+
     @Test func `causes come first`() throws {
         var node = Watcher(3)
         node.see("leader follower follower", until: 10)

@@ -31,14 +31,16 @@ struct Availability: Sendable {
         recordService(view, during: period)
         for member in view.members {
             guard let state = MemberState(member) else { continue }
-            var start = period.lowerBound
-            if state == .down, let age = member.lastContactMs,
-                let last = lanes[member.id]?.spans.last,
-                last.value != .down, last.period.upperBound == start
+            var lane = lanes.removeValue(forKey: member.id) ?? Track()
+            if state == .down, lane.spans.last?.value != .down, let age = member.lastContactMs,
+                case let heard = period.upperBound - age, heard < period.lowerBound
             {
-                start = min(start, max(period.upperBound - age, last.period.lowerBound + 1))
+                for span in lane.spans(in: heard..<period.lowerBound) {
+                    lane.set(.down, during: span.period)
+                }
             }
-            lanes[member.id, default: Track()].set(state, during: start..<period.upperBound)
+            lane.set(state, during: period)
+            lanes[member.id] = lane
         }
         let horizon = period.upperBound - Timeline.lengthMs
         service.dropSpans(endingBefore: horizon)
@@ -59,7 +61,11 @@ struct Availability: Sendable {
         }
         var start = period.lowerBound
         if let last {
-            let heard = period.upperBound - view.ageOfQuorum(with: leader)
+            let quorumAge = view.ageOfQuorum(with: leader)
+            let leaderAge = view.members.first { $0.id == leader }?.lastContactMs ?? 0
+            // Only a leader hears all members all the time. A follower polls the others.
+            let isOfPolls = quorumAge <= Self.recentMs && leaderAge > 0
+            let heard = period.upperBound - (isOfPolls ? leaderAge : quorumAge)
             start =
                 isInOutage ? last.period.lowerBound : min(start, max(heard, last.period.lowerBound))
         }
