@@ -83,6 +83,17 @@ import Testing
         #expect(Set(views.map(\.tag.opaque)).count == views.count)
     }
 
+    @Test func `a node's own pause is no silence of the others`() {
+        let start = ContinuousClock.now
+        var detector = FailureDetector(timeout: .seconds(10), now: start)
+        let silences = [250, 500, 4_900, 5_150].map { milliseconds in
+            let evidence = PeerEvidence(heardAt: start, isConnected: true)
+            _ = detector.updateHealth(at: [2: evidence], now: start + .milliseconds(milliseconds))
+            return detector.silence(of: 2)
+        }
+        #expect(silences == [250, 500, 0, 250].map { Duration.milliseconds($0) })
+    }
+
     @Test func `a node without a leader says that others have one`() {
         let advice = text(leader: nil) { $0.phase = "broadcast" }
         #expect(advice.contains("Other members still follow") && !advice.contains("Start the"))

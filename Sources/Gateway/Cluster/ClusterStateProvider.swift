@@ -3,7 +3,6 @@ import Jute
 import Monitoring
 import Node
 import NodeCore
-import PeerTransport
 import Replica
 import Storage
 import Synchronization
@@ -139,10 +138,11 @@ final class ClusterStateProvider: Sendable {
                         status.silentLeaders[id].map {
                             ContinuousClock.Instant(nodeTime: $0) >= dated.receivedAt
                         } == true
-                    // The report stays valid until the detector's next look can call its member silent.
+                    // The report can be a poll older than the last packet. It stays valid until
+                    // the detector can call its member silent.
                     member.fill(
                         from: dated.report, age: now - dated.receivedAt,
-                        maxSilence: isOutdated ? .zero : maxSilence + SharedTimer.period * 2,
+                        maxSilence: isOutdated ? .zero : maxSilence + .milliseconds(1_500),
                         ensemble: status.isSynchronized ? name : nil)
                     // A leader that stops closes its HTTP port before it hands over.
                     if status.isSynchronized, member.role == "leader",

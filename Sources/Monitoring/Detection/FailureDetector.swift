@@ -100,12 +100,15 @@ package struct FailureDetector: Sendable {
     /// Silence before this time does not count: this node itself was paused then, or had not
     /// started yet.
     private var listeningSince: ContinuousClock.Instant
+    /// The same for `silence`, which also leaves out short pauses.
+    private var awakeSince: ContinuousClock.Instant
     private var memories: [PeerID: Memory] = [:]
 
     package init(timeout: Duration, now: ContinuousClock.Instant) {
         self.timeout = timeout
         lastLook = now
         listeningSince = now
+        awakeSince = now
     }
 
     package func health(of peer: PeerID) -> PeerHealth { memories[peer]?.health ?? PeerHealth() }
@@ -113,7 +116,7 @@ package struct FailureDetector: Sendable {
     /// For how long this node has listened to a member in vain. Its own pauses do not count.
     package func silence(of peer: PeerID) -> Duration {
         guard let memory = memories[peer] else { return .zero }
-        return lastLook - max(memory.health.heardAt ?? memory.knownSince, listeningSince)
+        return lastLook - max(memory.health.heardAt ?? memory.knownSince, awakeSince)
     }
 
     /// How often each kind of failure has begun.
@@ -140,6 +143,7 @@ package struct FailureDetector: Sendable {
     ) -> [HealthChange] {
         // If this node itself was paused, the silence of the other members is counted from now on.
         if now - lastLook > timeout / 2 { listeningSince = now }
+        if now - lastLook > min(timeout / 2, .seconds(1)) { awakeSince = now }
         let knownSince = lastLook
         lastLook = now
         memories = memories.filter { evidence[$0.key] != nil }
