@@ -5374,8 +5374,8 @@ components:
               durationMs: {type: integer, format: int64}
               cutOff:
                 description: >-
-                  Whether the node that saw it reached no quorum. Until it has asked them, the other
-                  members may have had a leader.
+                  Whether the node that saw it reached no quorum. While such an outage lasts, the other
+                  members may have a leader. If they had one, the node drops the outage afterwards.
                 type: boolean
         elections:
           description: Each change of the leader, also a planned one.

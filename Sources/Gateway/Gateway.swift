@@ -86,7 +86,9 @@ package final class Gateway: HTTPHandler {
             $0.context.clientCounts.sample(now: $0.node.wallClock)
             $0.context.clientWatch.refreshNotices()
         }
-        tasks.start(pause: .seconds(1), of: handlers.cluster.watch) { await $0.completeTimeline() }
+        tasks.start(pause: SharedTimer.period, of: handlers.cluster.watch) {
+            await $0.completeTimeline()
+        }
         tasks.start(pause: Freshness.confirmationInterval, of: freshness) { $0.confirmStateIfOld() }
     }
 

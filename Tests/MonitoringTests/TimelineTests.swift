@@ -51,7 +51,7 @@ private struct Watcher {
     @discardableResult
     mutating func ask(_ other: Watcher) throws -> Timeline.MergeResult {
         #expect(timeline.isDueToAsk(at: now))
-        timeline.noteAsked()
+        timeline.noteAsked(at: now)
         return try timeline.merge(other.json, at: now)
     }
 
@@ -112,7 +112,18 @@ private struct Watcher {
         #expect(try node.periods("outages") == [])
         node.see("looking down down", until: 8, silent: [2: -9, 3: -9])
         #expect(try node.periods("outages") == ["0-"])
+        node.timeline.noteAsked(at: node.now)
         #expect(!node.timeline.isDueToAsk(at: node.now))
+    }
+
+    @Test func `a node that has just started asks at once, and later for the rest`() throws {
+        var (node, other) = (Watcher(1, from: 59), survivor())
+        node.see("follower follower leader", until: 60)
+        #expect(try node.ask(other) == .done && node.periods("outages") == ["20-50"])
+        #expect(!node.timeline.isDueToAsk(at: node.now))
+        node.see("follower follower leader", until: 63)
+        other.see("follower follower leader", until: 63)
+        #expect(try node.ask(other) == .done && node.periods("unknown") == ["0-1"])
     }
 
     @Test func `a failure is dated back across the guesses that came before its detection`() throws
@@ -178,15 +189,18 @@ private struct Watcher {
         #expect(try node.periods("unknown") == ["0-1", "20-51"])
         var restarted = Watcher(1, from: 50)
         restarted.see("follower follower leader", until: 60)
-        #expect(try node.ask(restarted) == .hasGaps)
+        #expect(try node.ask(restarted) == .incomplete)
         #expect(try node.timeline.merge(survivor().json, at: node.now) == .done)
         #expect(try node.lane(2) == "1 following, 20 down, 50 following")
     }
 
-    @Test func `a node that was cut off learns that the others had a leader`() throws {
+    @Test(arguments: [true, false])
+    func `a node that was cut off learns that the others had a leader`(reachesNode3: Bool) throws {
         var (node, other) = (Watcher(1), Watcher(2))
         node.see("follower leader follower", until: 10)
-        node.see("looking down down", until: 30, silent: [2: 10, 3: 10])
+        node.see(
+            reachesNode3 ? "looking down follower" : "looking down down", until: 30,
+            silent: reachesNode3 ? [2: 10] : [2: 10, 3: 10])
         node.see("follower leader follower", until: 40)
         other.see("follower leader follower", until: 10)
         other.see("down leader follower", until: 30, silent: [1: 10])
@@ -204,7 +218,8 @@ private struct Watcher {
         var node = Watcher(1, from: 48)
         node.see("follower held leader", until: 60)
         #expect(
-            try node.timeline.merge(JSONParser.parse(Array(answer.utf8)), at: node.now) == .done)
+            try node.timeline.merge(JSONParser.parse(Array(answer.utf8)), at: node.now)
+                == .incomplete)
         #expect(try node.periods("unknown") == ["0-49"] && node.lane(2) == "49 held")
     }
 

@@ -47,12 +47,14 @@ final class ClusterStateProvider: Sendable {
     func completeTimeline() async {
         guard past.withLock({ $0.isDueToAsk(at: node.wallClock) }) else { return }
         // The member that has run longest knows most.
-        let uptimes = members.provenReports.compactMapValues { $0.process?.uptimeMs }
+        let uptimes = members.provenReports.mapValues { $0.process?.uptimeMs ?? 0 }
         guard !uptimes.isEmpty else { return }
-        past.withLock { $0.noteAsked() }
+        past.withLock { $0.noteAsked(at: node.wallClock) }
         for (id, _) in uptimes.sorted(by: { $0.value > $1.value }) {
             let answer = await members.queryMember(id, "/v1/cluster/timeline")
-            guard past.withLock({ $0.merge(answer, at: node.wallClock) }) == .hasGaps else { break }
+            guard past.withLock({ $0.merge(answer, at: node.wallClock) }) == .incomplete else {
+                break
+            }
         }
     }
 

@@ -9,7 +9,7 @@ import Zab
 struct Availability: Sendable {
     enum Service: Equatable, Sendable {
         case served
-        /// A node that is cut off from a quorum cannot know whether the others have a leader.
+        /// `isCutOff` says that the node has reached no quorum, so the others may have had a leader.
         case outage(isCutOff: Bool)
     }
 
@@ -18,7 +18,7 @@ struct Availability: Sendable {
     /// A shorter election only delays writes, and may fall between two views.
     private static let minOutageMs: Int64 = 500
     /// A member that was heard this recently counts as reachable. Polls are a second apart.
-    private static let recentMs: Int64 = 2_000
+    static let recentMs: Int64 = 2_000
     /// The lanes of replaced members stay for an hour, but a peer must not be able to add any number.
     private static let maxLanes: Int = 255
 
@@ -86,7 +86,7 @@ struct Availability: Sendable {
     ///
     /// - Returns: The periods that were taken.
     mutating func take(from account: TimelineAccount, during window: Period) -> [Period] {
-        let doubtful = service.spans(in: window).filter { $0.value == .outage(isCutOff: true) }
+        let doubtful = service.spans(in: window).filter { $0.value != .served }
         let taken =
             service.gaps(in: window).flatMap(account.service.spans)
             + doubtful.map(\.period).flatMap(account.service.spans)

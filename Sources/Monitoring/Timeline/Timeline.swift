@@ -10,13 +10,13 @@ package import Jute
 package struct Timeline: Sendable {
     package enum MergeResult: Sendable {
         case done
-        /// The member has missed some of that time too, so another one may know more.
-        case hasGaps
+        /// The member has refused, or has missed some of that time too. Another one may know more.
+        case incomplete
     }
 
     static let lengthMs: Int64 = 3_600_000
     /// Views come four times a second. A longer gap is a pause of this node, or a jump of its clock.
-    private static let maxGapMs: Int64 = 2_000
+    private static let maxGapMs: Int64 = 1_000
     /// After a start or a pause, the views count when they have shown a leader for this long.
     private static let settlingMs: Int64 = 1_500
     /// If there is still no leader after this long, the ensemble has an outage.
@@ -31,6 +31,7 @@ package struct Timeline: Sendable {
     private var leaderSince: Int64?
     /// Whether another member may know a time that this node does not.
     private var hasMissedTime: Bool = true
+    private var hasAsked: Bool = false
 
     package init(of node: PeerID) { incidents = IncidentLog(of: node) }
 
@@ -55,30 +56,42 @@ package struct Timeline: Sendable {
             settlingSince = nil
         }
         availability.record(view, during: start..<time)
-        if availability.service.spans.last?.value == .outage(isCutOff: true) {
+        // Only another member can tell whether an outage was more than this node's own.
+        if let last = availability.service.spans.last, last.value != .served,
+            last.period.count > Availability.recentMs
+        {
             hasMissedTime = true
         }
     }
 
-    /// Whether to ask another member now. It must have had the time to notice this node's return.
+    /// Whether to ask another member now. After its start, a node asks at once, because a rolling
+    /// restart soon reaches the others. It asks for the rest when they have noticed its return.
     package func isDueToAsk(at time: Int64) -> Bool {
-        hasMissedTime && leaderSince.map { time - $0 >= Self.settlingMs + 1_000 } == true
+        lastRecord != nil && !hasAsked || hasMissedTime && isSettled(at: time)
+    }
+
+    private func isSettled(at time: Int64) -> Bool {
+        leaderSince.map { time - $0 >= Self.settlingMs + 1_000 } == true
     }
 
     /// A refusal leaves the time unknown, so the node does not ask again for it.
-    package mutating func noteAsked() { hasMissedTime = false }
+    package mutating func noteAsked(at time: Int64) {
+        hasAsked = true
+        if isSettled(at: time) { hasMissedTime = false }
+    }
 
     /// Takes from another member's timeline what this node has missed.
     package mutating func merge(_ answer: JSONValue, at time: Int64) -> MergeResult {
         guard let end = lastRecord, let account = TimelineAccount(answer, receivedAt: time) else {
-            return .done
+            return .incomplete
         }
         let window = end - Self.lengthMs..<end
         let taken = availability.take(from: account, during: window)
         load.take(from: account, during: taken)
         incidents.take(from: account, during: taken)
         let gaps = availability.service.gaps(in: window)
-        return gaps.contains { $0.lowerBound > window.lowerBound } ? .hasGaps : .done
+        let hasHole = gaps.contains { $0.lowerBound > window.lowerBound && $0.upperBound < end }
+        return hasHole ? .incomplete : .done
     }
 
     package func write(to json: inout JSONWriter, now: Int64) {

@@ -23,7 +23,12 @@ struct TimelineAccount {
         offset = abs(now - theirs) < Self.minOffsetMs ? 0 : now - theirs
         samples = json["samples"]?.array ?? []
         incidents = json["incidents"]?.array ?? []
-        let end = theirs + offset
+        // The member's record ends a moment before its answer.
+        let spans = (json["lanes"]?.array ?? []).compactMap { $0["spans"]?.array?.last }
+        let ends = (spans + (json["unknown"]?.array ?? []).suffix(1)).compactMap {
+            $0["to"]?.integer
+        }
+        let end = min(theirs, max(0, ends.max() ?? 0)) + offset
         func periods(_ list: JSONValue?) -> [(period: Period, json: JSONValue)] {
             (list?.array ?? []).suffix(Track<Bool>.maxSpans).compactMap { each in
                 let to = time(each["to"]) ?? end
@@ -37,9 +42,7 @@ struct TimelineAccount {
             service.set(.outage(isCutOff: outage["cutOff"] == .bool(true)), during: period)
         }
         for (period, _) in periods(json["unknown"]) {
-            // The member's hour has begun at its last record, a moment before its answer.
-            let isFirst = period.lowerBound <= end - Timeline.lengthMs
-            service.set(nil, during: (isFirst ? .min : period.lowerBound)..<period.upperBound)
+            service.set(nil, during: period)
         }
         var lanes: [PeerID: Track<Availability.MemberState>] = [:]
         for lane in (json["lanes"]?.array ?? []).prefix(255) {
