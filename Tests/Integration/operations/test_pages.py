@@ -38,16 +38,16 @@ def follow(node, page, heading):
 def test_a_backup_restores_only_the_named_subtree(founded):
     node = founded[0]
     node.run("set", "/app", "")
-    node.run("set", "/app/color", "blue")
+    node.run("set", "/app/config/color", "blue")
     follow(node, "backup", "Taking a snapshot")
-    for path in ("/app/color", "/app/mistake", "/kept"):
+    for path in ("/app/config/color", "/app/config/mistake", "/app/kept"):
         node.run("set", path, "later")
     follow(node, "backup", "Restoring a running ensemble")
-    assert node.run("get", "/app/color") == "blue"
-    assert node.run("get", "/kept") == "later"
-    node.get("/v1/znodes/app/mistake").expect(404)
+    assert node.run("get", "/app/config/color") == "blue"
+    assert node.run("get", "/app/kept") == "later"
+    node.get("/v1/znodes/app/config/mistake").expect(404)
     follow(node, "backup", "Exporting a subtree as text")
-    assert node.run("get", "/copy/color") == "blue"
+    assert node.run("get", "/copy/config/color") == "blue"
 
 
 def test_a_quota_and_a_new_secret(founded):

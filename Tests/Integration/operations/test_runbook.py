@@ -106,7 +106,7 @@ def a_node_is_held(ensemble, alice):
     check_that_it_refuses_others(node, ensemble.token)
 
     report = alice.run(diagnose, on=node)
-    assert "would-lose" in report and MANY_ORDERS[-1] in report
+    assert "would-lose" in report and "/many/*" in report
     rescue, approve = commands_in(report)
     for command in (rescue, approve):
         assert f"in its pod, run `{command}`" in alice.run(command, status=64)

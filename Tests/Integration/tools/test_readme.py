@@ -168,6 +168,7 @@ def test_the_page_about_history(make_ensemble, tmp_path, monkeypatch):
     monkeypatch.setenv("AVIARY_ENDPOINTS", f"127.0.0.1:{ensemble[1].seat.http}")
     for page in (HISTORY, "docs/reference/history.md", "docs/guides/secrets.md"):
         documents.run(ensemble, documents.blocks(page, language="console"), tmp_path)
+        ensemble[1].http.delete("/v1/znodes/app?recursive=true").expect(204, 404)
 
 
 @pytest.mark.parametrize("shell", ["bash", "sh"])
