@@ -34,6 +34,27 @@ static const unsigned char chart_js[] = {
 static const unsigned char ensemble_js[] = {
 #embed "files/ensemble.js"
 };
+static const unsigned char ensemble_css[] = {
+#embed "files/ensemble.css"
+};
+static const unsigned char banners_js[] = {
+#embed "files/banners.js"
+};
+static const unsigned char lanes_js[] = {
+#embed "files/lanes.js"
+};
+static const unsigned char last_hour_js[] = {
+#embed "files/last-hour.js"
+};
+static const unsigned char member_card_js[] = {
+#embed "files/member-card.js"
+};
+static const unsigned char time_axis_js[] = {
+#embed "files/time-axis.js"
+};
+static const unsigned char verdict_js[] = {
+#embed "files/verdict.js"
+};
 static const unsigned char tree_js[] = {
 #embed "files/tree.js"
 };
@@ -304,6 +325,13 @@ static const struct {
     {"format.js", format_js, sizeof format_js},
     {"chart.js", chart_js, sizeof chart_js},
     {"ensemble.js", ensemble_js, sizeof ensemble_js},
+    {"ensemble.css", ensemble_css, sizeof ensemble_css},
+    {"banners.js", banners_js, sizeof banners_js},
+    {"lanes.js", lanes_js, sizeof lanes_js},
+    {"last-hour.js", last_hour_js, sizeof last_hour_js},
+    {"member-card.js", member_card_js, sizeof member_card_js},
+    {"time-axis.js", time_axis_js, sizeof time_axis_js},
+    {"verdict.js", verdict_js, sizeof verdict_js},
     {"tree.js", tree_js, sizeof tree_js},
     {"znode.js", znode_js, sizeof znode_js},
     {"history.js", history_js, sizeof history_js},

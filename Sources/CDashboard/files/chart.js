@@ -1,56 +1,92 @@
-// A small line chart of the last hour.
+// A line chart of the timeline's samples.
 
 import { h } from './dom.js'
-import { duration, time } from './format.js'
+import { sampleMs } from './last-hour.js'
+import { axisLabels, clockTime, plot } from './time-axis.js'
 
-const [width, height] = [600, 100]
+/** @typedef {import('./last-hour.js').Sample} Sample */
+/** @typedef {import('./time-axis.js').TimeAxis} TimeAxis */
 
-/** The smallest of 1, 2, 5, 10, 20, … that is not below a number. */
+/**
+ * @typedef {object} Series
+ * @property {(sample: Sample) => number | null | undefined} value The line has a gap where there is none.
+ * @property {string} [label]
+ * @property {boolean} [isFailure] Such a series is only shown where it is not 0.
+ */
+
+/** @typedef {{ title: string, series: Series[], format: (value: number) => string, leastTop?: number }} Chart */
+
+/** The units of the paths. The drawing is stretched to the size of its element. */
+const width = 1000
+const height = 100
+
+/**
+ * The smallest of 1, 2, 5, 10, 20, … that is not below a number.
+ * @param {number} number
+ */
 function roundUp(number) {
   const power = 10 ** Math.floor(Math.log10(number))
-  return power * [1, 2, 5, 10].find(factor => factor * power >= number)
+  return power * ([1, 2, 5].find(factor => factor * power >= number) ?? 10)
+}
+
+/** @param {Series} series @param {number} index */
+const classOf = (series, index) => series.isFailure ? 'failures' : `series${index}`
+
+/**
+ * The unbroken parts of a line. A sample is a mean, so its value lasts for its whole interval.
+ * @param {Series} series
+ * @param {Sample[]} samples
+ * @returns {{ time: number, value: number }[][]}
+ */
+function runsOf(series, samples) {
+  /** @type {{ time: number, value: number }[][]} */
+  const runs = []
+  let lastTime = -Infinity
+  for (const sample of samples) {
+    const value = series.value(sample)
+    if (value == null || (series.isFailure && value === 0)) continue
+    if (sample.time - lastTime > sampleMs) runs.push([])
+    runs[runs.length - 1].push({ time: sample.time, value }, { time: sample.time + sampleMs, value })
+    lastTime = sample.time
+  }
+  return runs
+}
+
+/** @param {Chart} chart @param {Sample[]} samples @param {TimeAxis} axis */
+export function chartPlot({ series, format, leastTop = 1 }, samples, axis) {
+  const visible = samples.filter(sample => sample.time + sampleMs > axis.from)
+  const top = roundUp(Math.max(leastTop, ...series.flatMap(({ value }) => visible.map(sample => value(sample) ?? 0))))
+  const paths = series.map((each, index) => {
+    const runs = runsOf(each, visible).map(run =>
+      run.map(({ time, value }) => [(axis.share(time) * width).toFixed(1), (height - value / top * height).toFixed(1)]))
+    return [
+      h(`path.area.${classOf(each, index)}`, { d: runs.map(run => `M${run.join('L')}V${height}H${run[0][0]}Z`).join('') }),
+      h(`path.line.${classOf(each, index)}`, { d: runs.map(run => `M${run.join('L')}`).join('') }),
+    ]
+  })
+  return plot(axis, null,
+    h('svg', { y: '18%', height: '82%', viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none' },
+      h('path.grid', { d: `M0 0H${width}M0 ${height}H${width}` }), paths),
+    h('text.top', { y: '18%', dy: '-.3em' }, format(top)))
 }
 
 /**
- * `samples` have a `time`. Each of `lines` has the `key` of its number in a sample, and perhaps a
- * `label`. A line has a gap where a number is null, or where samples are missing.
- * The axis reaches at least to `least`. The figures are those of the sample at `pointer`, which is a
- * share of the width, or else the newest ones. `point` hears where the pointer is.
+ * The title, and the figures of the sample under the pointer, or else of the newest one.
+ * @param {Chart} chart
+ * @param {Sample[]} samples
+ * @param {TimeAxis} axis
  */
-export function chart({ title, samples, lines, format, least = 1, pointer, point }) {
-  const last = samples.at(-1)
-  const span = Math.max(30_000, last.time - samples[0].time)
-  const top = roundUp(Math.max(least, ...lines.flatMap(({ key }) => samples.map(sample => sample[key] ?? 0))))
-  const paths = lines.map(({ key }, index) => {
-    const runs = []
-    samples.forEach((sample, number) => {
-      if (sample[key] == null) return
-      const before = samples[number - 1]
-      if (before?.[key] == null || sample.time - before.time > 10_000) runs.push([])
-      const point = [width - (last.time - sample.time) / span * width, height - sample[key] / top * height]
-      runs.at(-1).push(point.map(each => each.toFixed(1)))
-    })
-    const line = run => `M${run.join('L')}h0`
-    const area = run => `${line(run)}V${height}H${run[0][0]}Z`
-    return [
-      h(`path.area.series${index}`, { d: runs.map(area).join('') }),
-      h(`path.line.series${index}`, { d: runs.map(line).join('') }),
-    ]
+export function chartCaption({ title, series, format }, samples, axis) {
+  const pointed = axis.pointedTime
+  const shown = pointed === null ? samples.at(-1) : samples.find(({ time }) => time <= pointed && pointed < time + sampleMs)
+  const figures = series.map((each, index) => {
+    if (each.isFailure && !samples.some(sample => sample.time + sampleMs > axis.from && each.value(sample))) return null
+    const value = shown && each.value(shown)
+    return h('span.now', each.label && h(`small.legend.${classOf(each, index)}`, each.label), value == null ? '–' : format(value))
   })
-  const grid = [0, height / 2, height].map(y => h('line', { x1: 0, x2: width, y1: y, y2: y }))
-  const wanted = last.time - (1 - (pointer ?? 1)) * span
-  const shown = samples.reduce((best, each) => Math.abs(each.time - wanted) < Math.abs(best.time - wanted) ? each : best)
-  const x = width - (last.time - shown.time) / span * width
-  const onpointermove = ({ clientX, currentTarget }) => {
-    const box = currentTarget.getBoundingClientRect()
-    point((clientX - box.left) / box.width)
-  }
-  const now = lines.map(({ key, label }, index) =>
-    h('span.now', label && h(`small.legend.series${index}`, label), shown[key] == null ? '–' : format(shown[key])))
-  return h('figure.card.chart',
-    h('figcaption', h('span.title', title, pointer != null && ` at ${time(shown.time).slice(11)}`), now),
-    h('div.axis', h('span', format(top))),
-    h('svg', { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', 'aria-hidden': 'true', onpointermove, onpointerleave: () => point(null) },
-      grid, paths, pointer != null && h('line.pointer', { x1: x, x2: x, y1: 0, y2: height })),
-    h('div.axis', h('span', `${duration(Math.round(span / 1000) * 1000)} ago`), h('span', 'now')))
+  return h('figcaption', h('span.title', title, pointed !== null && h('span', ` at ${clockTime(pointed)}`)), figures)
 }
+
+/** @param {Chart} definition @param {Sample[]} samples @param {TimeAxis} axis */
+export const chart = (definition, samples, axis) =>
+  h('figure.card.chart', chartCaption(definition, samples, axis), chartPlot(definition, samples, axis), axisLabels(axis))

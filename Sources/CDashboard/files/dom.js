@@ -4,7 +4,7 @@
 import { treeLink } from './format.js'
 import { revealLine, revealText } from './invisible.js'
 
-const svgTags = new Set(['svg', 'path', 'line'])
+const svgTags = new Set(['svg', 'g', 'path', 'line', 'rect', 'text', 'title', 'pattern'])
 
 /**
  * Makes an element: `h('a.big', {href: '#'}, 'text')`. The attributes may be left out. An attribute

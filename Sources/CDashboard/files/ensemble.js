@@ -1,81 +1,132 @@
-// The page for the wall: who leads, what is wrong, and how busy the nodes are.
+// The page for the wall: how the ensemble is, and what has happened in the last hour.
 
 import { news, repeat, request, state } from './api.js'
-import { chart } from './chart.js'
+import { banners } from './banners.js'
+import { chart, chartCaption, chartPlot } from './chart.js'
 import { curlButton } from './curl.js'
-import { facts, h, render } from './dom.js'
-import { count, duration, plural, size, time } from './format.js'
-import { withLinks } from './prose.js'
+import { button, h, render } from './dom.js'
+import { count, duration, time as dateAndTime } from './format.js'
+import { laneLegend, lanePatterns, laneRows } from './lanes.js'
+import { lastHourFacts, timelineOf } from './last-hour.js'
+import { memberCard } from './member-card.js'
+import { axisLabels, TimeAxis } from './time-axis.js'
+import { verdictOf } from './verdict.js'
 
-const charts = [
-  { title: 'Writes per second', lines: [{ key: 'writesPerSecond' }], format: count },
-  { title: 'Reads per second', lines: [{ key: 'readsPerSecond' }], format: count },
-  { title: 'Latency, slowest node', lines: [{ key: 'p50Us', label: 'p50' }, { key: 'p99Us', label: 'p99' }], format: us => duration(us / 1000) },
-  { title: 'Waiting requests', lines: [{ key: 'waiting' }], format: count },
-  { title: 'Sessions', lines: [{ key: 'sessions' }], format: count },
-  { title: 'Fullest disk', lines: [{ key: 'diskPercent' }], least: 100, format: percent => `${Math.round(percent)} %` },
+/** @typedef {import('./chart.js').Chart} Chart */
+/** @typedef {import('./last-hour.js').Timeline} Timeline */
+
+/** Further banners go below the lanes, so that the lanes stay on the first screen. */
+const mostBannersAbove = 2
+
+const periods = [{ label: '5 min', ms: 300_000 }, { label: '15 min', ms: 900_000 }, { label: '1 hour', ms: 3_600_000 }]
+
+/**
+ * A node's rate includes its failed requests. A node before 0.8 does not count them apart.
+ * @param {string} title
+ * @param {string} all
+ * @param {string} failed
+ * @returns {Chart}
+ */
+const rateChart = (title, all, failed) => ({
+  title,
+  format: count,
+  series: [
+    { value: sample => Math.max(0, (sample[all] ?? 0) - (sample[failed] ?? 0)) },
+    { value: sample => sample[failed], label: 'failed', isFailure: true },
+  ],
+})
+
+const writes = rateChart('Writes per second', 'writesPerSecond', 'failedWritesPerSecond')
+
+/** @type {Chart[]} */
+const smallCharts = [
+  rateChart('Reads per second', 'readsPerSecond', 'failedReadsPerSecond'),
+  {
+    title: 'Latency, slowest node',
+    format: us => duration(us / 1000),
+    series: [{ value: sample => sample.p50Us, label: 'p50' }, { value: sample => sample.p99Us, label: 'p99' }],
+  },
+  { title: 'Waiting requests', format: count, series: [{ value: sample => sample.waiting }] },
+  { title: 'Fullest disk', format: percent => `${Math.round(percent)} %`, leastTop: 100, series: [{ value: sample => sample.diskPercent }] },
 ]
 
+/** @param {HTMLElement} main @param {AbortSignal} signal */
 export function showEnsemble(main, signal) {
-  let [samples, incidents, pointer] = [[], [], null]
-  const point = share => {
+  let timeline = timelineOf({ samples: [], incidents: [] })
+  let periodMs = 3_600_000
+  /** @type {number | null} The pointer's place on the time axis, from 0 to 1. */
+  let pointer = null
+
+  /** @param {number | null} share */
+  function point(share) {
     pointer = share
     draw()
   }
-  const draw = () => {
+
+  /** @param {{ label: string, ms: number }} period */
+  const periodButton = ({ label, ms }) => button(label, () => {
+    periodMs = ms
+    draw()
+  }, { 'aria-pressed': String(ms === periodMs) })
+
+  /** @param {string} selector of a plot, whose width decides which labels fit */
+  const axisFor = selector => new TimeAxis({
+    timeline, periodMs, pointer, point,
+    widthRem: (main.querySelector(selector)?.clientWidth ?? 0) / parseFloat(getComputedStyle(document.documentElement).fontSize),
+  })
+
+  function draw() {
     const { cluster } = state
+    // After a sign-out, this page hears the change before it is ended.
+    if (!cluster) return
+    const problems = banners(cluster.advice ?? [], cluster.members)
+    const wide = axisFor('.story .plot')
+    const narrow = axisFor('.charts .plot')
     render(main,
-      summary(cluster),
-      h('div.advice', [...cluster.advice, ...cluster.notices ?? []].map(advice)),
-      h('section.members', { 'aria-label': 'Members' }, cluster.members.map(member)),
-      h('section.charts', { 'aria-label': 'Charts' }, samples.length > 0 && charts.map(each => chart({ ...each, samples, pointer, point }))),
-      h('section.card', h('header', h('h2', 'Timeline'), curlButton(() => '/v1/cluster/timeline')),
-        h('ol.timeline', { tabindex: 0 }, incidents.toReversed().map(incident)), h('small', `What node ${state.nodeID} has seen since its start.`)))
+      summary(timeline),
+      h('div.advice', problems.slice(0, mostBannersAbove)),
+      h('section.card.story', { 'aria-label': 'Roles and writes over time' },
+        h('header', h('h2', 'Roles over time'), laneLegend(), h('div.choice', { role: 'group', 'aria-label': 'Period' }, periods.map(periodButton))),
+        lanePatterns(),
+        laneRows(cluster.members, timeline, wide),
+        h('figure.row.chart', chartCaption(writes, timeline.samples, wide), chartPlot(writes, timeline.samples, wide)),
+        h('div.row', h('span'), axisLabels(wide)),
+        caveat(timeline)),
+      h('div.advice', problems.slice(mostBannersAbove), banners(cluster.notices ?? [], [])),
+      h('section.members', { 'aria-label': 'Members' }, cluster.members.map(memberCard)),
+      h('section.charts', { 'aria-label': 'Charts' }, smallCharts.map(each => chart(each, timeline.samples, narrow))),
+      h('section.card', h('header', h('h2', 'Events'), curlButton(() => '/v1/cluster/timeline')),
+        h('ol.timeline', { tabindex: 0 }, timeline.incidents.map(incident).reverse())))
   }
+
   // The summary already says when no node answers.
   repeat(signal, 2500, async () => {
-    ({ samples, incidents } = (await request('cluster/timeline', { signal })).json)
+    timeline = timelineOf((await request('cluster/timeline', { signal })).json)
     draw()
   }, () => {})
   news.addEventListener('change', draw, { signal })
+  addEventListener('resize', draw, { signal })
   draw()
 }
 
-function summary(cluster) {
-  const tolerance = cluster.failureTolerance
-  const [level, title, detail] =
-    !state.isConnected ? ['critical', 'No node answers', 'These are the last figures. The page keeps trying.']
-    : !cluster.healthy ? ['critical', 'There is no leader', 'Writes fail. Reads may show old values.']
-    : [
-      cluster.advice.length || cluster.notices?.length ? 'warning' : 'good', `Node ${cluster.leader} leads`,
-      tolerance ? `${plural(tolerance, 'node')} can fail without stopping writes.` : 'If a node fails, writes stop.',
-    ]
-  return h(`section.summary.${level}`,
+/** @param {Timeline} timeline */
+function summary(timeline) {
+  const { tone, title, detail } = verdictOf(state.cluster, state.isConnected)
+  return h(`section.summary.verdict.${tone}`,
     h('div', h('h1', title), h('p', detail)),
-    facts({ Znodes: count(cluster.znodes), Epoch: count(cluster.epoch), 'Last transaction': h('code', cluster.zxid) }),
+    lastHourFacts(timeline),
     curlButton(() => '/v1/cluster'))
 }
 
-const advice = ({ severity, problem, action }) =>
-  h(`p.notice.${severity}`, h('strong', problem), ' ', withLinks(action))
-
-const tones = { election: 'changed', failure: 'critical', repair: 'good' }
-const incident = entry => h('li', h('span.muted', time(entry.time)), h(`span.tag.${tones[entry.kind] ?? 'warning'}`, entry.kind), entry.text)
-
-function member({ id, role, phase, lag, behind, lastContactMs, disk, traffic, process, version, addresses, alarms, foreign }) {
-  const isWorking = role !== 'down' && role !== 'looking' && (phase ?? 'broadcast') === 'broadcast' && !behind
-  const level = role === 'down' || foreign ? 'critical' : !isWorking || alarms.length ? 'warning' : 'good'
-  const figures = role === 'down'
-    ? { 'Last heard': lastContactMs == null ? 'never' : `${duration(lastContactMs)} ago`, Version: version }
-    : {
-      Phase: phase, Lag: lag == null ? null : count(lag),
-      'Requests/s': traffic && count(traffic.readsPerSecond + traffic.writesPerSecond),
-      'Disk free': disk && size(disk.freeBytes),
-      CPU: process && `${process.cpuPercent} %`, Memory: process && size(process.memoryBytes), Uptime: process && duration(process.uptimeMs),
-      Backup: process && (process.backupAgeMs == null ? 'none' : `${duration(process.backupAgeMs)} ago`),
-    }
-  return h(`article.card.member.${level}`, { 'data-key': id, 'data-role': role },
-    h('header', h('h2', `Node ${id}`), h(`span.pill.${role === 'leader' && !foreign ? 'leader' : level}`, foreign ? 'foreign' : role === 'looking' && alarms.includes('held') ? 'held' : role)),
-    h('p.address', addresses.http ?? addresses.quorum ?? '', version && role !== 'down' && ` · ${version}`),
-    facts(figures))
+/** @param {Timeline} timeline */
+function caveat({ hasRoles, samples, outages }) {
+  if (!hasRoles) return samples.length > 0 && h('small', `Node ${state.nodeID} runs a version before 0.8, which records no roles and no outages.`)
+  return outages.some(outage => outage.cutOff) && h('small', '* Seen by a node that reached no majority. If the network was split, the other nodes may have taken writes.')
 }
+
+/** @type {Record<string, string>} */
+const incidentTones = { election: 'changed', failure: 'critical', repair: 'good' }
+
+/** @param {import('./last-hour.js').Incident} entry */
+const incident = ({ time, kind, text }) =>
+  h('li', h('span.muted', dateAndTime(time)), h(`span.tag.${incidentTones[kind] ?? 'warning'}`, kind), h('span', text))

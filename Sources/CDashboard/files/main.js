@@ -11,6 +11,7 @@ import { showRecovery } from './recovery.js'
 import { showReference } from './reference.js'
 import { showServices } from './services.js'
 import { showTree } from './tree.js'
+import { verdictOf } from './verdict.js'
 import { tokenIn } from './login-code.js'
 
 /** Each page gets its element, a signal that ends it, and the rest of the address. */
@@ -49,19 +50,19 @@ function route() {
 
 function showBar() {
   const { cluster, isConnected, nodeID, user, isSignedIn } = state
+  const { tone, label } = verdictOf(cluster, isConnected)
   const [level, text] =
     !isConnected && !cluster && !isSignedIn && !hasRole('read') ? ['warning', 'Not signed in']
-    : !isConnected ? ['critical', 'Not connected']
-    : !cluster?.healthy ? ['critical', `No leader · via node ${nodeID}`]
-    : cluster.advice.length || cluster.notices?.length ? ['warning', `Needs attention · via node ${nodeID}`]
-    : ['good', `Healthy · via node ${nodeID}`]
+    : [tone, isConnected ? `${label} · via node ${nodeID}` : label]
   const pill = document.getElementById('connection')
   pill.className = `pill ${level}`
   if (pill.textContent !== text) pill.textContent = text
   const name = document.getElementById('name')
-  name.hidden = !cluster?.id
-  name.textContent = cluster?.id ?? ''
-  const title = cluster?.id ? `${cluster.id} · Aviary` : 'Aviary'
+  // Without a chosen name, the id is the ensemble's random one, which tells a person nothing.
+  const chosenName = cluster?.id !== cluster?.name && cluster.id || ''
+  name.hidden = !chosenName
+  name.textContent = chosenName
+  const title = chosenName ? `${chosenName} · Aviary` : 'Aviary'
   document.title = level === 'good' ? title : `${title}: ${text}`
   document.body.classList.toggle('stale', !isConnected && !!cluster)
   document.getElementById('access').hidden = !hasRole('admin')

@@ -158,12 +158,11 @@ def test_the_page_loads_nothing_from_elsewhere(shared):
 def test_the_ensemble(shared, visit):
     with background(*map(shopper, shared)):
         page = visit(shared[1])
-        expect(page.get_by_role("heading", level=1)).to_have_text(f"Node {shared.leader().id} leads")
-        expect(page.locator(".summary")).to_contain_text("1 node can fail")
+        expect(page.locator(".summary")).to_contain_text(f"Node {shared.leader().id} leads. 1 node can fail")
         for title in ("Writes per second", "Reads per second", "Latency"):
             expect(page.locator("figcaption", has_text=title)).to_contain_text(re.compile("[1-9]\\d*(\\.\\d+)?( ms)?$"))
         line = page.locator("path.line").first
-        expect(line).to_have_attribute("d", re.compile("^([^L]*L){6}"), timeout=90_000)
+        expect(line).to_have_attribute("d", re.compile("^([^L]*L){12}"), timeout=90_000)
         examine(page, "ensemble")
 
 

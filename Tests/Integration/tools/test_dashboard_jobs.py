@@ -269,7 +269,7 @@ def test_an_outage_is_told_truly_and_stays_in_the_timeline(make_ensemble, visit)
     page = visit(ensemble[1])
     for text in ("Node 2 has stopped.", "There is no leader.", "Node 3 is back."):
         expect(page.locator(".timeline")).to_contain_text(text)
-    page.locator("svg").first.hover()
+    page.locator(".plot").first.hover()
     expect(page.locator("figcaption").first).to_contain_text(re.compile(r"at \d\d:\d\d:\d\d"))
     expect(page.locator(".member").last).to_contain_text(
         re.compile(r"CPU\d+ %Memory[\d.]+ MiBUptime.*Backupnone")

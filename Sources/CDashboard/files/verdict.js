@@ -1,0 +1,26 @@
+// The words and the colour for a node's `condition`. The node decides; the dashboard only shows it.
+
+import { plural } from './format.js'
+
+/** @typedef {{ condition?: string, electing?: boolean, healthy: boolean, leader: number | null, failureTolerance: number }} Cluster */
+/** @typedef {{ tone: string, label: string, title: string, detail: string }} Verdict `label` is for the bar, `title` for the page. */
+
+/**
+ * @param {Cluster | null} cluster
+ * @param {boolean} isConnected
+ * @returns {Verdict}
+ */
+export function verdictOf(cluster, isConnected) {
+  if (!cluster || !isConnected) {
+    return { tone: 'critical', label: 'Not connected', title: 'No node answers', detail: 'These are the last figures. The page keeps trying.' }
+  }
+  const { condition, electing, healthy, leader, failureTolerance } = cluster
+  const tolerance = failureTolerance ? `${plural(failureTolerance, 'node')} can fail without stopping writes.` : 'If a node fails, writes stop.'
+  const detail = `Node ${leader} leads. ${tolerance}`
+  if (condition === 'ok') return { tone: 'good', label: 'Healthy', title: 'Healthy', detail }
+  if (condition === 'attention') return { tone: 'warning', label: 'Needs attention', title: 'Needs attention', detail }
+  // A node before 0.8 has no condition. It only says whether there is a leader.
+  if (!condition && healthy) return { tone: 'neutral', label: 'Has a leader', title: 'There is a leader', detail }
+  if (electing) return { tone: 'critical', label: 'No leader', title: 'An election has just begun', detail: 'Writes wait for the new leader.' }
+  return { tone: 'critical', label: 'No leader', title: 'There is no leader', detail: 'Writes fail. Reads may show old values.' }
+}
