@@ -335,6 +335,7 @@ def test_the_page_on_an_open_ensemble(make_ensemble, browser, origin, cleanup):
     others = [member for member in ensemble if member is not frozen]
     connect(page, [f"127.0.0.1:{member.seat.http}" for member in (frozen, *others)])
     shows(page, values="/app/config: blue", ensemble="3 of 3", age="are current")
+    shows(page, ensemble=": ok. Node")
     frozen.process.pause()
     others[0].http.put(znode("/app/config"), "green").expect(200)
     shows(page, values="/app/config: green", age="are current")
@@ -366,7 +367,7 @@ def test_the_page_on_members_from_init(nodes, public, page, origin, tmp_path):
     shows(page, values="/app/config: green", ensemble="2 of 3", age="are current")
 
     second.process.kill()
-    shows(page, ensemble="There is no quorum.", age="are old", values="/app/config: green")
+    shows(page, ensemble="down. There is no leader.", age="are old", values="/app/config: green")
     start(second)
     shows(page, age="are current")
 
