@@ -175,7 +175,9 @@ extension Resource {
         Resource(
             "/v1/cluster", metric: "cluster",
             .get({ $0.cluster.readCluster }, parameters: ["wait"], traits: .waits)),
-        Resource("/v1/cluster/timeline", metric: "timeline", .get({ $0.cluster.readTimeline }, traits: .forMembers)),
+        Resource(
+            "/v1/cluster/timeline", metric: "timeline",
+            .get({ $0.cluster.readTimeline }, traits: .forMembers)),
         Resource(
             "/v1/cluster/members", metric: "members",
             .get({ $0.memberChanges.readMembers }, parameters: ["consistency"]),

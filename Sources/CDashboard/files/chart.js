@@ -5,6 +5,7 @@ import { sampleMs } from './last-hour.js'
 import { axisLabels, clockTime, plot } from './time-axis.js'
 
 /** @typedef {import('./last-hour.js').Sample} Sample */
+/** @typedef {{ samples: Sample[], present: Sample }} Load */
 /** @typedef {import('./time-axis.js').TimeAxis} TimeAxis */
 
 /**
@@ -52,8 +53,8 @@ function runsOf(series, samples) {
   return runs
 }
 
-/** @param {Chart} chart @param {Sample[]} samples @param {TimeAxis} axis */
-export function chartPlot({ series, format, leastTop = 1 }, samples, axis) {
+/** @param {Chart} chart @param {Load} load @param {TimeAxis} axis */
+export function chartPlot({ series, format, leastTop = 1 }, { samples }, axis) {
   const visible = samples.filter(sample => sample.time + sampleMs > axis.from)
   const top = roundUp(Math.max(leastTop, ...series.flatMap(({ value }) => visible.map(sample => value(sample) ?? 0))))
   const paths = series.map((each, index) => {
@@ -71,22 +72,22 @@ export function chartPlot({ series, format, leastTop = 1 }, samples, axis) {
 }
 
 /**
- * The title, and the figures of the sample under the pointer, or else of the newest one.
+ * The title, and the figures of the sample under the pointer, or else the present ones.
  * @param {Chart} chart
- * @param {Sample[]} samples
+ * @param {Load} load
  * @param {TimeAxis} axis
  */
-export function chartCaption({ title, series, format }, samples, axis) {
+export function chartCaption({ title, series, format }, { samples, present }, axis) {
   const pointed = axis.pointedTime
-  const shown = pointed === null ? samples.at(-1) : samples.find(({ time }) => time <= pointed && pointed < time + sampleMs)
+  const shown = pointed === null ? present : samples.find(({ time }) => time <= pointed && pointed < time + sampleMs)
   const figures = series.map((each, index) => {
-    if (each.isFailure && !samples.some(sample => sample.time + sampleMs > axis.from && each.value(sample))) return null
+    if (each.isFailure && ![...samples, present].some(sample => sample.time + sampleMs > axis.from && each.value(sample))) return null
     const value = shown && each.value(shown)
     return h('span.now', each.label && h(`small.legend.${classOf(each, index)}`, each.label), value == null ? '–' : format(value))
   })
   return h('figcaption', h('span.title', title, pointed !== null && h('span', ` at ${clockTime(pointed)}`)), figures)
 }
 
-/** @param {Chart} definition @param {Sample[]} samples @param {TimeAxis} axis */
-export const chart = (definition, samples, axis) =>
-  h('figure.card.chart', chartCaption(definition, samples, axis), chartPlot(definition, samples, axis), axisLabels(axis))
+/** @param {Chart} definition @param {Load} load @param {TimeAxis} axis */
+export const chart = (definition, load, axis) =>
+  h('figure.card.chart', chartCaption(definition, load, axis), chartPlot(definition, load, axis), axisLabels(axis))

@@ -1,13 +1,13 @@
 // The page for the wall: how the ensemble is, and what has happened in the last hour.
 
 import { news, repeat, request, state } from './api.js'
-import { banners } from './banners.js'
+import { adviceBanners, noticeBanners } from './banners.js'
 import { chart, chartCaption, chartPlot } from './chart.js'
 import { curlButton } from './curl.js'
 import { button, h, render } from './dom.js'
 import { count, duration, time as dateAndTime } from './format.js'
 import { laneLegend, lanePatterns, laneRows } from './lanes.js'
-import { lastHourFacts, timelineOf } from './last-hour.js'
+import { lastHourFacts, presentSample, timelineOf } from './last-hour.js'
 import { memberCard } from './member-card.js'
 import { axisLabels, TimeAxis } from './time-axis.js'
 import { verdictOf } from './verdict.js'
@@ -79,7 +79,8 @@ export function showEnsemble(main, signal) {
     const { cluster } = state
     // After a sign-out, this page hears the change before it is ended.
     if (!cluster) return
-    const problems = banners(cluster.advice ?? [], cluster.members)
+    const problems = adviceBanners(cluster.advice ?? [], cluster.members)
+    const load = { samples: timeline.samples, present: presentSample(cluster.members, timeline) }
     const wide = axisFor('.story .plot')
     const narrow = axisFor('.charts .plot')
     render(main,
@@ -89,12 +90,12 @@ export function showEnsemble(main, signal) {
         h('header', h('h2', 'Roles over time'), laneLegend(), h('div.choice', { role: 'group', 'aria-label': 'Period' }, periods.map(periodButton))),
         lanePatterns(),
         laneRows(cluster.members, timeline, wide),
-        h('figure.row.chart', chartCaption(writes, timeline.samples, wide), chartPlot(writes, timeline.samples, wide)),
+        h('figure.row.chart', chartCaption(writes, load, wide), chartPlot(writes, load, wide)),
         h('div.row', h('span'), axisLabels(wide)),
         caveat(timeline)),
-      h('div.advice', problems.slice(mostBannersAbove), banners(cluster.notices ?? [], [])),
+      h('div.advice', problems.slice(mostBannersAbove), noticeBanners(cluster.notices ?? [])),
       h('section.members', { 'aria-label': 'Members' }, cluster.members.map(memberCard)),
-      h('section.charts', { 'aria-label': 'Charts' }, smallCharts.map(each => chart(each, timeline.samples, narrow))),
+      h('section.charts', { 'aria-label': 'Charts' }, smallCharts.map(each => chart(each, load, narrow))),
       h('section.card', h('header', h('h2', 'Events'), curlButton(() => '/v1/cluster/timeline')),
         h('ol.timeline', { tabindex: 0 }, timeline.incidents.map(incident).reverse())))
   }

@@ -39,6 +39,18 @@ export function timelineOf(json) {
 }
 
 /**
+ * The load of the last second. The newest sample is a mean, and would show failures after an outage.
+ * @param {import('./member-card.js').Member[]} members
+ * @param {Timeline} timeline
+ * @returns {Sample}
+ */
+export function presentSample(members, { now, samples }) {
+  const sum = (/** @type {string} */ name) => members.reduce((total, { traffic }) => total + (traffic?.[name] ?? 0), 0)
+  const summed = ['readsPerSecond', 'writesPerSecond', 'failedReadsPerSecond', 'failedWritesPerSecond', 'waiting']
+  return { ...samples.at(-1), ...Object.fromEntries(summed.map(name => [name, sum(name)])), time: now }
+}
+
+/**
  * The member that first went down or was held, after it had worked. A member that has not
  * started yet has not failed.
  * @param {Timeline} timeline

@@ -145,5 +145,6 @@ def test_a_node_without_a_condition_and_lanes(node, show):
     page = show(cluster, {"samples": [old], "incidents": []})
     expect(page.get_by_role("heading", level=1)).to_have_text("There is a leader")
     expect(page.locator(".story")).to_contain_text("records no roles and no outages")
-    expect(page.locator(".story .now")).to_have_text(["55"])
+    expect(page.locator(".story path.line").first).to_have_attribute("d", re.compile("^M"))
+    expect(page.locator(".story .now")).to_have_text(["0"])
     expect(page.locator(".last-hour")).to_be_empty()
