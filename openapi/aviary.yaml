@@ -5446,6 +5446,14 @@ components:
               kind: {type: string, description: '`election`, `failure`, `repair` or `alarm`.'}
               member: {type: [integer, 'null']}
               text: {type: string}
+    PendingLoss:
+      type: object
+      description: How much a held node would lose by joining. Other nodes leave it out. Since 0.8.
+      required: [transactions, writes, lastWrite]
+      properties:
+        transactions: {type: [integer, 'null'], description: Null if it would lose all its data.}
+        writes: {type: integer, description: 'The writes in its log, except those to `/aviary` and `/zookeeper`.'}
+        lastWrite: {type: [integer, 'null'], format: int64, description: 'The time of the newest one, in milliseconds since 1970.'}
     ProcessUsage:
       type: object
       required: [cpuPercent, memoryBytes, uptimeMs, backupAgeMs, statesReceived]
@@ -5751,6 +5759,7 @@ components:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Traffic'}]
         process:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/ProcessUsage'}]
+        wouldLose: {$ref: '#/components/schemas/PendingLoss'}
         history: {$ref: '#/components/schemas/History'}
         version: {type: [string, 'null']}
         addresses:
@@ -5851,6 +5860,7 @@ components:
         dataBytes: {type: integer, format: int64}
         traffic: {$ref: '#/components/schemas/Traffic'}
         process: {$ref: '#/components/schemas/ProcessUsage'}
+        wouldLose: {$ref: '#/components/schemas/PendingLoss'}
         disk:
           oneOf: [{type: 'null'}, {$ref: '#/components/schemas/Disk'}]
         peers:

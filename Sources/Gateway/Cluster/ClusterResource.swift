@@ -121,6 +121,7 @@ extension ClusterResource {
                 json.member("traffic", metrics.traffic)
                 json.member("process", ifPresent: watch.meter.usage)
                 json.member("alarms", members.alarms(status, disk).map(\.rawValue))
+                json.member("wouldLose", ifPresent: node.recovery.report.map(PendingLoss.init))
                 members.writeHealth(to: &json)
                 json.member("time", WallClock.now.milliseconds)
                 json.member("version", call.context.options.version)

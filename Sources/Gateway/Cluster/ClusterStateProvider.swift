@@ -129,6 +129,7 @@ final class ClusterStateProvider: Sendable {
                 member.disk = disk
                 member.traffic = metrics.traffic
                 member.process = meter.usage
+                member.wouldLose = context.node.recovery.report.map(PendingLoss.init)
                 member.setUp = context.setUp
                 member.history = self.members.historyReport
                 member.webURLs = member.setUp?.webURLs ?? []

@@ -32,6 +32,7 @@ package struct ClusterMember: Equatable, Sendable {
     package var disk: DiskSpace?
     package var traffic: RequestRates?
     package var process: ProcessUsage?
+    package var wouldLose: PendingLoss?
     /// Whether the member is alive, as far as this node can tell.
     package var isUp = false
     var failure: PeerFailure?
@@ -91,6 +92,7 @@ package struct ClusterMember: Equatable, Sendable {
         disk = told.disk
         traffic = told.traffic
         process = told.process
+        wouldLose = told.wouldLose
         setUp = told.setUp
         history = told.history
         if let ensemble, let other = told.ensemble {
@@ -176,6 +178,7 @@ extension ClusterMember {
         json.member("disk", disk)
         json.member("traffic", traffic)
         json.member("process", process)
+        json.member("wouldLose", ifPresent: wouldLose)
         json.member("history", ifPresent: history)
         json.member("version", version)
         json.object("addresses") { json in

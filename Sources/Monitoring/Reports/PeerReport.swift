@@ -28,6 +28,7 @@ package struct PeerReport: Equatable, Sendable {
     package var disk: DiskSpace?
     package var traffic: RequestRates?
     package var process: ProcessUsage?
+    package var wouldLose: PendingLoss?
     /// The name of the ensemble in its data; nil if it has none yet, or runs version 0.3.
     package var ensemble: String?
     package var setUp: MemberSetUp?
@@ -74,6 +75,7 @@ package struct PeerReport: Equatable, Sendable {
         history = HistoryReport(object["history"])
         traffic = RequestRates(object["traffic"])
         process = ProcessUsage(object["process"])
+        wouldLose = PendingLoss(object["wouldLose"])
         ensemble = object["ensemble"]?.text
         setUp = MemberSetUp(object["setUp"])
         time = object["time"]?.integer.map { .milliseconds($0) }
