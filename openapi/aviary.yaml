@@ -2203,6 +2203,7 @@ paths:
       description: |
         Adds up the counts of all members. Each keeps them in memory since its start, for 4,000 names.
         Further names count as `(others)`, and clients without a valid token or certificate as `(anonymous)`.
+        The files of the dashboard and of the JavaScript client, and CORS preflight requests, are not counted.
       security: [{}, {admin: []}]
       responses:
         '200':

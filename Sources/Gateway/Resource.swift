@@ -162,6 +162,9 @@ extension Resource {
         static let anyOrigin = Traits(rawValue: 1 << 18)
         /// Needs no role in a public subtree; see `PublicReads`.
         static let publishable: Traits = Traits(rawValue: 1 << 19)
+        /// A file of the dashboard or of the JavaScript client. It has no data. Requests for it pass
+        /// with any `Origin`, which a proxy may have made foreign, and count for no client.
+        static let file: Traits = Traits(rawValue: 1 << 22)
         /// The query is meant for the page, and may have any parameters.
         static let ignoresQuery = Traits(rawValue: 1 << 20)
     }

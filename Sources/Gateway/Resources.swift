@@ -306,19 +306,19 @@ extension Resource {
             .get({ $0.commands.runCommand }, parameters: [], traits: .unconditional)),
         Resource(
             "/", metric: "dashboard",
-            .get({ $0.pages.readDashboard }, parameters: [], traits: .open)),
+            .get({ $0.pages.readDashboard }, parameters: [], traits: [.open, .file])),
         Resource(
             "/signed-in", metric: "signed-in",
-            .get({ $0.pages.readSignedIn }, parameters: [], traits: [.open, .ignoresQuery])),
+            .get({ $0.pages.readSignedIn }, parameters: [], traits: [.open, .file, .ignoresQuery])),
         Resource(
             "/dashboard/{name}", metric: "files",
-            .get({ $0.pages.readDashboard }, parameters: [], traits: .open)),
+            .get({ $0.pages.readDashboard }, parameters: [], traits: [.open, .file])),
         Resource(
             "/client.js", metric: "client",
-            .get({ $0.pages.readClient }, parameters: [], traits: [.open, .anyOrigin])),
+            .get({ $0.pages.readClient }, parameters: [], traits: [.open, .file, .anyOrigin])),
         Resource(
             "/client/{name}", metric: "modules",
-            .get({ $0.pages.readClient }, parameters: [], traits: [.open, .anyOrigin])),
+            .get({ $0.pages.readClient }, parameters: [], traits: [.open, .file, .anyOrigin])),
         // Only for other members. The request must contain a proof that only a member can make.
         Resource(
             "/v1/peer/history", metric: "peer",

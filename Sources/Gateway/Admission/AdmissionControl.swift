@@ -131,7 +131,11 @@ final class AdmissionControl: Sendable {
             return known.credentials
         }
         // This result is not kept, because the next request may be for another resource.
-        if head.headers.contains("Origin"), Resource.traits(of: head).contains(.anyOrigin) {
+        if head.headers.contains("Origin"), case let traits = Resource.traits(of: head),
+            traits.contains(.file)
+        {
+            // The dashboard's policy names the members, so its files need one of this server's names.
+            if !traits.contains(.anyOrigin) { try gate.checkHost(head) }
             return Credentials()
         }
         let isForeign = head.headers.contains("Origin") && gate.isForeign(head)

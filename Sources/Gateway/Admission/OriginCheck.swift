@@ -93,26 +93,31 @@ package final class OriginCheck: Sendable {
     /// - Throws: `misdirected` for a wrong `Host`, `forbidden` for a wrong `Origin`.
     package func check(_ head: HTTPRequestHead) throws(Problem) {
         let isRead = head.method == .get || head.method == .head || head.method == .options
-        let isPlain = OriginCheck.isPlainLoopback(head.headers["Host"])
         if isRead, OriginCheck.isEmbedded(head) { try checkOrigin(head) }
-        if isRead && isPlain { return }
+        try checkHost(head)
+        if !isRead { try checkOrigin(head) }
+    }
+
+    /// - Throws: `misdirected` if the header `Host` names another server.
+    func checkHost(_ head: HTTPRequestHead) throws(Problem) {
+        if OriginCheck.isPlainLoopback(head.headers["Host"]) { return }
         let host = head.headers["Host"].flatMap { String(ascii: $0)?.lowercased() }
         if host == nil, head.headers.contains("Host") { throw Problem(.misdirected) }
-        if !isPlain, let host {
+        if let host {
             guard let name = OriginCheck.name(ofHost: host),
                 hosts.contains(name) || hosts.contains(host) || name.isLoopbackHost
                     || hosts.contains("*" + name.drop { $0 != "." })
                     || memberHosts.withLock({ $0.contains(name) })
             else { throw Problem(.misdirected) }
         }
-        if !isRead { try checkOrigin(head) }
     }
+
+    /// The detail of the refusal. The dashboard recognizes it.
+    static let foreignOrigin: String = "Web pages of this origin may not do this here."
 
     /// Refuses a request that a foreign web page has caused.
     func checkOrigin(_ head: HTTPRequestHead) throws(Problem) {
-        if isForeign(head) {
-            throw Problem(.forbidden, "Web pages of this origin may not do this here.")
-        }
+        if isForeign(head) { throw Problem(.forbidden, Self.foreignOrigin) }
     }
 
     func isForeign(_ head: HTTPRequestHead) -> Bool {

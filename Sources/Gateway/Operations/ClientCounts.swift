@@ -1,3 +1,5 @@
+import Access
+import HTTPServer
 import Synchronization
 
 /// Counts the answers of this node for each name. A connection remembers its *slot*, so that a request
@@ -27,6 +29,14 @@ final class ClientCounts: Sendable {
     ])
 
     init(maxNames: Int16 = 4_000) { counters = (0..<maxNames + 2).map { _ in Counter() } }
+
+    /// A browser asks for files and sends preflight requests without its user's token. They would
+    /// make every dashboard look like a busy anonymous client.
+    static func includes(_ call: Call) -> Bool {
+        let isPreflight =
+            call.method == .options && call.headers.contains("Access-Control-Request-Method")
+        return !call.credentials.areOfMember && !call.match.traits.contains(.file) && !isPreflight
+    }
 
     func slot(of name: String) -> Int16 {
         entries.withLock { entries in

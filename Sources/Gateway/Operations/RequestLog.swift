@@ -14,6 +14,7 @@ package final class RequestLog: Sendable {
     private let slowMilliseconds = Atomic<Int64>(1_000)
     /// If a node is slow, all its requests are. So the number of warnings is limited.
     private let warnings = Mutex(Throttle())
+    private let originWarnings: Mutex<Throttle> = Mutex(Throttle())
 
     init(_ logger: Logger) {
         self.logger = logger
@@ -42,9 +43,18 @@ package final class RequestLog: Sendable {
     }
 
     /// Called for each request that is refused because of its head.
-    func add(_ head: HTTPRequestHead, _ id: RequestID, refusedWith code: ProblemCode) {
-        logger.debug(
-            "request", metadata: Self.details(head, id: id, status: code.status, problem: code))
+    func add(_ head: HTTPRequestHead, _ id: RequestID, refusedWith problem: Problem) {
+        let isWarning =
+            problem.detail == OriginCheck.foreignOrigin && head.headers.contains("Origin")
+            && originWarnings.withLock { $0.isDue(after: .seconds(60)) }
+        guard isWarning || logger.logLevel <= .debug else { return }
+        var details = Self.details(head, id: id, status: problem.status, problem: problem.code)
+        guard isWarning else { return logger.debug("request", metadata: details) }
+        details["origin"] = head.headers["Origin"].map(Self.printable)
+        details["host"] = head.headers["Host"].map(Self.printable)
+        logger.warning(
+            "refused a web page of another origin; a proxy must pass on Host with its port",
+            metadata: details)
     }
 
     /// `receive` is the upload of the body, and `quorum` the wait for the leader and the disks of a
@@ -59,13 +69,14 @@ package final class RequestLog: Sendable {
         return stages.reduce(stages[0]) { $1.1 > $0.1 ? $1 : $0 }
     }
 
+    private static func printable(_ bytes: ArraySlice<UInt8>) -> Logger.MetadataValue {
+        .string(String(decoding: bytes.prefix(256).filter { 0x21...0x7E ~= $0 }, as: UTF8.self))
+    }
+
     /// The query is left out, because a client might have put a secret into it.
     private static func details(
         _ head: HTTPRequestHead, id: RequestID, status: Int, problem: ProblemCode?
     ) -> Logger.Metadata {
-        func printable(_ bytes: ArraySlice<UInt8>) -> Logger.MetadataValue {
-            .string(String(decoding: bytes.prefix(256).filter { 0x21...0x7E ~= $0 }, as: UTF8.self))
-        }
         var details: Logger.Metadata = [
             "request": printable(id.text[...]), "method": "\(head.method.rawValue)",
             "path": printable(head.rawPath), "from": "\(head.peerAddress)",

@@ -159,7 +159,7 @@ final class Responder: Sendable {
         // depend on the speed of the server.
         let duration = call.wait == nil ? Uptime.now - call.request.head.receivedAt : nil
         metrics.count(call.match.place, call.method, status: response.status, duration: duration)
-        if !call.credentials.areOfMember {
+        if ClientCounts.includes(call) {
             context.clientCounts.count(call.credentials.countingSlot, status: response.status)
         }
         if problem?.code === ProblemCode.tooManyKeys {
@@ -209,7 +209,7 @@ final class Responder: Sendable {
         metrics.count(nil, head.method, status: response.status, duration: nil)
         let slot = problem.expiredName.map(context.clientCounts.slot) ?? credentials.countingSlot
         context.clientCounts.count(slot, status: response.status)
-        requestLog.add(head, requestID, refusedWith: problem.code)
+        requestLog.add(head, requestID, refusedWith: problem)
         auditor.signAndAudit(for: &response, problem: problem, head: head, credentials: credentials)
         gate.addCORSHeaders(head.headers, asAnonymous: credentials.isForeignPage, to: &response)
         return response
