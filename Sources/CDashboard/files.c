@@ -67,6 +67,12 @@ static const unsigned char history_js[] = {
 static const unsigned char diff_js[] = {
 #embed "files/diff.js"
 };
+static const unsigned char page_head_js[] = {
+#embed "files/page-head.js"
+};
+static const unsigned char proxy_check_js[] = {
+#embed "files/proxy-check.js"
+};
 static const unsigned char live_js[] = {
 #embed "files/live.js"
 };
@@ -384,6 +390,8 @@ static const struct {
     {"manual-links.js", manual_links_js, sizeof manual_links_js},
     {"manual-search.js", manual_search_js, sizeof manual_search_js},
     {"prose.js", prose_js, sizeof prose_js},
+    {"page-head.js", page_head_js, sizeof page_head_js},
+    {"proxy-check.js", proxy_check_js, sizeof proxy_check_js},
     {"public.js", public_js, sizeof public_js},
     {"manual.md", manual_md, sizeof manual_md},
     {"recovery.md", recovery_md, sizeof recovery_md},

@@ -1,12 +1,13 @@
 // The page of the tokens and certificates that have access.
 
 import { askToAdd, askToReplace, askToRevoke, askToTakeOver } from './access-dialogs.js'
-import { hasRole, may, repeat, request, state } from './api.js'
+import { hasRole, repeat, request, state } from './api.js'
 import { curlButton } from './curl.js'
 import { button, empty, failure, h, render, row, table } from './dom.js'
 import { time } from './format.js'
 import { clientsCard } from './clients.js'
 import { issuersView } from './issuers.js'
+import { pageTitle } from './page-head.js'
 
 /**
  * @typedef {object} Credential
@@ -32,17 +33,14 @@ const credentialRow = (entry, actions) => row(JSON.stringify(entry),
 function accessView({ replicated, entries, public: published = [] }, reload) {
   // The actions concern all credentials of a name, so only its last row has them.
   const lastOfName = new Map(entries.map(entry => [entry.name, entry]))
-  const actions = (/** @type {Credential} */ entry) => may('admin') && lastOfName.get(entry.name) === entry && h('div.actions',
+  const actions = (/** @type {Credential} */ entry) => lastOfName.get(entry.name) === entry && h('div.actions',
     button('Replace', () => askToReplace(entry, reload), { 'aria-label': `Replace ${entry.name}` }),
     button('Revoke', () => askToRevoke(entry.name, reload), { 'aria-label': `Revoke ${entry.name}`, class: 'risky' }))
   return [
     h('header', h('h2', 'Tokens and certificates'), h('div.actions',
-      !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account')?.click()),
-      may('admin') && [
-        (!replicated || entries.some(entry => entry.source === 'file'))
-          && button(replicated ? 'Take over the tokens file' : 'Turn on replicated access', () => askToTakeOver(replicated, reload)),
-        replicated && button('New token', () => askToAdd(reload), { class: 'primary' }),
-      ],
+      (!replicated || entries.some(entry => entry.source === 'file'))
+        && button(replicated ? 'Take over the tokens file' : 'Turn on replicated access', () => askToTakeOver(replicated, reload)),
+      replicated && button('New token', () => askToAdd(reload), { class: 'primary' }),
       curlButton(() => '/v1/access'))),
     h('p.muted', replicated
       ? 'The ensemble keeps its tokens, so they work at every node.'
@@ -55,7 +53,7 @@ function accessView({ replicated, entries, public: published = [] }, reload) {
 
 /** @param {HTMLElement} main @param {AbortSignal} signal */
 export function showAccess(main, signal) {
-  main.append(h('h1.hidden', 'Access'))
+  main.append(pageTitle('Access', 'Who may use the ensemble, and who does.'))
   if (!hasRole('admin')) return main.append(empty('Sign in as an administrator to see who has access.'))
   const [errors, card] = [h('div'), h('section.card', empty('Loading…'))]
   const issuers = h('section.card', { hidden: true })

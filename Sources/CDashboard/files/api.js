@@ -19,7 +19,7 @@ export const state = {
   nodeID: null,
   /** The last answer of /v1/whoami. */
   user: { role: 'none' },
-  /** Whether the user has signed in. Until then, the page changes nothing. */
+  /** Whether the user has entered credentials. Only `user` says what the page may do. */
   isSignedIn: false,
 }
 
@@ -59,7 +59,6 @@ export function hasRole(role, path = '') {
   const grants = path && state.user.subtrees?.length ? state.user.subtrees.filter(each => isWithin(path, each.path)) : [state.user]
   return grants.some(grant => roles.indexOf(grant.role) >= roles.indexOf(role))
 }
-export const may = (role, path = '') => state.isSignedIn && hasRole(role, path)
 export const ownToken = () => sender.token ?? ''
 export const hasToken = () => Boolean(sender.token)
 /** @returns {string | null} */

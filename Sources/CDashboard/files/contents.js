@@ -1,6 +1,6 @@
 // The contents of a folder: its document, or else its children.
 
-import { may, readZnodes, request } from './api.js'
+import { hasRole, readZnodes, request } from './api.js'
 import { documentURL, membersOf, readDocument, readTexts } from './documents.js'
 import { button, h, pathLink, render } from './dom.js'
 import { childPath, count, escapePath, plural, preview, size } from './format.js'
@@ -10,7 +10,7 @@ import { noteIn, realName, typeOf } from './notes.js'
 import { maskButton } from './mask.js'
 
 /** @typedef {import('./documents.js').Member} Member */
-/** @typedef {{ members: Member[], tag?: string, note?: string }} Contents Only a document has a tag. */
+/** @typedef {{ members: Member[], tag?: string, note?: string | (string | Node)[] }} Contents Only a document has a tag. */
 /** @typedef {{ signal: AbortSignal, headers: object }} Options */
 
 /** A larger document takes too long to load and draw after each change. */
@@ -19,6 +19,12 @@ const [mostChildren, mostChildBytes] = [100, 4096]
 
 /** @param {string} path */
 const isOfSystem = path => /^\/(aviary|zookeeper)(\/|$)/.test(path)
+
+/** @param {string} path */
+const emptyNote = path => path !== '/' ? 'There are no znodes of clients here.' : [
+  'You have no znodes yet: /aviary and /zookeeper belong to the system.',
+  ...hasRole('write', path) ? [' To begin, click “New znode”, or run ', h('code', 'aviary set /greeting hello')] : [],
+]
 
 /** @param {string} path @param {string} reason @param {Options} options @returns {Promise<Contents>} */
 async function listChildren(path, reason, options) {
@@ -76,7 +82,7 @@ export function contentsView(path, signal) {
       // The tag of a document with noted types ends with x.
       const exact = answer.tag?.endsWith('x"') ? await readDocument(path, { signal, headers }) : null
       const members = answer.status === 200 && answer.text.length <= mostCharacters && membersOf(answer.json, path, exact?.json)
-      if (members && members.length <= mostMembers) return { members: await withProtection(members, answer, { signal, headers }), tag: answer.tag, note: members.length ? '' : 'There are no znodes of clients here.' }
+      if (members && members.length <= mostMembers) return { members: await withProtection(members, answer, { signal, headers }), tag: answer.tag, note: members.length ? '' : emptyNote(path) }
       isLarge = true
     }
     return listing('This folder is too large to show as a document.')
@@ -136,7 +142,7 @@ function valueCell({ path, value, type, note }, edit) {
   const start = preview(value)
   const isObvious = type === 'string' && typeOf(value.text ?? '') === 'string'
   const text = h('span', isObvious || !type ? {} : { 'data-type': type }, start ? revealLine(start) : h('i', 'empty'), start.length < (value.text?.length ?? 0) && '…')
-  if (!may('write', path) || isOfSystem(path)) return h('span.leaf', text)
+  if (!hasRole('write', path) || isOfSystem(path)) return h('span.leaf', text)
   const cell = button(`Edit ${path}`, edit, { class: 'leaf', title: `Edit ${path}` })
   cell.replaceChildren(text)
   return cell

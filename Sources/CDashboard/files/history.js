@@ -1,6 +1,6 @@
 // The changes of a subtree, with the ways back: undo, restore and rollback.
 
-import { hasRole, may, request } from './api.js'
+import { hasRole, request } from './api.js'
 import { difference, editList } from './diff.js'
 import { button, empty, failure, h, pathLink, render } from './dom.js'
 import { parentPath, plural, time } from './format.js'
@@ -59,7 +59,7 @@ export function historyView(path, signal) {
     const shown = changes.toSorted((a, b) => a.path < b.path ? -1 : 1).slice(0, mostShownChanges)
     const query = { path: shown.map(change => change.path), since: before(zxid), include: 'value,previous', limit: 1 }
     const events = await request('events', { signal, query }).then(answer => answer.json.events, error => error.status < 500 ? [] : Promise.reject(error))
-    const mayChange = may('owner', path)
+    const mayChange = hasRole('owner', path)
     return h('article', { 'data-key': zxid },
       h('header',
         h('p', author && [h('strong', author), ' '], h('span.muted', time(moment), ' ', h('code', zxid))),

@@ -1,6 +1,6 @@
 // Signing in with an issuer, the signed-in person's claims, and the issuers and rules of the page Access.
 
-import { may, ownPassword, ownToken, request, signIn, state, urls } from './api.js'
+import { hasRole, ownPassword, ownToken, request, signIn, state, urls } from './api.js'
 import { obtainToken } from './code-flow.js'
 import { ask, button, empty, facts, failure, h, render, row, table } from './dom.js'
 import { loginCode } from './login-code.js'
@@ -89,7 +89,7 @@ export function issuersView({ issuers = [], rules = [], warnings = [] }, reload)
     rules.length
       ? table(['Rule', 'Rights', 'Issuer', 'Claims', h('span.hidden', 'Actions')], rules.map(rule => row(JSON.stringify(rule),
         h('strong', rule.name), lines(rule.rights), rule.issuer, lines(Object.entries(rule.claims).map(claim => claim.join('='))),
-        may('admin') && h('div.actions', button('Revoke', () => askToRemove(rule, reload), { 'aria-label': `Revoke ${rule.name}`, class: 'risky' })))))
+        hasRole('admin') && h('div.actions', button('Revoke', () => askToRemove(rule, reload), { 'aria-label': `Revoke ${rule.name}`, class: 'risky' })))))
       : empty('There are no rules yet, so these issuers’ tokens have no rights.'),
   ]
 }

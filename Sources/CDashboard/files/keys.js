@@ -1,6 +1,6 @@
 // Edits and moves single keys together with their types and names.
 
-import { may, readZnodes, request } from './api.js'
+import { hasRole, readZnodes, request } from './api.js'
 import { writeDocument } from './documents.js'
 import { escapePath, nameOf, parentPath } from './format.js'
 import { noteIn, realName, textOf, typeOf } from './notes.js'
@@ -33,7 +33,7 @@ export async function planEdit(path, present, text) {
   const before = typeOf(present.text ?? '', entry)
   const after = typeOf(text, entry)
   if (before === after) return { warning: '', save: saveRaw }
-  if (before === 'string' && folder.note && may('write', folder.path)) {
+  if (before === 'string' && folder.note && hasRole('write', folder.path)) {
     const patch = JSON.stringify({ [realName(nameOf(path), entry)]: text })
     const preview = await writeDocument('PATCH', folder.path, patch, { dryRun: true })
       .catch(error => error.status < 500 ? null : Promise.reject(error))

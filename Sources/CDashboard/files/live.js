@@ -1,9 +1,10 @@
 // Changes as they happen; sessions, their ephemerals, and locks.
 
-import { follow as followChanges, hasRole, may, repeat, request, subtrees } from './api.js'
+import { follow as followChanges, hasRole, repeat, request, subtrees } from './api.js'
 import { curlButton } from './curl.js'
 import { ask, button, empty, failure, field, h, pathLink, render, row, table } from './dom.js'
 import { count, duration, escapePath, isLockEntry, parentPath, plural, preview, time } from './format.js'
+import { outdatedNotice, pageTitle } from './page-head.js'
 
 const types = ['created', 'changed', 'deleted', 'acl']
 const [mostEvents, mostSessions, mostLocks] = [100, 50, 20]
@@ -19,19 +20,19 @@ async function clientOf(session, path, signal) {
     if (clients.size > 10_000) clients.clear()
     clients.set(session, json.transactions.find(change => change.session === session)?.author)
   }
-  return clients.get(session) ?? 'no name'
+  return clients.get(session)
 }
 
 /** The author of each transaction after the cursor `since`, by zxid. Only the history has authors. */
 async function authorsSince(since, path, signal) {
   // The events are worth showing without their authors.
   const answer = await request('history', { signal, query: { path, scope: 'subtree', since, limit: 10_000 } }).catch(() => signal.throwIfAborted())
-  return new Map(answer?.json.transactions.map(change => [change.zxid, change.author ?? 'no name']))
+  return new Map(answer?.json.transactions.map(change => [change.zxid, change.author]))
 }
 
 export function showLive(main, signal) {
-  const [locks, sessions] = [h('div'), h('div')]
-  main.append(h('h1.hidden', 'Live'), h('div.columns.wide',
+  const [locks, sessions] = [h('div.locks'), h('div.sessions')]
+  main.append(pageTitle('Live', 'Changes as they happen, and who has locks and sessions.'), outdatedNotice(signal), h('div.columns.wide',
     eventsPanel(signal),
     h('div.stack', h('section.card', h('h2', 'Locks and elections'), locks),
       h('section.card', h('header', h('h2', 'Sessions'), curlButton(() => '/v1/sessions')), sessions))))
@@ -81,8 +82,9 @@ function eventsPanel(signal) {
     draw = () => {
       render(status, plural(seen, 'event'))
       if (isPaused) return
+      const showsAuthors = rows.some(cells => cells.at(-1))
       render(list, rows.length
-        ? table(['Time', 'Change', 'Znode', 'Value', ...hasAuthors ? ['Author'] : []], rows.map(cells => eventRow(...cells)))
+        ? table(['Time', 'Change', 'Znode', 'Value', ...showsAuthors ? ['Author'] : []], rows.map(cells => eventRow(showsAuthors, ...cells)))
         : empty('Waiting for changes. Try ', h('code', 'aviary set /greeting hello')))
     }
     followChanges(path, ended, async function read() {
@@ -92,7 +94,7 @@ function eventsPanel(signal) {
       const authors = hasAuthors && events.length > 0 && await authorsSince(since, path, ended)
       seen += events.length
       const newest = events.slice(-mostEvents).reverse().map(
-        (event, n) => [seen - n, timeOf(event), event.type, event.path, preview(event), authors ? authors.get(event.zxid) ?? '–' : null])
+        (event, n) => [seen - n, timeOf(event), event.type, event.path, preview(event), authors && authors.get(event.zxid)])
       rows = newest.concat(rows).slice(0, mostEvents)
       since = json.next
       render(errors)
@@ -113,19 +115,19 @@ function eventsPanel(signal) {
 /** Only an event with a new value has its own time. */
 const timeOf = event => time(['created', 'changed'].includes(event.type) ? event.stat.mtime : Date.now()).slice(11)
 
-const eventRow = (number, moment, type, path, value, author) =>
-  row(`${number}`, moment, h(`span.tag.${type}`, type), link(path), h('span.preview', value), ...author ? [h('div', author)] : [])
+const eventRow = (showsAuthor, number, moment, type, path, value, author) =>
+  row(`${number}`, moment, h(`span.tag.${type}`, type), link(path), h('span.preview', value), ...showsAuthor ? [h('div', author || '–')] : [])
 
 async function sessionTable(sessions, signal) {
   const isOfNode = ({ ephemerals }) => ephemerals.some(path => path.startsWith('/aviary/nodes/'))
   const ofClients = sessions.filter(session => !isOfNode(session)).sort((a, b) => b.ephemerals.length - a.ephemerals.length)
-  if (!ofClients.length) return empty('No client has a session.')
+  if (!ofClients.length) return empty('No client has a session.', sessions.length > 0 && ` The nodes themselves have ${count(sessions.length)}.`)
   const shown = ofClients.slice(0, mostSessions)
   const names = []
   for (const { id, ephemerals } of shown) names.push(await clientOf(id, ephemerals[0], signal))
   return [
     table(['Client', 'Timeout', 'Ephemerals'], shown.map(({ id, timeoutMs, ephemerals, ephemeralsOmitted }, n) => row(
-      id, [h('div', names[n]), h('small', id)], duration(timeoutMs),
+      id, names[n] ? [h('div', names[n]), h('small', id)] : h('code', id), duration(timeoutMs),
       ephemeralsOmitted ? 'too long to list' : [ephemerals.slice(0, 5).map(link), more(ephemerals.length - 5)]))),
     more(ofClients.length - mostSessions),
   ]
@@ -135,18 +137,21 @@ const more = number => number > 0 && h('p.muted', `and ${count(number)} more`)
 
 const askToRelease = (path, token, name) => ask({
   title: `Release ${path}?`,
-  content: h('p', `The holder (${name}) may still be working. Its writes with a fence fail from now on, and the next client gets the lock.`),
+  content: h('p', `The holder${name ? ` (${name})` : ''} may still be working. Its writes with a fence fail from now on, and the next client gets the lock.`),
   action: 'Release',
   isDangerous: true,
   // Only an administrator passes the lock's ACL. An owner needs the permission to delete the entry.
   submit: () => request((hasRole('admin') ? 'locks' : 'znodes') + escapePath(`${path}/${token}`), { method: 'DELETE' }),
 })
 
+/** Locks and elections have the same znodes, so one word must fit a holder and a leader. */
+const contenderTag = isActive => h(isActive ? 'span.tag.created' : 'span.tag', h('span.if-outdated', 'was '), isActive ? 'active' : 'waiting')
+
 /** Shows the locks that have an entry among these znodes. */
 async function lockList(znodes, signal) {
   const entries = znodes.filter(isLockEntry)
   const paths = [...new Set(entries.map(parentPath))].sort()
-  if (!paths.length) return empty('No lock is held.')
+  if (!paths.length) return empty('No lock is held, and no election has a leader.')
   const locks = []
   for (const path of paths.slice(0, mostLocks)) {
     const lock = await request('locks' + escapePath(path), { signal }).then(
@@ -155,8 +160,8 @@ async function lockList(znodes, signal) {
     const rows = []
     for (const entry of contenders.slice(0, 8)) {
       const [holds, name] = [lock.holders.includes(entry), await clientOf(entry.session, `${path}/${entry.token}`, signal)]
-      rows.push(row(entry.token, holds ? h('span.tag.created', 'holds') : h('span.tag', 'waits'), [h('div', preview(entry)), h('small', name)],
-        [time(entry.since).slice(11), ' ', holds && may('owner', path) && button('Release', () => askToRelease(path, entry.token, name))]))
+      rows.push(row(entry.token, contenderTag(holds), [h('div', preview(entry) || !name && h('code', entry.session)), name && h('small', name)],
+        [time(entry.since).slice(11), ' ', holds && hasRole('owner', path) && button('Release', () => askToRelease(path, entry.token, name))]))
     }
     locks.push(h('div', { 'data-key': path }, h('h3', link(path)), table(['State', 'Client', 'Since'], rows), more(contenders.length - 8)))
   }

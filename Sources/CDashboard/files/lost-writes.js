@@ -1,7 +1,7 @@
-// The writes that a held node would lose, by path.
+// What a held node would lose: how much, and the writes by path.
 
-import { h, row, table } from './dom.js'
-import { childPath, count, time } from './format.js'
+import { facts, h, row, table } from './dom.js'
+import { childPath, count, plural, time } from './format.js'
 import { isWithin, queueOf } from './paths.js'
 
 /** @typedef {{ path: string, subtree: boolean, writes: number, time: number }} Writes */
@@ -25,6 +25,26 @@ function groupTransactions({ transactions }) {
   }
   return [...groups.values()].sort((a, b) => a.path < b.path ? -1 : 1)
 }
+
+/** @param {number | null} transactions */
+const extentOf = transactions => transactions == null ? 'all its data' : plural(transactions, 'transaction')
+
+/**
+ * The amounts from /v1/cluster, for a page that cannot get the node's report. A node before 0.8 tells none.
+ * @param {{ transactions: number | null, writes: number, lastWrite: number | null }} [loss]
+ */
+export const pendingLoss = loss => loss && facts({
+  'Would lose': extentOf(loss.transactions),
+  'Writes of clients': count(loss.writes),
+  'Last write': loss.lastWrite && time(loss.lastWrite),
+})
+
+/** @param {{ lost: number | null, mine: string, common: string | null }} report */
+export const reportedLoss = ({ lost, mine, common }) => facts({
+  'Would lose': extentOf(lost),
+  'Its last transaction': h('code', mine),
+  ...common && { 'Last in common': h('code', common) },
+})
 
 /** @param {Report} report */
 export function lostWritesTable(report) {

@@ -7,6 +7,7 @@ import { showEnsemble } from './ensemble.js'
 import { showHelp } from './help.js'
 import { offerIssuer, showIdentity } from './issuers.js'
 import { showLive } from './live.js'
+import { checkProxy } from './proxy-check.js'
 import { showRecovery } from './recovery.js'
 import { showReference } from './reference.js'
 import { showServices } from './services.js'
@@ -121,4 +122,5 @@ news.addEventListener('refused', event => {
   route()
   if (event.detail || shown !== 'help') askForToken(event.detail)
 })
+checkProxy(main)
 connect()

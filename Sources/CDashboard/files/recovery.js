@@ -1,11 +1,11 @@
 // Why a node is not healthy, what a held node would lose, and the administrator's decision.
 
-import { hasRole, may, news, ownToken, repeat, request, state, urls } from './api.js'
+import { hasRole, news, ownToken, repeat, request, state, urls } from './api.js'
 import { curlButton } from './curl.js'
 import { stepsWarning } from './diff.js'
-import { ask, button, facts, field, h, render, row, table } from './dom.js'
+import { ask, button, field, h, render, row, table } from './dom.js'
 import { plural, size } from './format.js'
-import { lostWritesTable } from './lost-writes.js'
+import { lostWritesTable, pendingLoss, reportedLoss } from './lost-writes.js'
 import { download } from './transfer.js'
 
 const levels = { healthy: 'good', repairing: 'warning', stranded: 'critical', held: 'critical', down: 'critical', foreign: 'critical', unknown: 'warning' }
@@ -103,25 +103,20 @@ function nodeView(id, details) {
   const held = state.cluster.members.find(member => member.id !== id && member.alarms.includes('held'))
   const takesPart = 'The node takes part in the ensemble.' + (held ? ` It may lack writes that only node ${held.id} has.` : '')
   const view = [
-    h('header', h('h2', `Node ${id}`), h(`span.pill.${levels[status.state]}`, status.state)),
+    h('header', h('h2', `Node ${id}`), h(`span.pill.${levels[status.state]}`, { 'data-state': status.state }, status.state)),
     h('p', causes[status.cause] ?? status.cause ?? takesPart, received && ` It has received ${size(received)}.`),
   ]
   if (status.state !== 'held') return view
-  const signIn = h('p.notice.warning', 'Sign in as an administrator to decide.')
-  if (!hasRole('admin')) return [view, signIn, commandsFor(id)]
+  const stake = pendingLoss(state.cluster.members.find(member => member.id === id)?.wouldLose)
+  if (!hasRole('admin')) return [view, stake, h('p.notice.warning', 'Sign in as an administrator to decide.'), commandsFor(id)]
   const ownPage = refused !== undefined && h('p', 'It does not accept your token. ', h('a', { href: `${urls.get(id)}/#/recovery` }, 'Open its own dashboard'))
-  if (!report) return [view, ownPage, commandsFor(id)]
+  if (!report) return [view, stake, ownPage, commandsFor(id)]
   return [
     view,
-    facts({
-      'Would lose': report.lost == null ? 'all its data' : plural(report.lost, 'transaction'),
-      'Its last transaction': h('code', report.mine),
-      ...report.common && { 'Last in common': h('code', report.common) },
-    }),
-    lostWritesTable(report),
-    may('admin') ? h('div.actions',
+    h('div.decision', reportedLoss(report), h('div.actions', { 'data-key': report.digest },
       button('Rescue these writes', () => askToRescue(id).catch(error => referToCommand(error, id, 'rescue')), { class: 'primary' }),
-      button('Discard…', () => askToReplace(id, report), { class: 'risky', 'data-key': report.digest })) : signIn,
+      button('Discard…', () => askToReplace(id, report), { class: 'risky' }))),
+    lostWritesTable(report),
   ]
 }
 

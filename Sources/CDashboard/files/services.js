@@ -4,6 +4,7 @@ import { follow, hasRole, readZnodes, request, sleep, subtrees } from './api.js'
 import { curlButton } from './curl.js'
 import { empty, failure, field, h, pathLink, render, row, table } from './dom.js'
 import { count, duration, escapePath, isLockEntry, nameOf, parentPath, plural, time } from './format.js'
+import { outdatedNotice, pageTitle } from './page-head.js'
 
 /** @typedef {{ path: string, address?: string, stat: { ctime: number, mode: string } }} Registration */
 /** @typedef {{ registrations: Registration[], deserted: string[], isCut: boolean }} Listing */
@@ -76,7 +77,7 @@ export function showServices(main, signal, address) {
     event.preventDefault()
     location.hash = '#/services/' + escapePath(input.value.replace(/^\/|\/$/g, ''))
   }
-  main.append(h('h1.hidden', 'Services'),
+  main.append(pageTitle('Services', 'The instances that have registered, by service.'), outdatedNotice(signal),
     h('form.card.filters', { onsubmit }, field('Registrations below', input), h('button', 'Show'), curlButton(() => '/v1/targets' + escapePath(folder))),
     errors, cards)
 

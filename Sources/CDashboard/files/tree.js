@@ -5,6 +5,7 @@ import { failure, h, render } from './dom.js'
 import { explorer } from './explorer.js'
 import { treeLink } from './format.js'
 import { revealLine } from './invisible.js'
+import { outdatedNotice } from './page-head.js'
 import { followPublic } from './public.js'
 import { searchBox } from './search.js'
 import { znodePanel } from './znode.js'
@@ -14,7 +15,7 @@ export function showTree(main, signal) {
   const warning = h('div')
   const publicTop = followPublic(signal, markPublic)
   const tree = explorer(signal, publicTop)
-  main.append(heading, errors, warning, h('div.columns', h('section.card', { 'aria-label': 'Tree' }, searchBox(tree.element, signal), tree.element), panel))
+  main.append(heading, outdatedNotice(signal), errors, warning, h('div.columns', h('section.card', { 'aria-label': 'Tree' }, searchBox(tree.element, signal), tree.element), panel))
   let shown
 
   function markPublic() {

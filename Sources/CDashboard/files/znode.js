@@ -1,7 +1,7 @@
 // The panel of one znode: its value, its ACL, its history and its size.
 
 import { editACL } from './acl-editor.js'
-import { hasRole, may, news, request, state } from './api.js'
+import { hasRole, news, request, state } from './api.js'
 import { contentsView } from './contents.js'
 import { curlButton } from './curl.js'
 import { askToDelete } from './deletion.js'
@@ -71,19 +71,19 @@ export function znodePanel(path, signal) {
     : `/v1/${{ ACL: 'acl', Size: 'sizes' }[tab] ?? 'znodes'}${escapePath(path)}`
 
   function draw() {
-    const [exists, mayWrite] = [Boolean(znode?.json), may('write', path)]
+    const [exists, mayWrite] = [Boolean(znode?.json), hasRole('write', path)]
     const isFolder = znode?.json?.stat.numChildren > 0
     const canChange = mayWrite && exists
     contents.element.hidden = tab !== 'Value'
     render(header, choice('View', ['Value', 'ACL', 'History', 'Size'], tab, choose), curlButton(target))
     render(tools,
-      !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
+      !mayWrite && !state.isSignedIn && button('Sign in to edit', () => document.getElementById('account').click()),
       mayWrite && tab === 'ACL' && acl?.json && button('Edit ACL', () => editACL(path, acl)),
       tab === 'History' && hasRole('owner', path) && button('Compare versions', () => compareVersions(path, znode?.json?.stat.numChildren > 0, Boolean(acl?.json) && protects(acl.json))),
       tab === 'Value' && withMenu([
         canChange && (isFolder ? button('Edit as document', () => editDocument(path)) : button('Edit', () => editValue(path))),
         mayWrite && button('New znode', () => askToCreate(path, acl?.json && protects(acl.json) ? acl.json : [])),
-        exists && may('owner', path) && path !== '/' && ['Copy', 'Move'].map(action => button(action, () => askToCopy(path, action))),
+        exists && hasRole('owner', path) && path !== '/' && ['Copy', 'Move'].map(action => button(action, () => askToCopy(path, action))),
         exists && button('Download', () => askToDownload(path, znode.json)),
         mayWrite && button('Upload', () => askToUpload(path)),
         canChange && isFolder && button('Edit own value', () => editValue(path)),

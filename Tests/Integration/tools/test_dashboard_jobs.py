@@ -218,7 +218,7 @@ def test_locks_and_sessions_have_names(node, top, enter):
     node.http.post(
         "/v1/locks" + quote(top + "/lock"), {"value": MARKUP}, Aviary_Session=opened["token"], **BOB
     ).expect(201)
-    expect(enter("live").get_by_role("row", name="holds")).to_contain_text(MARKUP + "bob")
+    expect(enter("live").get_by_role("row", name="active")).to_contain_text(MARKUP + "bob")
     page = enter("live", "bob")
     expect(page.get_by_role("row", name="10 min")).to_contain_text("bob")
     press(page, "Release")
