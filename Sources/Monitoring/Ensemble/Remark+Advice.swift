@@ -35,7 +35,7 @@ extension MemberSetUp.Remark {
     private var action: String {
         switch kind {
         case .writesSetAside, .backupAhead:
-            "To get the missing znodes back, run `aviary import / \(detail) --on-conflict skip` on that node, with sudo for the package, or with --dir for a node in a folder of its own. Try it with --dry-run first: it also brings back znodes that were deleted on purpose, and it only lists changed values. For those, see docs/operations/recovery.md. A revocation can be lost too, so check the access list. When you need nothing more, `rm -r \(detail)` ends this notice."
+            "Unless you have rescued these writes, run `aviary import / \(detail) --on-conflict skip` on that node, with sudo for the package. Try it with --dry-run first, and read in docs/operations/recovery.md what it leaves out. Then `rm -r \(detail)` ends this notice."
         case .backupsGiveWay, .backupsFillDisk:
             "Put backup.directory on another disk, enlarge this disk, or lower backup.keep. Move its folders ensemble-* away: they have the backups from before a restore, which never give way."
         case .treeNearlyFull:

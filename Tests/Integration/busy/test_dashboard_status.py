@@ -69,4 +69,6 @@ def test_a_held_node_shows_its_stake_and_a_rescue_needs_no_import(busy, enter):
     node.run("recovery", "rescue", "--yes")
     node.run("recovery", "approve", "--yes")
     node.wait_until_current()
+    notice = busy.members[0].wait_for_notice("has set aside")
+    assert notice["action"].startswith("Unless you have rescued")
     expect(card.locator("dd")).to_have_count(0)
