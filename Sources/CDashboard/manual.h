@@ -32,6 +32,8 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/guides/secrets.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','s','t','a','r','t','.','m','d','\n',
 #embed "../../docs/guides/start.md" suffix(,)
+'\f','d','o','c','s','/','g','u','i','d','e','s','/','s','t','a','t','u','s','.','m','d','\n',
+#embed "../../docs/guides/status.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','w','a','t','c','h','e','s','.','m','d','\n',
 #embed "../../docs/guides/watches.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','w','e','b','-','p','a','g','e','s','.','m','d','\n',
