@@ -10,7 +10,7 @@ const isOriginRefused = () => readZnodes([subtrees()[0]], {})
 const notice = () => h('aside.proxy', { 'aria-label': 'Proxy' }, h('p.notice.critical',
   h('strong', 'A proxy changes the header Host.'),
   ` The node takes ${location.origin} for a foreign site, so changes and some views fail. In nginx, add `,
-  h('code', 'proxy_set_header Host $http_host;'), ' ',
+  h('code', 'proxy_set_header Host $http_host;'), ` The nodes' setting http.hosts must then allow ${location.hostname}. `,
   h('a', { href: '#/help/docs/reference/proxies.md#the-dashboard-behind-a-proxy' }, 'Read the manual')))
 
 /**
