@@ -7,7 +7,7 @@ import { button, empty, failure, h, render, row, table } from './dom.js'
 import { time } from './format.js'
 import { clientsCard } from './clients.js'
 import { issuersView } from './issuers.js'
-import { pageTitle } from './page-head.js'
+import { outdatedNotice, pageTitle } from './page-head.js'
 
 /**
  * @typedef {object} Credential
@@ -57,7 +57,7 @@ export function showAccess(main, signal) {
   if (!hasRole('admin')) return main.append(empty('Sign in as an administrator to see who has access.'))
   const [errors, card] = [h('div'), h('section.card', empty('Loading…'))]
   const issuers = h('section.card', { hidden: true })
-  main.append(errors, card, issuers, clientsCard(signal))
+  main.append(outdatedNotice(signal), errors, card, issuers, clientsCard(signal))
   const onError = (/** @type {Error} */ error) => render(errors, failure(error))
   let shown = ''
 

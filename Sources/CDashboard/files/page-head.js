@@ -11,7 +11,8 @@ function outdatedCause() {
   if (!state.isConnected) return 'No node answers.'
   if (state.cluster.recovery.state === 'held') return `Node ${state.nodeID} is held.`
   if (!state.cluster.healthy) return 'There is no leader.'
-  return state.cluster.recovery.state === 'healthy' ? null : `Node ${state.nodeID} is catching up.`
+  const isBehind = state.cluster.members.some(member => member.id === state.nodeID && member.behind)
+  return state.cluster.recovery.state === 'healthy' && !isBehind ? null : `Node ${state.nodeID} is catching up.`
 }
 
 /**
@@ -24,7 +25,7 @@ export function outdatedNotice(signal) {
   const draw = () => {
     const cause = outdatedCause()
     render(element, cause && h('p.notice.critical.outdated', h('strong', cause),
-      ' This page may show old data, and changes fail. ', h('a', { href: '#/ensemble' }, 'See what is wrong')))
+      ' This page may show old data, and changes may fail. ', h('a', { href: '#/ensemble' }, 'See what is wrong')))
   }
   news.addEventListener('change', draw, { signal })
   draw()
