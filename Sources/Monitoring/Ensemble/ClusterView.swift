@@ -115,6 +115,7 @@ package struct ClusterView: Equatable, Sendable {
             text += "|\(member.id) \(member.role) \(member.phase ?? "") \(member.alarms)"
             text += " \(member.isUp) \(member.failure?.rawValue ?? "") \(member.isLeftBehind)"
             text += " \(member.history?.source ?? -1) \(member.history?.shortfall?.rawValue ?? "")"
+            text += member.wouldLose == nil ? "" : " loses"
         }
         for finding in findings {
             text += "|\(finding.kind.rawValue) \(finding.member ?? 0) \(finding.detail)"
