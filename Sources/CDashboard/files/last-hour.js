@@ -67,7 +67,7 @@ function firstFailure({ lanes, now }) {
 
 /** @param {string} name @param {string} value @param {string} note @param {boolean} [isLasting] */
 const fact = (name, value, note, isLasting = false) =>
-  h('div', { 'data-key': name }, h('dt', name), h(isLasting ? 'dd.failed' : 'dd', value), h('dd.note', note))
+  h('div', { 'data-key': name.replace('*', '') }, h('dt', name), h(isLasting ? 'dd.failed' : 'dd', value), h('dd.note', note))
 
 /** @param {Timeline} timeline */
 function outageFact({ outages, knownSince, unknown }) {
