@@ -13,8 +13,7 @@ public final class EnsembleClient: Sendable {
     private let wording: (any ErrorWording)?
     /// Hears of trouble that the client deals with by itself.
     let report: @Sendable (String) -> Void
-    /// The clock for the age of keys. It goes on while the process is stopped or the machine sleeps.
-    private let now: @Sendable () -> ContinuousClock.Instant
+    private let environment: CallEnvironment
     /// For how long a request is tried again.
     var timeout: Duration { statedTimeout ?? .seconds(10) }
     /// Nil for a command without `--timeout`.
@@ -66,11 +65,11 @@ public final class EnsembleClient: Sendable {
         route: AddressOrder? = nil,
         writes: WriteCount = WriteCount(),
         wording: (any ErrorWording)?, report: @escaping @Sendable (String) -> Void,
-        now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
+        environment: CallEnvironment = CallEnvironment()
     ) {
         self.endpoints = endpoints
         self.credentials = credentials
-        self.now = now
+        self.environment = environment
         self.transport = transport
         self.wording = wording
         self.report = report
@@ -86,12 +85,13 @@ public final class EnsembleClient: Sendable {
     /// in a random order of its own.
     package func withRandomNodeOrder() -> EnsembleClient {
         if keepsOrder || route.isRandom { return self }
+        var random = environment.random()
         return EnsembleClient(
             endpoints, credentials: credentials, tokenFile: tokenFile, transport: transport,
             timeout: statedTimeout,
-            route: AddressOrder(endpoints.indices.shuffled(), isRandom: true),
+            route: AddressOrder(endpoints.indices.shuffled(using: &random), isRandom: true),
             writes: writes,
-            wording: wording, report: report, now: now)
+            wording: wording, report: report, environment: environment)
     }
 
     /// A client whose writes have this message.
@@ -102,8 +102,10 @@ public final class EnsembleClient: Sendable {
         return EnsembleClient(
             endpoints, credentials: headers, tokenFile: tokenFile, transport: transport,
             timeout: statedTimeout, keepsOrder: keepsOrder, wording: wording, report: report,
-            now: now)
+            environment: environment)
     }
+
+    private func now() -> ContinuousClock.Instant { environment.now() }
 
     /// The nodes in a random order, unless the client keeps the given one.
     var spreadEndpoints: [Endpoint] { keepsOrder ? endpoints : endpoints.shuffled() }
@@ -115,7 +117,9 @@ public final class EnsembleClient: Sendable {
     var hasTokenFile: Bool { tokenFile?.canChange == true }
 
     /// The node that the next request goes to.
-    var preferredEndpoint: Endpoint? { route.round.first.map { endpoints[$0] } }
+    var preferredEndpoint: Endpoint? {
+        route.round(environment.random()).first.map { endpoints[$0] }
+    }
 
     /// A client for one node, perhaps with another token.
     package func pinned(_ endpoint: Endpoint, token: String? = nil) -> EnsembleClient {
@@ -124,7 +128,7 @@ public final class EnsembleClient: Sendable {
         return EnsembleClient(
             [endpoint], credentials: credentials, tokenFile: token == nil ? tokenFile : nil,
             transport: transport, timeout: timeout,
-            wording: wording, report: report, now: now)
+            wording: wording, report: report, environment: environment)
     }
 
     /// Returns the first answer that is not a temporary failure.
@@ -141,13 +145,14 @@ public final class EnsembleClient: Sendable {
         if request.isOfSubscription { return try await waitOrPoll(request, within: limit) }
         var (request, mayBeApplied) = (request, false)
         if let key = request.key {
-            request.keyExpiry = IdempotencyKeyExpiry(key, isOfSlot: request.isOfSlot, now: now)
+            request.keyExpiry = IdempotencyKeyExpiry(
+                key, isOfSlot: request.isOfSlot, now: environment.now)
         }
         let isTooLong = request.key != nil && limit ?? timeout > Self.keyLifetime
         let limit = isTooLong ? Self.keyLifetime : limit
-        var end = ContinuousClock.now + (limit ?? timeout) + Self.allowance
+        var end = now() + (limit ?? timeout) + Self.allowance
         var rest: Duration {
-            limit ?? timeout > .zero ? max(end - .now, .milliseconds(100)) : .zero
+            limit ?? timeout > .zero ? max(end - now(), .milliseconds(100)) : .zero
         }
         do {
             var answer = try await firstAnswer(to: request, within: limit, &mayBeApplied)
@@ -168,12 +173,12 @@ public final class EnsembleClient: Sendable {
             key.extendForOutcomeLookup()
             error.outcome = .notApplied
             // The last attempt may have been one that is not cut short.
-            end = max(end, .now + .seconds(2))
+            end = max(end, now() + .seconds(2))
             if try await cancelWrite(key, within: rest) { throw error }
         }
         do {
             (request.deadline, request.isAboutEarlierWrite) = (
-                max(end - .seconds(1), .now + .milliseconds(100)), true
+                max(end - .seconds(1), now() + .milliseconds(100)), true
             )
             return try await firstAnswer(to: request, within: rest, &mayBeApplied)
         } catch {
@@ -183,7 +188,7 @@ public final class EnsembleClient: Sendable {
     }
 
     /// Like `send`, for a write of znodes that gets an idempotency key, or the next write of a slot.
-    func sendOnce(_ request: Request) async throws(AviaryError) -> Answer {
+    package func sendOnce(_ request: Request) async throws(AviaryError) -> Answer {
         let slot = keySlots.take(token: tokenFile?.token, now: now())
         let answer = try await send(request.once(through: slot))
         keySlots.keepIfOffered(slot, in: answer, now: now())
@@ -207,7 +212,7 @@ public final class EnsembleClient: Sendable {
                 }
                 request.headers["Prefer"] = nil
             }
-        } while await pause(.milliseconds(Int.random(in: 8_000...10_000)))
+        } while await environment.sleep(.seconds(8) + .seconds(2) * environment.random().fraction())
         throw .cancelled
     }
 
@@ -270,7 +275,7 @@ public final class EnsembleClient: Sendable {
     private func firstAnswer(
         to request: Request, within limit: Duration?, _ mayBeApplied: inout Bool
     ) async throws(AviaryError) -> Answer {
-        let start = ContinuousClock.now
+        let start = now()
         let end = request.cappedAtDeadline(start + (limit ?? timeout))
         let isOneRound = limit ?? timeout <= .zero
         let isDefault = limit == nil && statedTimeout == nil
@@ -279,7 +284,7 @@ public final class EnsembleClient: Sendable {
         let lastStart = limit == nil || isOneRound ? cutoff : end
         var (failures, backoff) = (AddressFailures(endpoints), request.backoff)
         for round in 0... {
-            var (waiting, mayReconnect) = (route.round[...], true)
+            var (waiting, mayReconnect) = (route.round(environment.random())[...], true)
             while let index = waiting.popFirst() {
                 let sentAt = now()
                 do throws(AviaryError) {
@@ -311,16 +316,23 @@ public final class EnsembleClient: Sendable {
                     }
                     failures.add(error, at: index)
                     if let refusal = failures.certificateError { throw refusal }
-                    if let lastStart, .now >= lastStart - .milliseconds(5) { break }
+                    if let lastStart, now() >= lastStart - .milliseconds(5) { break }
                 }
             }
             // If nothing accepts a command's connection, the address is probably wrong.
             let left =
-                (isDefault && !failures.hasConnected ? min(end, start + .seconds(2)) : end) - .now
+                (isDefault && !failures.hasConnected ? min(end, start + .seconds(2)) : end) - now()
             guard left > .zero else { break }
             // The last round begins early enough to get an answer.
             let isOver = left < .milliseconds(300)
-            guard await pause(isOver ? left : min(backoff.next(), left - .milliseconds(250))) else {
+            guard
+                await environment.sleep(
+                    isOver
+                        ? left
+                        : min(
+                            backoff.next(chance: environment.random().fraction()),
+                            left - .milliseconds(250)))
+            else {
                 throw .cancelled
             }
             if isOver { break }
@@ -343,12 +355,12 @@ public final class EnsembleClient: Sendable {
             } catch  where error.kind == .unavailable && !Task.isCancelled {
                 if error.outcome != .notApplied { hasLostCopy = true }
                 request.backoff = .slowest
-                let delay = request.backoff.next()
-                if let deadline = request.deadline, .now + delay >= deadline { throw error }
+                let delay = request.backoff.next(chance: environment.random().fraction())
+                if let deadline = request.deadline, now() + delay >= deadline { throw error }
                 if !exchange(&hasWarned, with: true) {
                     report("no node is available; still trying")
                 }
-                _ = await pause(delay)
+                _ = await environment.sleep(delay)
             } catch  where error.code == "unauthenticated" {
                 guard let tokenFile, let refused = error.refusedToken, tokenFile.hasWorked else {
                     throw error
@@ -357,8 +369,9 @@ public final class EnsembleClient: Sendable {
                 if tokenFile.isNewRefusal(refused) {
                     report("the token in \(tokenFile.path) is refused; waiting 30 s for a new one")
                 }
-                let end = request.cappedAtDeadline(.now + TokenFile.maxWait)
-                guard await tokenFile.waitForChange(from: refused, before: end) else { throw error }
+                let end = request.cappedAtDeadline(now() + TokenFile.maxWait)
+                guard await tokenFile.waitForChange(from: refused, before: end, in: environment)
+                else { throw error }
             }
         }
     }
@@ -366,14 +379,14 @@ public final class EnsembleClient: Sendable {
     private func attempt(
         _ request: Request, _ endpoint: Endpoint, round: Int, until cutoff: ContinuousClock.Instant?
     ) async throws(AviaryError) -> Answer {
-        var left: Duration? { cutoff.map { max($0 - .now, .milliseconds(10)) } }
+        var left: Duration? { cutoff.map { max($0 - now(), .milliseconds(10)) } }
         // If a write goes to a node that hangs, its outcome is unknown. So check the node first.
         // And a slow request would wait for such a node for a long time.
         let isWrite = !request.isRepeatable || request.key != nil
         let isProven =
             request.key != nil
             && lastWrite.withLock {
-                $0.map { $0.endpoint == endpoint && .now - $0.time < .seconds(1) } ?? false
+                $0.map { $0.endpoint == endpoint && now() - $0.time < .seconds(1) } ?? false
             }
         if isWrite && !isProven || request.isSlow, endpoints.count > 1 {
             var probe = Request(.GET, isWrite ? "/readyz" : "/livez")
@@ -401,7 +414,7 @@ public final class EnsembleClient: Sendable {
             guard answer.isFromNode else {
                 throw AviaryError(foreign: answer, from: endpoint, to: request)
             }
-            if isWrite { lastWrite.withLock { [endpoint] in $0 = (endpoint, .now) } }
+            if isWrite { lastWrite.withLock { [endpoint] in $0 = (endpoint, now()) } }
             writes.countIfWrite(request)
             guard answer.status == 307 else { return answer }
             // Another node has an older part of the history. The credentials go there too, so the
@@ -453,7 +466,7 @@ public final class EnsembleClient: Sendable {
         try requireValidKey(request)
         if Task.isCancelled { throw .cancelled }
         var failure: AviaryError
-        let sentAt = ContinuousClock.now
+        let sentAt = now()
         switch await transport.send(request, to: endpoint, patience: attemptTimeout) {
         case .success(var answer):
             answer.endpoint = endpoint

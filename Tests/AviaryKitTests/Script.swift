@@ -21,7 +21,8 @@ final class Script: AviaryTransport {
     ) -> EnsembleClient {
         EnsembleClient(
             ["a", "b"].compactMap { AviaryEndpoint($0) }, credentials: [:], transport: self,
-            timeout: .zero, keepsOrder: keepsOrder, wording: nil, report: { _ in }, now: now)
+            timeout: .zero, keepsOrder: keepsOrder, wording: nil, report: { _ in },
+            environment: CallEnvironment(now: now))
     }
 
     func send(_ request: AviaryRequest, to endpoint: AviaryEndpoint, patience: Duration) async

@@ -12,9 +12,10 @@ package final class AddressOrder: Sendable {
 
     /// All addresses, beginning with the last one that has worked. A random route shuffles the
     /// others each time. Otherwise a rolling restart would drive most clients to one node.
-    var round: [Int] {
-        order.withLock { order in
-            if isRandom { order = order.prefix(1) + order.dropFirst().shuffled() }
+    func round(_ random: any RandomNumberGenerator) -> [Int] {
+        var random = random
+        return order.withLock { order in
+            if isRandom { order = order.prefix(1) + order.dropFirst().shuffled(using: &random) }
             return order
         }
     }

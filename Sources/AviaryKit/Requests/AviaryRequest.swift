@@ -26,7 +26,7 @@ public struct AviaryRequest: Sendable {
     /// If so, its failure must not claim that nothing was changed.
     var isAboutEarlierWrite: Bool = false
     /// If so, the caller has a better request for the second attempt.
-    var hasOneAttempt: Bool = false
+    package var hasOneAttempt: Bool = false
     /// Whether it may poll slowly if a node has no capacity for its wait. A lock never does.
     private(set) var isOfSubscription: Bool = false
     /// Why the request must not be sent.
@@ -162,7 +162,7 @@ public struct AviaryRequest: Sendable {
                 || ["/v1/documents", "/v1/undo", "/v1/forget"].contains(where: target.hasPrefix))
     }
 
-    func ending(at deadline: ContinuousClock.Instant?) -> Self {
+    package func ending(at deadline: ContinuousClock.Instant?) -> Self {
         var request = self
         request.deadline = deadline
         return request

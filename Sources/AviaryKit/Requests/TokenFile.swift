@@ -9,14 +9,27 @@ package final class TokenFile: Sendable {
     private let wasAccepted: Atomic<Bool> = Atomic(false)
     private let lastRefused: Atomic<Int> = Atomic(0)
     let path: String
-    private let decode: @Sendable ([UInt8]) -> String
+    /// Gives the file's token: empty if there is none, and nil for a pipe.
+    private let read: @Sendable () -> String?
     private let last: Mutex<String>
 
-    /// For a file that the caller has read once, with the result `first`.
-    package init(_ path: String, first: String, decode: @escaping @Sendable ([UInt8]) -> String) {
-        self.path = URL(fileURLWithPath: path).path
-        self.decode = decode
+    package init(path: String, first: String, read: @escaping @Sendable () -> String?) {
+        self.path = path
+        self.read = read
         last = Mutex(first)
+    }
+
+    /// For a file that the caller has read once, with the result `first`.
+    package convenience init(
+        _ path: String, first: String, decode: @escaping @Sendable ([UInt8]) -> String
+    ) {
+        let path = URL(fileURLWithPath: path).path
+        self.init(path: path, first: first) {
+            var status = stat()
+            // A missing file may be in the middle of its replacement.
+            guard stat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG else { return nil }
+            return FileManager.default.contents(atPath: path).map { decode(Array($0)) } ?? ""
+        }
     }
 
     convenience init(_ path: String) throws(AviaryError) {
@@ -34,21 +47,13 @@ package final class TokenFile: Sendable {
     /// While a file is being replaced, it can be missing or empty. The last token then stays.
     var token: String {
         last.withLock { last in
-            if canChange,
-                let content = FileManager.default.contents(atPath: path),
-                case let token = decode(Array(content)), !token.isEmpty
-            {
-                last = token
-            }
+            if let token = read(), !token.isEmpty { last = token }
             return last
         }
     }
 
-    /// False for a pipe. A missing file may be in the middle of its replacement.
-    var canChange: Bool {
-        var status = stat()
-        return stat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG
-    }
+    /// False for a pipe.
+    var canChange: Bool { read() != nil }
 
     /// Whether a node has accepted a token of this file. A wrong first token must fail at once.
     var hasWorked: Bool { wasAccepted.load(ordering: .relaxed) }
@@ -60,9 +65,12 @@ package final class TokenFile: Sendable {
     }
 
     /// Waits for a token that has another hash.
-    func waitForChange(from refused: Int, before end: ContinuousClock.Instant) async -> Bool {
+    func waitForChange(
+        from refused: Int, before end: ContinuousClock.Instant, in environment: CallEnvironment
+    ) async -> Bool {
         while token.hashValue == refused {
-            guard canChange, .now < end, await pause(.milliseconds(250)) else { return false }
+            guard canChange, environment.now() < end, await environment.sleep(.milliseconds(250))
+            else { return false }
         }
         return true
     }
