@@ -190,6 +190,10 @@ let package = Package(
                 logging,
             ],
             swiftSettings: strict),
+        // The calls of the Swift client in virtual time, against a model of the nodes.
+        .target(
+            name: "CallSimulation", dependencies: ["AviaryKit", "Simulation"], swiftSettings: strict
+        ),
         // Runs the simulation for many seeds.
         .executableTarget(
             name: "Simulate", dependencies: ["Simulation", arguments],
@@ -331,7 +335,9 @@ let package = Package(
             name: "TLSTesting", dependencies: ["TLS"], path: "Tests/TLSTesting",
             swiftSettings: strict),
         .testTarget(name: "TLSTests", dependencies: ["TLS", "TLSTesting"], swiftSettings: strict),
-        .testTarget(name: "AviaryKitTests", dependencies: ["AviaryKit"], swiftSettings: strict),
+        .testTarget(
+            name: "AviaryKitTests", dependencies: ["AviaryKit", "CallSimulation"],
+            exclude: ["Traces"], swiftSettings: strict),
         .testTarget(
             name: "JWTTests", dependencies: ["JSON", "JWT", "TLSTesting"], swiftSettings: strict),
         .testTarget(name: "JuteTests", dependencies: ["Jute"], swiftSettings: strict),
