@@ -56,18 +56,15 @@ package final class VirtualWorld: AviaryTransport {
         let read: @Sendable () -> String = { self.state.withLock { $0.world.tokenInFile } }
         let environment = CallEnvironment(
             now: { self.origin + self.time },
-            sleep: { duration in
-                if Task.isCancelled { return false }
-                self.advance(by: duration)
-                return true
-            },
+            sleep: { if !Task.isCancelled { self.advance(by: $0) } },
             // The numbers depend on the time alone, and not on how many the client has drawn.
             random: { SeededGenerator(seed: UInt64(self.time / .microseconds(1))) })
         return EnsembleClient(
-            hosts.compactMap { Endpoint("https://" + $0) }, credentials: [:],
-            tokenFile: TokenFile(path: "token", first: read(), read: read), transport: self,
-            timeout: timeout, wording: nil, report: { self.note("reports: " + $0) },
-            environment: environment)
+            ClientSettings(
+                hosts.compactMap { Endpoint("https://" + $0) }, credentials: [:],
+                tokenFile: TokenFile(path: "token", first: read(), read: read), transport: self,
+                timeout: timeout, wording: nil, report: { self.note("reports: " + $0) },
+                environment: environment))
     }
 
     package func advance(by duration: Duration) {

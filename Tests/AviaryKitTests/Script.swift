@@ -20,9 +20,10 @@ final class Script: AviaryTransport {
         keepsOrder: Bool = true, now: @escaping @Sendable () -> ContinuousClock.Instant = { .now }
     ) -> EnsembleClient {
         EnsembleClient(
-            ["a", "b"].compactMap { AviaryEndpoint($0) }, credentials: [:], transport: self,
-            timeout: .zero, keepsOrder: keepsOrder, wording: nil, report: { _ in },
-            environment: CallEnvironment(now: now))
+            ClientSettings(
+                ["a", "b"].compactMap { AviaryEndpoint($0) }, credentials: [:], transport: self,
+                timeout: .zero, keepsOrder: keepsOrder, wording: nil, report: { _ in },
+                environment: CallEnvironment(now: now)))
     }
 
     func send(_ request: AviaryRequest, to endpoint: AviaryEndpoint, patience: Duration) async

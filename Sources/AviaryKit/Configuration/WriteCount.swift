@@ -8,8 +8,5 @@ package final class WriteCount: Sendable {
 
     var value: Int { count.load(ordering: .acquiring) }
 
-    func countIfWrite(_ confirmed: Request) {
-        guard confirmed.method != .GET, !confirmed.isAboutSession else { return }
-        count.add(1, ordering: .releasing)
-    }
+    func add() { count.add(1, ordering: .releasing) }
 }

@@ -1,8 +1,8 @@
 /// Why each address has failed during one call.
 struct AddressFailures {
     private let endpoints: [Endpoint]
-    private var latest: [AviaryError?]
-    private var contact: AviaryError.Contact = .nothing
+    private var latest: [CallFailure?]
+    private var contact: CallFailure.Contact = .nothing
     private var lacksLeader: Bool = false
 
     init(_ endpoints: [Endpoint]) {
@@ -12,30 +12,28 @@ struct AddressFailures {
 
     var hasConnected: Bool { contact > .nothing }
 
-    mutating func add(_ error: AviaryError, at index: Int) {
+    mutating func add(_ failure: CallFailure, at index: Int) {
         // The last attempt is short, so its silence says less than an earlier answer.
-        if error.contact != .silence || latest[index]?.contact ?? .nothing <= .silence {
-            latest[index] = error
+        if failure.contact != .silence || latest[index]?.contact ?? .nothing <= .silence {
+            latest[index] = failure
         }
-        contact = max(contact, error.contact)
-        lacksLeader = lacksLeader || ["electing", "no-quorum"].contains(error.code)
+        contact = max(contact, failure.contact)
+        lacksLeader = lacksLeader || ["electing", "no-quorum"].contains(failure.error.code)
     }
 
     /// Nil unless the certificate was refused at every address.
     var certificateError: AviaryError? {
-        guard latest.allSatisfy({ $0?.code == "certificate" }) else { return nil }
+        guard latest.allSatisfy({ $0?.error.code == "certificate" }) else { return nil }
         return AviaryError(.denied, code: "certificate", lines.joined(separator: "\n"))
     }
 
-    func outageError(_ request: Request, mayBeApplied: Bool, _ wording: (any ErrorWording)?)
+    /// - Parameter isUnchanged: Whether the error may say that nothing was changed.
+    func outageError(_ request: Request, isUnchanged: Bool, _ wording: (any ErrorWording)?)
         -> AviaryError
     {
-        // If an attempt may be applied, `send` reports this failure only after it has cancelled it.
-        let isUnchanged = !mayBeApplied || request.key != nil || request.method == .GET
         let summary =
             lacksLeader
-            ? "no leader"
-                + (isUnchanged && !request.isAboutEarlierWrite ? ", nothing was changed" : "")
+            ? "no leader" + (isUnchanged ? ", nothing was changed" : "")
             : "no node can serve the request"
         let advice =
             contact == .page
@@ -46,6 +44,8 @@ struct AddressFailures {
     }
 
     private var lines: [String] {
-        zip(endpoints, latest).compactMap { endpoint, error in error.map { "\(endpoint): \($0)" } }
+        zip(endpoints, latest).compactMap { endpoint, failure in
+            failure.map { "\(endpoint): \($0.error)" }
+        }
     }
 }

@@ -1,34 +1,31 @@
-import Synchronization
-
 /// The order in which a client tries its addresses, as their indices.
-package final class AddressOrder: Sendable {
-    private let order: Mutex<[Int]>
+struct AddressOrder {
+    private var order: [Int]
     let isRandom: Bool
 
     init(_ order: [Int], isRandom: Bool = false) {
-        self.order = Mutex(order)
+        self.order = order
         self.isRandom = isRandom
     }
 
-    /// All addresses, beginning with the last one that has worked. A random route shuffles the
+    /// The address that the next request goes to.
+    var first: Int? { order.first }
+
+    /// All addresses, beginning with the last one that has worked. A random order shuffles the
     /// others each time. Otherwise a rolling restart would drive most clients to one node.
-    func round(_ random: any RandomNumberGenerator) -> [Int] {
+    mutating func nextRound(random: any RandomNumberGenerator) -> [Int] {
         var random = random
-        return order.withLock { order in
-            if isRandom { order = order.prefix(1) + order.dropFirst().shuffled(using: &random) }
-            return order
-        }
+        if isRandom { order = order.prefix(1) + order.dropFirst().shuffled(using: &random) }
+        return order
     }
 
-    func prefer(_ index: Int) {
-        order.withLock { order in
-            guard let place = order.firstIndex(of: index), place > 0 else { return }
-            order = Array(order[place...] + order[..<place])
-        }
+    mutating func prefer(_ index: Int) {
+        guard let place = order.firstIndex(of: index), place > 0 else { return }
+        order = Array(order[place...] + order[..<place])
     }
 
     /// Moves on to the next address, unless another call has done so already.
-    func failOver(_ index: Int) {
-        order.withLock { if $0.first == index { $0.append($0.removeFirst()) } }
+    mutating func failOver(_ index: Int) {
+        if order.first == index { order.append(order.removeFirst()) }
     }
 }

@@ -7,12 +7,15 @@ struct AttemptTimeout: Equatable {
     let nodeTimeout: Duration?
 
     /// `left` is nil if the attempt must not be cut short. `timeout` is that of the client.
-    init(_ request: Request, round: Int, left: Duration?, timeout: Duration) {
+    init(
+        _ request: Request, round: Int, left: Duration?, timeout: Duration,
+        key: IdempotencyKeyExpiry.Status? = nil
+    ) {
         let isLarge = request.body.count > 64 << 10
         // A node answers a write within its own deadline, which is 10 s by default.
         var usual: Duration =
             request.isRepeatable ? .seconds((isLarge ? 6 : 2) + 4 * round) : timeout + .seconds(5)
-        if request.isRepeatable, let key = request.keyExpiry {
+        if request.isRepeatable, let key {
             usual = min(usual, key.maxAttemptDuration)
         }
         let wanted = request.patience ?? usual
@@ -21,7 +24,7 @@ struct AttemptTimeout: Equatable {
             // The extra second is a part of the time for learning the outcome.
             attemptTimeout = min(wanted, (left ?? wanted) + .seconds(1))
             // A node must not hold a copy until the key's record is deleted.
-            let keyTime = max(request.keyExpiry?.left ?? usual, .milliseconds(10))
+            let keyTime = max(key?.left ?? usual, .milliseconds(10))
             nodeTimeout = min(left ?? timeout, usual - .seconds(1), keyTime)
         } else {
             attemptTimeout = min(wanted, left ?? wanted)

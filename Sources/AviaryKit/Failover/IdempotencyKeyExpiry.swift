@@ -1,54 +1,34 @@
-import Synchronization
-
-/// Decides whether an idempotency key may still be sent. All requests of one call share it.
+/// For how long the nodes keep one idempotency key, and what follows from that.
 ///
 /// - Source: docs/reference/clients.md, "The outcome of a write".
-final class IdempotencyKeyExpiry: Sendable {
+struct IdempotencyKeyExpiry {
+    /// What the key allows at one moment.
+    struct Status {
+        /// The address of the key's outcome.
+        let target: String
+        /// For how long the key may still be sent.
+        let left: Duration
+        /// Whether a node must state the retention before the key is sent again.
+        let needsRetention: Bool
+        /// One silent node must leave time for a retry.
+        let maxAttemptDuration: Duration
+
+        /// How a user learns an unknown outcome.
+        var advice: String { left > .zero ? "see \(target)" : "check the data" }
+    }
+
     /// The retention, unless a node announces less.
     static let usualRetention: Duration = .seconds(600)
 
-    private struct State {
-        /// No copy that may have been applied was sent before this time.
-        var start: ContinuousClock.Instant
-        /// When a node has last said for how long keys are kept.
-        var confirmed: ContinuousClock.Instant?
-        var retention: Duration = usualRetention
-        /// The part of the retention in which the key is sent.
-        var share: Double = 0.5
-        var mayBeUsed: Bool = false
-        var token: String?
-    }
+    private let target: String
+    private let createdAt: ContinuousClock.Instant
+    private var retention: Duration = usualRetention
+    /// When a node has last said for how long keys are kept.
+    private var confirmedAt: ContinuousClock.Instant?
 
-    /// The address of the key's outcome.
-    let target: String
-    /// Whether the key is a later write of a slot.
-    let isOfSlot: Bool
-    private let now: @Sendable () -> ContinuousClock.Instant
-    private let state: Mutex<State>
-
-    init(_ key: String, isOfSlot: Bool, now: @escaping @Sendable () -> ContinuousClock.Instant) {
-        self.isOfSlot = isOfSlot
+    init(_ key: String, now: ContinuousClock.Instant) {
         target = "/v1/outcomes/" + Request.escaped(key.utf8)
-        self.now = now
-        state = Mutex(State(start: now()))
-    }
-
-    /// For how long the key may still be sent. A short retention does not limit the first copy.
-    var left: Duration {
-        state.withLock {
-            ($0.mayBeUsed ? $0.retention : Self.usualRetention) * $0.share - (now() - $0.start)
-        }
-    }
-
-    /// How a user learns an unknown outcome.
-    var advice: String { left > .zero ? "see \(target)" : "check the data" }
-
-    /// One silent node must leave time for a retry.
-    var maxAttemptDuration: Duration { state.withLock { max($0.retention / 4, .seconds(2)) } }
-
-    /// Whether a node must state the retention before the key is sent again.
-    var needsRetention: Bool {
-        state.withLock { $0.mayBeUsed && $0.confirmed.map { now() - $0 > .seconds(1) } != false }
+        createdAt = now
     }
 
     /// For how long keys are kept, according to a node's answer.
@@ -57,30 +37,27 @@ final class IdempotencyKeyExpiry: Sendable {
         return min(usualRetention, stated.map { .milliseconds($0) } ?? usualRetention)
     }
 
-    /// Notes a node's answer.
-    func noteRetention(in answer: Answer) {
-        state.withLock {
-            $0.retention = min($0.retention, Self.retention(in: answer))
-            $0.confirmed = now()
-        }
+    /// Any answer of a node states the retention, also a refusal.
+    mutating func noteRetention(in answer: Answer, now: ContinuousClock.Instant) {
+        retention = min(retention, Self.retention(in: answer))
+        confirmedAt = now
     }
 
-    /// Notes an attempt whose outcome is unknown. The age counts from the first one.
-    func noteUnknownOutcome(sentAt time: ContinuousClock.Instant) {
-        state.withLock {
-            if exchange(&$0.mayBeUsed, with: true) { return }
-            $0.start = time
+    /// The key's age counts from the first lost copy. So a short retention does not limit that copy.
+    ///
+    /// - Parameter share: The part of the retention in which the key may be sent.
+    func status(after lostCopy: CallState.LostCopy, share: Double, now: ContinuousClock.Instant)
+        -> Status
+    {
+        let maxAttemptDuration = max(retention / 4, .seconds(2))
+        guard case .lost(let since, _) = lostCopy else {
+            return Status(
+                target: target, left: Self.usualRetention * share - (now - createdAt),
+                needsRetention: false, maxAttemptDuration: maxAttemptDuration)
         }
+        let isConfirmed = confirmedAt.map { now - $0 <= .seconds(1) } ?? false
+        return Status(
+            target: target, left: retention * share - (now - since), needsRetention: !isConfirmed,
+            maxAttemptDuration: maxAttemptDuration)
     }
-
-    /// Keeps the token of a lost copy, because a token with another name has other keys.
-    func token(newest: String) -> String {
-        state.withLock {
-            if !$0.mayBeUsed { $0.token = newest }
-            return $0.token ?? newest
-        }
-    }
-
-    /// Adds the time in which the call may learn the outcome of its write.
-    func extendForOutcomeLookup() { state.withLock { $0.share = 0.75 } }
 }

@@ -20,18 +20,12 @@ public struct AviaryError: Error, CustomStringConvertible {
     public internal(set) var outcome: Outcome
     /// Whether the same request may be sent again, and may then succeed.
     var isTemporary: Bool = false
-    var contact: Contact = .nothing
-    /// See `TransportFailure.isOfOldConnection`.
-    var isOfOldConnection: Bool = false
-    /// The hash of the token of a file that has got 401.
-    var refusedToken: Int?
+    /// The node's whole response, if this error is its refusal.
+    package private(set) var response: AviaryAnswer?
     /// A JWT also expires during its issuer's outage, so this is no revocation.
     package private(set) var isOfExpiredToken: Bool = false
 
     var refusesCredentials: Bool { kind == .denied && code != "certificate" }
-
-    /// What an attempt has found at an address.
-    enum Contact: Comparable { case nothing, silence, page, node }
 
     static let cancelled: AviaryError = AviaryError(.unavailable, "the call was cancelled")
     static let sessionClosed: AviaryError = AviaryError(
@@ -45,22 +39,6 @@ public struct AviaryError: Error, CustomStringConvertible {
         self.outcome = outcome ?? (kind == .outcomeUnknown ? .unknown : .notApplied)
     }
 
-    /// For an answer that no node has sent, such as a maintenance page. A proxy may have
-    /// passed the request on nevertheless.
-    init(foreign answer: Answer, from endpoint: Endpoint, to request: Request) {
-        let reason =
-            "the answer (status \(answer.status)) has no header Aviary-Node, "
-            + "so it comes from a proxy or another server"
-        if request.isRepeatable {
-            self.init(.unavailable, reason, outcome: .unknown)
-            isTemporary = request.file == nil
-            contact = .page
-        } else {
-            self.init(
-                .outcomeUnknown, "\(endpoint): \(reason); the write may or may not have happened")
-        }
-    }
-
     /// Reads the problem document of an answer.
     init(_ answer: Answer, _ wording: (any ErrorWording)?) {
         let problem: ProblemDocument
@@ -69,7 +47,7 @@ public struct AviaryError: Error, CustomStringConvertible {
             self.init(
                 answer.status >= 500 ? .outcomeUnknown : .other,
                 "the node has answered with the status \(answer.status)")
-            contact = .node
+            response = answer
             return
         }
         let kind: Kind =
@@ -89,7 +67,7 @@ public struct AviaryError: Error, CustomStringConvertible {
             kind, code: problem.code,
             "\(path)\(wording?.explanation(of: problem) ?? problem.text) (\(problem.code))",
             outcome: problem.outcome.flatMap(Outcome.init) ?? .unknown)
-        contact = .node
+        response = answer
         isOfExpiredToken = problem.check == "expired"
         // Every node would give these answers, and usually for longer than a call lasts.
         let isLasting = ["held", "too-many-keys"].contains(problem.code)

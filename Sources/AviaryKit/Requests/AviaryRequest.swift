@@ -16,15 +16,11 @@ public struct AviaryRequest: Sendable {
     public private(set) var isRepeatable: Bool
     /// For how long the node may be silent. Nil for the client's default.
     public var patience: Duration?
-    /// The idempotency key that the request sends, cancels or asks about.
-    var keyExpiry: IdempotencyKeyExpiry?
-    /// Whether that key is a later write of a slot.
+    /// Whether its idempotency key is a later write of a slot.
     var isOfSlot: Bool = false
     /// Ends the call even if the request has its own `patience`.
     var deadline: ContinuousClock.Instant?
     var backoff: Backoff = Backoff()
-    /// If so, its failure must not claim that nothing was changed.
-    var isAboutEarlierWrite: Bool = false
     /// If so, the caller has a better request for the second attempt.
     package var hasOneAttempt: Bool = false
     /// Whether it may poll slowly if a node has no capacity for its wait. A lock never does.

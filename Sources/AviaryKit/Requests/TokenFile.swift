@@ -3,6 +3,15 @@ import Synchronization
 
 /// A token that may be replaced while the program runs. A pipe is read only once.
 package final class TokenFile: Sendable {
+    /// The file at one moment.
+    struct Reading {
+        let token: String
+        /// False for a pipe.
+        let canChange: Bool
+        /// Whether a node has accepted a token of this file. A wrong first token must fail at once.
+        let hasWorked: Bool
+    }
+
     /// For how long a running subscription or session waits for a new token.
     static let maxWait: Duration = .seconds(30)
 
@@ -45,34 +54,20 @@ package final class TokenFile: Sendable {
     }
 
     /// While a file is being replaced, it can be missing or empty. The last token then stays.
-    var token: String {
+    var reading: Reading {
         last.withLock { last in
-            if let token = read(), !token.isEmpty { last = token }
-            return last
+            let token = read()
+            if let token, !token.isEmpty { last = token }
+            return Reading(
+                token: last, canChange: token != nil,
+                hasWorked: wasAccepted.load(ordering: .relaxed))
         }
     }
-
-    /// False for a pipe.
-    var canChange: Bool { read() != nil }
-
-    /// Whether a node has accepted a token of this file. A wrong first token must fail at once.
-    var hasWorked: Bool { wasAccepted.load(ordering: .relaxed) }
 
     func noteSuccess() { wasAccepted.store(true, ordering: .relaxed) }
 
-    func isNewRefusal(_ hash: Int) -> Bool {
-        canChange && lastRefused.exchange(hash, ordering: .relaxed) != hash
-    }
-
-    /// Waits for a token that has another hash.
-    func waitForChange(
-        from refused: Int, before end: ContinuousClock.Instant, in environment: CallEnvironment
-    ) async -> Bool {
-        while token.hashValue == refused {
-            guard canChange, environment.now() < end, await environment.sleep(.milliseconds(250))
-            else { return false }
-        }
-        return true
+    func isNewRefusal(of token: String) -> Bool {
+        lastRefused.exchange(token.hashValue, ordering: .relaxed) != token.hashValue
     }
 
     private static func trimmedText(_ bytes: [UInt8]) -> String {

@@ -103,10 +103,11 @@ extension ConnectionSettings {
         }
         let secret = try token.map(readToken)
         return EnsembleClient(
-            nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
-            transport: SocketTransport(tls: tls),
-            timeout: timeout, keepsOrder: keepsOrder, wording: CommandErrorWording(),
-            report: printNotice)
+            ClientSettings(
+                nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
+                transport: SocketTransport(tls: tls),
+                timeout: timeout, keepsOrder: keepsOrder, wording: CommandErrorWording(),
+                report: printNotice))
     }
 
     /// A client that other members accept as this machine's member; nil without `memberFile`.
@@ -117,9 +118,11 @@ extension ConnectionSettings {
         let tls: TLSContext
         do { tls = try TLSContext(settings) } catch { throw AviaryError(.usage, "\(error)") }
         return EnsembleClient(
-            nodes, credentials: [:], tokenFile: nil,
-            transport: SocketTransport(tls: tls, serverName: TLSSession.memberName), timeout: nil,
-            wording: CommandErrorWording(), report: printNotice)
+            ClientSettings(
+                nodes, credentials: [:], tokenFile: nil,
+                transport: SocketTransport(tls: tls, serverName: TLSSession.memberName),
+                timeout: nil,
+                wording: CommandErrorWording(), report: printNotice))
     }
 
     private func tokenFile(_ secret: String?) -> TokenFile? {

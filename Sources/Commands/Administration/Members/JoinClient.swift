@@ -57,9 +57,10 @@ package struct JoinClient: Sendable {
                 secret = invitation.secret
                 certificate = PEM.text(found)
                 client = EnsembleClient(
-                    Array(nodes[index...]), credentials: [:],
-                    transport: SocketTransport(tls: try Self.tlsContext(trusting: certificate)),
-                    timeout: .seconds(15), wording: nil, report: printNotice)
+                    ClientSettings(
+                        Array(nodes[index...]), credentials: [:],
+                        transport: SocketTransport(tls: try Self.tlsContext(trusting: certificate)),
+                        timeout: .seconds(15), wording: nil, report: printNotice))
                 return
             }
         }
@@ -75,9 +76,10 @@ package struct JoinClient: Sendable {
         self.secret = secret
         self.certificate = certificate
         client = EnsembleClient(
-            try Endpoint.parseList(url, prefersTLS: true), credentials: [:],
-            transport: SocketTransport(tls: try Self.tlsContext(trusting: certificate)),
-            timeout: .seconds(5), wording: nil, report: { _ in })
+            ClientSettings(
+                try Endpoint.parseList(url, prefersTLS: true), credentials: [:],
+                transport: SocketTransport(tls: try Self.tlsContext(trusting: certificate)),
+                timeout: .seconds(5), wording: nil, report: { _ in }))
     }
 
     private static func tlsContext(trusting certificate: [UInt8]?) throws(AviaryError) -> TLSContext

@@ -2,13 +2,13 @@
 package struct CallEnvironment: Sendable {
     /// The clock goes on while the process is stopped or the machine sleeps.
     let now: @Sendable () -> ContinuousClock.Instant
-    /// Returns false if the task is cancelled first.
-    let sleep: @Sendable (Duration) async -> Bool
+    /// Ends early if the task is cancelled.
+    let sleep: @Sendable (Duration) async -> Void
     let random: @Sendable () -> any RandomNumberGenerator
 
     package init(
         now: @escaping @Sendable () -> ContinuousClock.Instant = { .now },
-        sleep: @escaping @Sendable (Duration) async -> Bool = { await pause($0) },
+        sleep: @escaping @Sendable (Duration) async -> Void = { _ = await pause($0) },
         random: @escaping @Sendable () -> any RandomNumberGenerator = {
             SystemRandomNumberGenerator()
         }
