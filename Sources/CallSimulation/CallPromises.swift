@@ -24,7 +24,7 @@ struct CallPromises {
     private func doubledWrite(_ call: RecordedCall) -> String? {
         guard call.kind != .lock, applied[call.target, default: 0] > 1 else { return nil }
         // No client can take back a copy that is connecting while its machine sleeps.
-        if call.has(.stalled), call.outcome == .unknown { return nil }
+        if call.has(.stalled), case .failure = call.result { return nil }
         return "the write was applied twice"
     }
 

@@ -6,7 +6,7 @@
 /// When the key is too old even for that, the call ends with the outcome `unknown`. Only the
 /// program's next call has another key.
 ///
-/// - Source: docs/internals/semantics.md, "A client's call".
+/// - Source: docs/internals/calls.md.
 struct CallState {
     enum Input {
         case begin
@@ -243,9 +243,8 @@ struct CallState {
         let mayBeForgotten =
             lostCopy != .none && answer.header("Idempotency-Replayed") == nil
             && isKeyTooOld(context.now, share: Goal.fetchAnswer.share)
+        if mayBeForgotten { return missGoal(CallFailure(Self.keyTooOld), &context) }
         switch goal {
-        case .deliver where mayBeForgotten, .cancel where mayBeForgotten:
-            return missGoal(CallFailure(Self.keyTooOld), &context)
         case .cancel(let error):
             return .finish(.failure(error))
         case .deliver, .fetchAnswer:
