@@ -105,9 +105,10 @@ struct Attempt {
             return mainExchange(request, to: endpoint, redirects: 0, key: key, now: now)
         }
         let timeout = cutShort(.seconds(2 + round), now: now)
+        let question = Request(.GET, key.target).withCredentials(of: request)
         return Exchange(
             purpose: .retention,
-            request: Request(.GET, key.target).with(header: "Request-Timeout", (timeout / 2).text),
+            request: question.with(header: "Request-Timeout", (timeout / 2).text),
             endpoint: endpoint, timeout: timeout, sentAt: now)
     }
 

@@ -263,7 +263,8 @@ struct CallState {
             goal = .cancel(failure.error)
             // The last attempt may have been one that is not cut short.
             endOfAllowance = max(endOfAllowance, now + .seconds(2))
-            let cancellation = Request(.DELETE, key.target).repeatable()
+            let cancellation = Request(.DELETE, key.target).repeatable().withCredentials(
+                of: request)
             return beginRounds(cancellation, limit: restOfAllowance(now), &context)
         case (.deliver, _):
             if lostCopy != .none, failure.error.outcome == .notApplied, request.method != .GET {

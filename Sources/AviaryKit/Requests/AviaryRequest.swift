@@ -143,6 +143,16 @@ public struct AviaryRequest: Sendable {
         return request
     }
 
+    /// Takes the headers that tell a node whose idempotency key is meant.
+    func withCredentials(of write: Self) -> Self {
+        var request = self
+        for (name, value) in write.headers
+        where ["authorization", "aviary-auth"].contains(name.lowercased()) {
+            request.headers[name] = value
+        }
+        return request
+    }
+
     static func newKey() -> String { UUID().uuidString.lowercased().filter { $0 != "-" } }
 
     /// Whether the node may be silent for longer than during an ordinary wait.

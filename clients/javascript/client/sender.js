@@ -150,7 +150,7 @@ export class Sender {
       key.useReserve()
       const limit = age() + Math.min(allowance, key.remaining)
       const remaining = () => Math.max(1, limit - age())
-      if (age() < limit) error.outcome = await this.cancel(key, remaining(), request.signal)
+      if (age() < limit) error.outcome = await this.cancel(key, remaining(), request)
       if (error.outcome === 'unknown') error.message += ` The write may or may not have happened; ${key.advice}.`
       if (error.outcome === 'applied') error.message += ' The write has happened, but its response is lost.'
       if (error.outcome !== 'applied' || age() >= limit) throw error
@@ -208,12 +208,14 @@ export class Sender {
    * @private
    * @param {Key} key
    * @param {number} timeout
-   * @param {AbortSignal} [signal]
+   * @param {Request} write
    * @returns {Promise<AviaryError['outcome']>}
    */
-  async cancel(key, timeout, signal) {
-    const end = following(signal, this.closed)
-    return this.rounds(key.target, { method: 'DELETE', key, repeatable: true, isCleanup: true, timeout, signal: end.signal })
+  async cancel(key, timeout, write) {
+    const end = following(write.signal, this.closed)
+    // These headers tell a node whose key is meant.
+    const headers = Object.fromEntries(Object.entries(write.headers ?? {}).filter(([name]) => /^(authorization|aviary-auth)$/i.test(name)))
+    return this.rounds(key.target, { method: 'DELETE', headers, key, repeatable: true, isCleanup: true, timeout, signal: end.signal })
       // After a pause of this program, the request may have left when the key had expired.
       .then(() => key.remaining > 0 ? 'not-applied' : 'unknown', error => error?.code === 'already-committed' ? 'applied' : 'unknown')
       .finally(() => end.abort())

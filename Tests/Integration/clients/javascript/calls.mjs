@@ -216,6 +216,16 @@ scenario('a registration keeps its new value', async (a, path) => {
   await rejects(registration.set('late'), { code: 'closed' })
 })
 
+scenario('a key is cancelled with the password of its write', async (a, path) => {
+  intercept(async (url, request) => {
+    if (request.method !== 'PUT') return null
+    await realFetch(url, request)
+    throw new TypeError('fetch failed')
+  })
+  const write = { method: 'PUT', body: 'x', once: true, timeout: 300, headers: { 'Aviary-Auth': 'digest eve:secret' } }
+  await rejects(a.request(`/v1/znodes${path}`, write), { outcome: 'applied' })
+})
+
 scenario('a token file is read again', async () => {
   process.env.AVIARY_TOKEN = '@token'
   const clients = [new Aviary(), new Aviary({ tokenFile: 'token' })]
