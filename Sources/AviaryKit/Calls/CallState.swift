@@ -63,7 +63,6 @@ struct CallState {
     private var persistence: Persistence
     private var keyExpiry: IdempotencyKeyExpiry?
     private var lostCopy: LostCopy = .none
-    private var hasLostEarlierCopy: Bool = false
     private var goal: Goal = .deliver
     private var phase: Phase = .beginning
     private var rounds: Rounds
@@ -90,7 +89,7 @@ struct CallState {
         let lostBefore = lostCopy
         let action = decide(input, &context)
         assert(
-            keyExpiry == nil || lostBefore == .none || lostCopy == lostBefore,
+            lostBefore == .none || lostCopy == lostBefore,
             "the first lost copy is forgotten")
         assertInvariants(of: action, now: context.now)
         return action
@@ -127,7 +126,6 @@ struct CallState {
             phase = .endOfTrouble
             return .sleep(duration)
         case .beginAgain(let request):
-            if exchange(&lostCopy, with: .none) != .none { hasLostEarlierCopy = true }
             return beginRounds(request, limit: limit, &context)
         case .end(let error):
             return .finish(.failure(error))
@@ -249,7 +247,7 @@ struct CallState {
             return .finish(.failure(error))
         case .deliver, .fetchAnswer:
             var answer = answer
-            answer.followsLostCopy = lostCopy != .none || hasLostEarlierCopy
+            answer.followsLostCopy = lostCopy != .none
             return .finish(.success(answer))
         }
     }
