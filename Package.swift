@@ -196,7 +196,7 @@ let package = Package(
         ),
         // Runs the simulation for many seeds.
         .executableTarget(
-            name: "Simulate", dependencies: ["Simulation", arguments],
+            name: "Simulate", dependencies: ["CallSimulation", "Simulation", arguments],
             swiftSettings: strict),
         // The contract in its machine-readable form, as bytes in the executable.
         .target(name: "COpenAPI", path: "openapi", exclude: ["aviary.json", "aviary.yaml"]),

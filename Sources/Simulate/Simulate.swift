@@ -1,10 +1,11 @@
 import ArgumentParser
+import CallSimulation
 import Foundation
 import Simulation
 import Synchronization
 
 /// Simulates ensembles in virtual time, one for each seed. `make sim` runs it.
-@main struct Simulate: ParsableCommand {
+@main struct Simulate: AsyncParsableCommand {
     @Option(help: "How many seeds to run.") var seeds = 1_000
     @Option(help: "The first seed. Random by default.") var first: UInt64?
     @Option(help: "Run only every n-th seed. With --first 7 or 12, every 13th changes the members.")
@@ -16,7 +17,28 @@ import Synchronization
 
     @Flag(help: "Run only the trial across regions, which is much shorter.") var regions = false
 
-    func run() throws {
+    @Flag(help: "Simulate the calls of a client, and not an ensemble.") var calls: Bool = false
+
+    func run() async throws {
+        if calls { try await runCalls() } else { try runEnsembles() }
+    }
+
+    private func runCalls() async throws {
+        let first = seed ?? first ?? .random(in: 1...1 << 40)
+        let count = seed == nil ? UInt64(seeds) : 1
+        var failureCount = 0
+        for each in first..<first + count where failureCount < failures {
+            let outcome = await CallTrial(seed: each, keepsTrace: seed != nil).run()
+            for line in outcome.trace { print(line) }
+            guard let broken = outcome.broken else { continue }
+            print("seed \(each): \(broken)\n  replay: Simulate --calls --seed \(each)")
+            failureCount += 1
+        }
+        print("\(count) seeds from \(first), \(failureCount) failures")
+        if failureCount > 0 { throw ExitCode.failure }
+    }
+
+    private func runEnsembles() throws {
         let runner: SeedRunner
         do throws(PropertyViolation) {
             runner = try SeedRunner(onlyRegions: regions)
