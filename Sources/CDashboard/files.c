@@ -227,8 +227,8 @@ static const unsigned char client_sender_js[] = {
 static const unsigned char client_session_js[] = {
 #embed "../../clients/javascript/client/session.js"
 };
-static const unsigned char client_slots_js[] = {
-#embed "../../clients/javascript/client/slots.js"
+static const unsigned char client_semaphore_js[] = {
+#embed "../../clients/javascript/client/semaphore.js"
 };
 static const unsigned char client_subscriptions_js[] = {
 #embed "../../clients/javascript/client/subscriptions.js"
@@ -417,7 +417,7 @@ static const struct {
     {"/client/retries.js", client_retries_js, sizeof client_retries_js},
     {"/client/sender.js", client_sender_js, sizeof client_sender_js},
     {"/client/session.js", client_session_js, sizeof client_session_js},
-    {"/client/slots.js", client_slots_js, sizeof client_slots_js},
+    {"/client/semaphore.js", client_semaphore_js, sizeof client_semaphore_js},
     {"/client/subscriptions.js", client_subscriptions_js, sizeof client_subscriptions_js},
     {"/client/time.js", client_time_js, sizeof client_time_js},
     {"/client/token.js", client_token_js, sizeof client_token_js},

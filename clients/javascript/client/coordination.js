@@ -5,7 +5,7 @@ import { escapePath } from './exchange.js'
 import { warnOfUnknown } from './options.js'
 import { allowance, pauseAfter } from './retries.js'
 import { Session } from './session.js'
-import { Slots } from './slots.js'
+import { Semaphore } from './semaphore.js'
 import { abortAfter, following, onAbort, sleep, stopwatch } from './time.js'
 
 /** @typedef {{ sender: import('./sender.js').Sender, bell: import('./bell.js').Bell, idle: import('./idle-sessions.js').IdleSessions }} Client */
@@ -29,7 +29,7 @@ const watchDelay = 100
  * A release answers only the long poll of the next contender, but the bell wakes all of them. So
  * contenders poll, up to a limit well below `http.waits.perAddress`. A browser has too few connections.
  */
-const polls = new Slots(globalThis.location ? 0 : 256)
+const polls = new Semaphore(globalThis.location ? 0 : 256)
 
 /**
  * Reads a resource after each change of a subtree, until it is missing or `isDone`.
@@ -60,7 +60,7 @@ function watch({ sender, bell }, { path, target, zxid, until, isDone }, signal) 
   }
   const polling = following(signal)
   const listening = following(polling.signal)
-  // With a free slot, this begins at once.
+  // With a free permit, this begins at once.
   const polled = polls.use(polling.signal, () => {
     isPoll = true
     listening.abort()

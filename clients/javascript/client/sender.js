@@ -4,7 +4,7 @@ import { KeySlots, newHeader, newKey } from './key-slots.js'
 import { warnOfUnknown } from './options.js'
 import { environment, loadCrypto } from './platform.js'
 import { allowance, isOfOneAddress, isTemporary, isWorthTrying, Key, longestWrite, patienceIn, pauseAfter } from './retries.js'
-import { Slots } from './slots.js'
+import { Semaphore } from './semaphore.js'
 import { abortAfter, following, sleep, stopwatch } from './time.js'
 import { expiryOf, longestTokenWait, readToken, sharedCalls, tokenChanges, tokenIn } from './token.js'
 
@@ -92,11 +92,11 @@ export class Sender {
     /** @private @type {Map<string, () => number>} The time since each node's last good answer. */
     this.heard = new Map()
     /** @private */
-    this.slots = new Slots(64)
+    this.semaphore = new Semaphore(64)
     /** @private */
     this.keySlots = new KeySlots()
     /** @private Subscriptions read at the same moment. Many handshakes at once would all time out. */
-    this.subscriptionSlots = new Slots(6)
+    this.subscriptionSemaphore = new Semaphore(6)
     /** @private @type {Map<string, AviaryError>} Why a subscription's round has last failed at all nodes. */
     this.lastOutage = new Map()
     /** @private */
@@ -246,7 +246,7 @@ export class Sender {
     const roundInTurn = () => {
       if (!isShort || isCleanup) return round()
       const isOfSubscription = request.spreads && request.onOutage && !request.method
-      return isOfSubscription ? this.amongSubscriptions(round, signal, progress) : this.slots.use(signal, round)
+      return isOfSubscription ? this.amongSubscriptions(round, signal, progress) : this.semaphore.use(signal, round)
     }
     try {
       do {
@@ -279,7 +279,7 @@ export class Sender {
    */
   amongSubscriptions(round, signal, progress) {
     const known = this.lastOutage
-    return this.subscriptionSlots.use(signal, async () => {
+    return this.subscriptionSemaphore.use(signal, async () => {
       if (this.lastOutage !== known) {
         progress.failures = new Map(this.lastOutage)
         return null

@@ -48,7 +48,7 @@ class Pool:
         # By node and by use, so that no waiting read takes a renewal's connection. The newest last.
         self._idle: dict[tuple[bytes, bool], deque[tuple[httpx.AsyncHTTPTransport, Stopwatch]]]
         self._idle = defaultdict(deque)
-        self.slots = asyncio.Semaphore(16)
+        self.semaphore = asyncio.Semaphore(16)
         """For short requests, so that a burst opens few connections."""
         self.life = self._live()
 

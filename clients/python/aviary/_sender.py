@@ -225,20 +225,20 @@ class Sender:
         return "unknown" if request.is_expired else "not-applied"
 
     @asynccontextmanager
-    async def _slot(self, call: _Call) -> AsyncIterator[None]:
+    async def _permit(self, call: _Call) -> AsyncIterator[None]:
         if call.request.wait or call.request.urgent:
             yield
             return
-        slots = (await self._connection.pools.current()).slots
+        semaphore = (await self._connection.pools.current()).semaphore
         try:
             async with asyncio.timeout(finite(call.left)):
-                await slots.acquire()
+                await semaphore.acquire()
         except TimeoutError:
             raise call.error() from None
         try:
             yield
         finally:
-            slots.release()
+            semaphore.release()
 
     async def _round_with_new_tokens(
         self, call: _Call, turn: int, is_patient: bool
@@ -249,7 +249,7 @@ class Sender:
         while True:
             sent = self.token.headers()
             try:
-                async with self._slot(call):
+                async with self._permit(call):
                     return await self._round(call, turn)
             except AviaryError as error:
                 self.token.has_worked |= error.code == "no-node"

@@ -27,11 +27,11 @@ export class Sender {
     /** @private @type {Map<string, () => number>} The time since each node's last good answer. */
     private heard;
     /** @private */
-    private slots;
+    private semaphore;
     /** @private */
     private keySlots;
     /** @private Subscriptions read at the same moment. Many handshakes at once would all time out. */
-    private subscriptionSlots;
+    private subscriptionSemaphore;
     /** @private @type {Map<string, AviaryError>} Why a subscription's round has last failed at all nodes. */
     private lastOutage;
     /** @private */
@@ -73,7 +73,7 @@ export class Sender {
      * @private
      * @param {Key} key
      * @param {number} timeout
-     * @param {AbortSignal} [signal]
+     * @param {Request} write
      * @returns {Promise<AviaryError['outcome']>}
      */
     private cancel;

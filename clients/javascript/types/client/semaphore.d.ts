@@ -1,5 +1,5 @@
 /** Limits how many requests run at once. The others wait in order. */
-export class Slots {
+export class Semaphore {
     /** @param {number} count */
     constructor(count: number);
     /** @private */

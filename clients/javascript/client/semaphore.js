@@ -1,7 +1,7 @@
 import { onAbort } from './time.js'
 
 /** Limits how many requests run at once. The others wait in order. */
-export class Slots {
+export class Semaphore {
   /** @param {number} count */
   constructor(count) {
     /** @private */
