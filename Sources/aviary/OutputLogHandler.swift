@@ -6,6 +6,7 @@ import Node
 import SetUp
 import Settings
 import Synchronization
+import Text
 
 /// Writes one line to standard output for each event: text for a terminal, and otherwise JSON.
 struct OutputLogHandler: LogHandler {

@@ -1,5 +1,6 @@
 import JSON
 import Jute
+import Text
 
 extension WriteSummary {
     /// The number of rows in the report of a held node.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryKit
 import JSON
+import Text
 
 struct WhoAmICommand: ClientCommand {
     static let configuration = CommandConfiguration(

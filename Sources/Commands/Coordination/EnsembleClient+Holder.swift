@@ -1,6 +1,7 @@
 import AviaryKit
 import JSON
 import Jute
+import Text
 
 extension EnsembleClient {
     /// Describes a lock's holder for a message; nil if it has left, or cannot be read.

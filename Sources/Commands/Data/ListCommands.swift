@@ -3,6 +3,7 @@ import AviaryKit
 import Foundation
 import JSON
 import Jute
+import Text
 
 extension EnsembleClient {
     /// Reads all children of a znode, page by page.

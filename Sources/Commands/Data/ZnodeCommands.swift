@@ -3,6 +3,7 @@ import AviaryKit
 import Foundation
 import JSON
 import Jute
+import Text
 
 struct GetCommand: ClientCommand {
     static let configuration = CommandConfiguration(

@@ -5,6 +5,7 @@ import JSON
 import Logging
 import Storage
 import Synchronization
+import Text
 
 /// The settings that begin with `audit.`.
 package struct AuditOptions: Sendable {
@@ -153,20 +154,10 @@ final class AuditLog: Sendable {
 
     private func line(_ members: (inout JSONWriter) -> Void) -> [UInt8] {
         var line = JSONWriter.object(reserving: 384) { json in
-            json.member("time", Self.timestamp(clock()))
+            json.member("time", TimeText.universal(clock()))
             members(&json)
         }
         line.append(UInt8(ascii: "\n"))
         return line
-    }
-
-    /// A time as in RFC 3339: `2026-01-31T08:49:37.120Z`.
-    private static func timestamp(_ milliseconds: Int64) -> String {
-        var (seconds, parts) = (Int(milliseconds / 1_000), tm())
-        gmtime_r(&seconds, &parts)
-        var text = [UInt8](repeating: 0, count: 32)
-        let count = strftime(&text, text.count, "%Y-%m-%dT%H:%M:%S", &parts)
-        let fraction = String(1_000 + abs(milliseconds % 1_000)).dropFirst()
-        return "\(String(decoding: text[..<count], as: UTF8.self)).\(fraction)Z"
     }
 }

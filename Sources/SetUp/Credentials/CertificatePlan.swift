@@ -1,5 +1,6 @@
 import Commands
 import TLS
+import Text
 
 /// What `aviary certificates` does with each certificate. It is made before any file changes.
 struct CertificatePlan {

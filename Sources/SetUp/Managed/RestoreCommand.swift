@@ -9,6 +9,7 @@ import Replica
 import Settings
 import Storage
 import TLS
+import Text
 import Zab
 import ZnodeTree
 

@@ -7,6 +7,7 @@ import NodeCore
 import Replica
 import Settings
 import Storage
+import Text
 import Zab
 import ZnodeTree
 

@@ -1,4 +1,5 @@
 import Jute
+import Text
 
 /// What a data directory or a snapshot file contains. The initializer reads every record of the
 /// logs and every byte of the snapshots. `IntegrityCheck` tells whether the content is right.
@@ -156,7 +157,7 @@ extension DataInspection {
         for folder in detached {
             let cause = folder.cause.map { " (\($0.rawValue))" } ?? ""
             lines.append(
-                "set aside \(folder.number)\(cause): \(timestamp(folder.time)), "
+                "set aside \(folder.number)\(cause): \(TimeText.universal(folder.time, withMilliseconds: false)), "
                     + "\(folder.bytes) bytes: " + folder.files.joined(separator: " "))
         }
         return lines
@@ -165,7 +166,8 @@ extension DataInspection {
 
 extension DataInspection.Snapshot {
     fileprivate var line: String {
-        var line = "snapshot \(zxid): \(bytes) bytes, \(timestamp(time))"
+        var line =
+            "snapshot \(zxid): \(bytes) bytes, \(TimeText.universal(time, withMilliseconds: false))"
         if let problem { return line + ", cannot be used: \(problem)" }
         if let digest { line += ", digest \(digest)" }
         if let through, through != zxid { line += ", has parts of transactions up to \(through)" }

@@ -1,4 +1,5 @@
 import Jute
+import Text
 
 /// The range of transactions and times in the logs and snapshots of a directory.
 struct LogSurvey {
@@ -108,7 +109,7 @@ struct LogSurvey {
         guard target >= first.zxid else {
             throw .refused(
                 """
-                \(path): the log begins at \(timestamp(first.time)) (\(first.time) ms): \
+                \(path): the log begins at \(TimeText.universal(first.time, withMilliseconds: false)) (\(first.time) ms): \
                 \(reach)
                 """)
         }
@@ -141,7 +142,8 @@ struct LogSurvey {
         guard let oldest else { return "nothing can be restored, because it has no snapshot" }
         var text = "it can be restored from \(oldest) to \(last)"
         if let first = all.first, let last = all.last {
-            text += ", by time from \(timestamp(first.time)) to \(timestamp(last.time))"
+            text +=
+                ", by time from \(TimeText.universal(first.time, withMilliseconds: false)) to \(TimeText.universal(last.time, withMilliseconds: false))"
         }
         return text
     }

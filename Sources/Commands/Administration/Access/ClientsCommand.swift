@@ -1,6 +1,7 @@
 import ArgumentParser
 import AviaryKit
 import JSON
+import Text
 
 struct ClientsCommand: AdministrativeCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

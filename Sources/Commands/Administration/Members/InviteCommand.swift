@@ -2,6 +2,7 @@ import ArgumentParser
 import AviaryKit
 import JSON
 import Jute
+import Text
 
 struct InviteCommand: AdministrativeCommand {
     static let configuration = CommandConfiguration(
