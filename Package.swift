@@ -232,7 +232,7 @@ let package = Package(
         .target(
             name: "Settings",
             dependencies: [
-                "Access", "ClientProtocol", "Commands", "Gateway", "Jute", "Kerberos", "Monitoring",
+                "Access", "ClientProtocol", "Gateway", "Jute", "Kerberos", "Monitoring",
                 "Node", "NodeCore", "Storage", "TLS", "Text", "Zab", logging,
             ], swiftSettings: unoptimized),
         // How a machine becomes a member.

@@ -46,13 +46,6 @@ package enum ClientCommands {
     /// The part of `--help` that lists the exit statuses.
     package static let exitStatusHelp = AviaryError.help
 
-    /// The variables that client commands read or set. A node ignores them.
-    package static let variables = [
-        "AVIARY_ENDPOINTS", "AVIARY_TOKEN", "AVIARY_USER", "AVIARY_CACERT", "AVIARY_CERT",
-        "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH", "AVIARY_FILE",
-        "AVIARY_KEEP_ORDER", "AVIARY_VALUES",
-    ]
-
     /// Only the program can read a node's configuration.
     @TaskLocal package static var localNodes: (any LocalNodes)?
 

@@ -1,4 +1,3 @@
-import Commands
 import Jute
 package import Text
 import Zab
@@ -88,13 +87,20 @@ extension ConfigurationDraft {
         }
     }
 
+    /// The variables that client commands read or set. A node ignores them.
+    private static let clientVariables: Set<String> = [
+        "AVIARY_ENDPOINTS", "AVIARY_TOKEN", "AVIARY_USER", "AVIARY_CACERT", "AVIARY_CERT",
+        "AVIARY_KEY", "AVIARY_FENCE", "AVIARY_LOCK_ZXID", "AVIARY_PATH", "AVIARY_FILE",
+        "AVIARY_KEEP_ORDER", "AVIARY_VALUES",
+    ]
+
     package mutating func read(environment: [String: String]) {
         // Sort the variables, so that every start reports the same error first.
         let services = environment.keys.filter { $0.hasSuffix("_SERVICE_HOST") }
             .map { $0.dropLast("_SERVICE_HOST".count) }
         for (variable, value) in environment.sorted(by: { $0.key < $1.key })
         where variable.hasPrefix(ConfigurationKey.environmentPrefix)
-            && !ClientCommands.variables.contains(variable)
+            && !Self.clientVariables.contains(variable)
             && !services.contains(where: { Self.isSetByKubernetes(variable, value, service: $0) })
         {
             let origin = "environment variable \(variable)"

@@ -1,4 +1,3 @@
-import Commands
 import Gateway
 import Jute
 import Logging

@@ -1,4 +1,4 @@
-import ArgumentParser
+package import ArgumentParser
 package import AviaryKit
 import JSON
 package import Jute
@@ -108,18 +108,4 @@ package struct MemberList: Sendable {
     }
 }
 
-/// Where the other members reach a member: `host`, or `host:quorumPort:electionPort`.
-package struct MemberAddress: ExpressibleByArgument, Sendable {
-    package let host: String
-    package let quorumPort: Int
-    package let electionPort: Int
-
-    package init?(argument: String) {
-        guard let (host, rest) = HostPort.split(argument[...]) else { return nil }
-        let ports = rest.isEmpty ? [2888, 3888] : rest.compactMap { HostPort.port($0) }
-        guard ports.count == 2, rest.count <= 2 else { return nil }
-        self.host = host
-        quorumPort = ports[0]
-        electionPort = ports[1]
-    }
-}
+extension MemberAddress: ExpressibleByArgument {}
