@@ -278,11 +278,11 @@ docs: build ## Write the generated reference pages, openapi/aviary.json, and the
 	.build/debug/aviary config reference >docs/reference/settings.md
 	python3 -m scripts.reference.commands .build/debug/aviary >docs/reference/commands.md
 
-# Before the build, which fails while the list names a page that is gone.
-.PHONY: embedded-manual
-build: | $(if $(filter docs,$(MAKECMDGOALS)),embedded-manual)
-embedded-manual:
-	scripts/embed-manual >Sources/CDashboard/manual.h
+# Before the build, which fails while the list names a file that is gone.
+.PHONY: embedded-files
+build: | $(if $(filter docs,$(MAKECMDGOALS)),embedded-files)
+embedded-files:
+	scripts/embed-files >Sources/CDashboard/embedded.h
 
 lint: ## Run the linters and the type checkers of all languages.
 	@scripts/require-swift

@@ -6,7 +6,7 @@ import { anchorOf } from './markdown.js'
 
 export const indexPath = 'docs/README.md'
 
-/** The addresses of Aviary 0.5. files.c serves the same pages as `/dashboard/NAME.md`. */
+/** The addresses of Aviary 0.5. A node serves the same pages as `/dashboard/NAME.md`. */
 const shortNames = new Map([
   ['recovery', 'docs/operations/recovery.md'],
   ['members', 'docs/operations/members.md'],

@@ -64,11 +64,6 @@ def test_no_request_outlives_its_abort(fetch: str) -> None:
     run(PROGRAMS, "timeout", "60", "node", "--expose-gc", "aborts.mjs", fetch)
 
 
-def test_nodes_embed_each_module():
-    served = re.findall(r'"/client/(.+)"', (aviary.ROOT / "Sources/CDashboard/files.c").read_text())
-    assert set(served) == {file.name for file in (PACKAGE / "client").iterdir()}
-
-
 def test_calls(node):
     node("calls.mjs")
 

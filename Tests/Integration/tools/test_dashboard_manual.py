@@ -53,9 +53,9 @@ def node(make_shared_ensemble, tmp_path_factory):
     return make_shared_ensemble(("aviary",), {"http.tokens": tokens})[1]
 
 
-def test_the_list_of_pages_is_current():
-    wanted = subprocess.check_output([ROOT / "scripts/embed-manual"], text=True)
-    assert (DASHBOARD / "manual.h").read_text() == wanted, "run `make docs`"
+def test_the_list_of_files_is_current():
+    wanted = subprocess.check_output([ROOT / "scripts/embed-files"], text=True)
+    assert (DASHBOARD / "embedded.h").read_text() == wanted, "run `make docs`"
 
 
 def test_markdown_links_and_search(tmp_path):
@@ -83,7 +83,7 @@ def test_reading_without_a_token(node, visit):
     page.get_by_role("link", name="Manual", exact=True).click()
     page.get_by_text("All pages", exact=True).click()
     addresses = page.locator("details a").evaluate_all("links => links.map(link => link.hash)")
-    assert len(addresses) == (DASHBOARD / "manual.h").read_text().count("#embed")
+    assert len(addresses) == (DASHBOARD / "embedded.h").read_text().count("suffix(,)")
     assert page.evaluate(BROKEN_LINKS, addresses) == []
 
     page.get_by_role("searchbox").fill(title)
