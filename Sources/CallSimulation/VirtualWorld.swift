@@ -37,7 +37,7 @@ package final class VirtualWorld: AviaryTransport {
     private let incidents: Incidents
     private let state: Mutex<State>
 
-    /// - Parameter retention: For how long the ensemble keeps idempotency keys.
+    /// The ensemble keeps idempotency keys for the time `retention`.
     package init(retention: Duration, keepsTrace: Bool, incidents: @escaping Incidents) {
         self.incidents = incidents
         state = Mutex(

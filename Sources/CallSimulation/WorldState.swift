@@ -26,7 +26,7 @@ struct WorldState {
         }
     }
 
-    /// - Parameter patience: For how long the client waits.
+    /// `patience` says for how long the client waits.
     mutating func exchange(_ request: Request, with incident: Incident, patience: Duration) -> Reply
     {
         let retention = ensemble.records.retention
@@ -129,7 +129,7 @@ struct WorldState {
         delayed.append((time + duration, request))
     }
 
-    /// - Parameter name: Nil to keep the name.
+    /// If `name` is nil, the token keeps its name.
     private mutating func replaceToken(name: String?, after delay: Duration) {
         token = tokenInFile
         tokenNumber += 1

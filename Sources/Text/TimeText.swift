@@ -4,7 +4,8 @@ import Glibc
 package enum TimeText {
     /// As in RFC 3339: `2026-01-31T12:00:00.000Z`.
     package static func universal(_ time: Int64, withMilliseconds: Bool = true) -> String {
-        text(time, format: "%Y-%m-%dT%H:%M:%S", withMilliseconds: withMilliseconds, split: gmtime_r) + "Z"
+        text(time, format: "%Y-%m-%dT%H:%M:%S", withMilliseconds: withMilliseconds, split: gmtime_r)
+            + "Z"
     }
 
     /// In this machine's time zone. `format` is that of `strftime`.

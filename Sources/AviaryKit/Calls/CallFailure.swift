@@ -22,8 +22,7 @@ struct CallFailure: Error {
     }
 
     /// Decides whether a reply is a success, and if not, whether its request may be sent again.
-    ///
-    /// - Parameter isAboutSlot: Whether the call's key is a later write of a slot.
+    /// `isAboutSlot` says whether the call's key is a later write of a slot.
     static func classify(
         _ reply: Result<Answer, TransportFailure>, of exchange: Exchange, isAboutSlot: Bool,
         wording: (any ErrorWording)?

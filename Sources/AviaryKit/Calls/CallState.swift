@@ -69,7 +69,7 @@ struct CallState {
     /// When the call stops asking for the outcome of its write.
     private var endOfAllowance: ContinuousClock.Instant
 
-    /// - Parameter limit: Replaces the client's timeout. With zero, each address is asked once.
+    /// `limit` replaces the client's timeout. With zero, each address is asked once.
     init(
         _ request: Request, limit: Duration?, persistence: Persistence, settings: ClientSettings,
         now: ContinuousClock.Instant

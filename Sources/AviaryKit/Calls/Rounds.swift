@@ -29,7 +29,7 @@ struct Rounds {
     private var backoff: Backoff
     private(set) var failures: AddressFailures
 
-    /// - Parameter limit: Replaces the client's timeout. With zero, each address is asked once.
+    /// `limit` replaces the client's timeout. With zero, each address is asked once.
     init(
         _ request: Request, limit: Duration?, settings: ClientSettings, now: ContinuousClock.Instant
     ) {

@@ -27,7 +27,7 @@ struct AddressFailures {
         return AviaryError(.denied, code: "certificate", lines.joined(separator: "\n"))
     }
 
-    /// - Parameter isUnchanged: Whether the error may say that nothing was changed.
+    /// With `isUnchanged`, the error may say that nothing was changed.
     func outageError(_ request: Request, isUnchanged: Bool, _ wording: (any ErrorWording)?)
         -> AviaryError
     {

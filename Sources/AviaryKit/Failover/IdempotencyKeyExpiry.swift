@@ -44,8 +44,7 @@ struct IdempotencyKeyExpiry {
     }
 
     /// The key's age counts from the first lost copy. So a short retention does not limit that copy.
-    ///
-    /// - Parameter share: The part of the retention in which the key may be sent.
+    /// `share` is the part of the retention in which the key may be sent.
     func status(after lostCopy: CallState.LostCopy, share: Double, now: ContinuousClock.Instant)
         -> Status
     {
