@@ -122,7 +122,7 @@ function summary(timeline) {
 /** @param {Timeline} timeline */
 function caveat({ hasRoles, samples, outages }) {
   if (!hasRoles) return samples.length > 0 && h('small', `Node ${state.nodeID} runs a version before 0.8, which records no roles and no outages, and counts failed requests as successes.`)
-  const older = state.cluster.members.find(({ traffic }) => traffic && traffic.failedWritesPerSecond === undefined)
+  const older = state.cluster.members.find((/** @type {any} */ { traffic }) => traffic && traffic.failedWritesPerSecond === undefined)
   if (older) return h('small', `Node ${older.id} runs a version before 0.8, which counts failed requests as successes.`)
   return outages.some(outage => outage.cutOff) && h('small', '* Seen by a node that reached no majority. If the network was split, the other nodes may have taken writes.')
 }

@@ -11,7 +11,7 @@ function outdatedCause() {
   if (!state.isConnected) return 'No node answers.'
   if (state.cluster.recovery.state === 'held') return `Node ${state.nodeID} is held.`
   if (!state.cluster.healthy) return 'There is no leader.'
-  const isBehind = state.cluster.members.some(member => member.id === state.nodeID && member.behind)
+  const isBehind = state.cluster.members.some((/** @type {{ id: number, behind: boolean }} */ member) => member.id === state.nodeID && member.behind)
   return state.cluster.recovery.state === 'healthy' && !isBehind ? null : `Node ${state.nodeID} is catching up.`
 }
 

@@ -1,11 +1,8 @@
 """What the pages Access and Recovery say about members from `init` and `join`."""
 
 import json
-import re
 
 import pytest
-from harness.waiting import eventually
-from operations.administrator import commands_in
 from playwright.sync_api import expect
 from tools.test_dashboard import DESKTOP, examine, sign_in
 
