@@ -241,8 +241,12 @@ struct CallState {
         let mayBeForgotten =
             lostCopy != .none && answer.header("Idempotency-Replayed") == nil
             && isKeyTooOld(context.now, share: Goal.fetchAnswer.share)
-        if mayBeForgotten { return missGoal(CallFailure(Self.keyTooOld), &context) }
         switch goal {
+        case .deliver where mayBeForgotten, .cancel where mayBeForgotten:
+            return missGoal(CallFailure(Self.keyTooOld), &context)
+        case .fetchAnswer where mayBeForgotten:
+            let text = "it may have happened twice, because its key has expired; check the data"
+            return missGoal(CallFailure(AviaryError(.unavailable, text)), &context)
         case .cancel(let error):
             return .finish(.failure(error))
         case .deliver, .fetchAnswer:
@@ -256,6 +260,7 @@ struct CallState {
         let now = context.now
         var failure = failure
         switch (goal, keyStatus(now)) {
+        // A lost slot has no record that a cancellation could use.
         case (.deliver, let key?) where lostCopy != .none && failure.error.code != "slot-lost":
             failure.error.outcome = .notApplied
             goal = .cancel(failure.error)
