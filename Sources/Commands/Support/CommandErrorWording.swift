@@ -3,6 +3,10 @@ import Foundation
 
 /// Speaks of flags and commands where a node speaks of HTTP.
 struct CommandErrorWording: ErrorWording {
+    // A call's rule asks for the advice, and must not look at the machine.
+    private let hasService: Bool = access("/etc/aviary/aviary.cfg", F_OK) == 0
+    private let isRoot: Bool = geteuid() == 0
+
     func explanation(of problem: ProblemDocument) -> String {
         switch (problem.code, problem.stat?.version) {
         case ("not-empty", _) where problem.text.hasSuffix("pruning."):
@@ -25,10 +29,9 @@ struct CommandErrorWording: ErrorWording {
 
     func advice(for request: Request, hasReachedNode: Bool) -> String {
         guard hasReachedNode else {
-            let hasService = FileManager.default.fileExists(atPath: "/etc/aviary/aviary.cfg")
             let start =
                 hasService
-                ? "try \(geteuid() == 0 ? "" : "`sudo aviary status` and ")`systemctl status aviary`."
+                ? "try \(isRoot ? "" : "`sudo aviary status` and ")`systemctl status aviary`."
                 : "start some with `aviary local` or `aviary serve`."
             return "Name the right nodes with --endpoints or AVIARY_ENDPOINTS, or " + start
         }
