@@ -138,419 +138,419 @@ static const unsigned char manual_md[] = {
 #embed "../../CHANGELOG.md" suffix(,)
 };
 
-static const unsigned char access_dialogs_js[] = {
+static const unsigned char file_access_dialogs_js[] = {
 #embed "files/access-dialogs.js"
 };
-static const unsigned char access_js[] = {
+static const unsigned char file_access_js[] = {
 #embed "files/access.js"
 };
-static const unsigned char acl_editor_js[] = {
+static const unsigned char file_acl_editor_js[] = {
 #embed "files/acl-editor.js"
 };
-static const unsigned char acl_js[] = {
+static const unsigned char file_acl_js[] = {
 #embed "files/acl.js"
 };
-static const unsigned char api_js[] = {
+static const unsigned char file_api_js[] = {
 #embed "files/api.js"
 };
-static const unsigned char banners_js[] = {
+static const unsigned char file_banners_js[] = {
 #embed "files/banners.js"
 };
-static const unsigned char chart_js[] = {
+static const unsigned char file_chart_js[] = {
 #embed "files/chart.js"
 };
-static const unsigned char clients_js[] = {
+static const unsigned char file_clients_js[] = {
 #embed "files/clients.js"
 };
-static const unsigned char code_flow_js[] = {
+static const unsigned char file_code_flow_js[] = {
 #embed "files/code-flow.js"
 };
-static const unsigned char contents_js[] = {
+static const unsigned char file_contents_js[] = {
 #embed "files/contents.js"
 };
-static const unsigned char curl_example_js[] = {
+static const unsigned char file_curl_example_js[] = {
 #embed "files/curl-example.js"
 };
-static const unsigned char curl_js[] = {
+static const unsigned char file_curl_js[] = {
 #embed "files/curl.js"
 };
-static const unsigned char deletion_js[] = {
+static const unsigned char file_deletion_js[] = {
 #embed "files/deletion.js"
 };
-static const unsigned char diff_js[] = {
+static const unsigned char file_diff_js[] = {
 #embed "files/diff.js"
 };
-static const unsigned char digest_js[] = {
+static const unsigned char file_digest_js[] = {
 #embed "files/digest.js"
 };
-static const unsigned char document_review_js[] = {
+static const unsigned char file_document_review_js[] = {
 #embed "files/document-review.js"
 };
-static const unsigned char documents_js[] = {
+static const unsigned char file_documents_js[] = {
 #embed "files/documents.js"
 };
-static const unsigned char dom_js[] = {
+static const unsigned char file_dom_js[] = {
 #embed "files/dom.js"
 };
-static const unsigned char editor_js[] = {
+static const unsigned char file_editor_js[] = {
 #embed "files/editor.js"
 };
-static const unsigned char ensemble_css[] = {
+static const unsigned char file_ensemble_css[] = {
 #embed "files/ensemble.css"
 };
-static const unsigned char ensemble_js[] = {
+static const unsigned char file_ensemble_js[] = {
 #embed "files/ensemble.js"
 };
-static const unsigned char explorer_js[] = {
+static const unsigned char file_explorer_js[] = {
 #embed "files/explorer.js"
 };
-static const unsigned char folders_js[] = {
+static const unsigned char file_folders_js[] = {
 #embed "files/folders.js"
 };
-static const unsigned char format_js[] = {
+static const unsigned char file_format_js[] = {
 #embed "files/format.js"
 };
-static const unsigned char help_js[] = {
+static const unsigned char file_help_js[] = {
 #embed "files/help.js"
 };
-static const unsigned char history_pages_js[] = {
+static const unsigned char file_history_pages_js[] = {
 #embed "files/history-pages.js"
 };
-static const unsigned char history_js[] = {
+static const unsigned char file_history_js[] = {
 #embed "files/history.js"
 };
-static const unsigned char icon_svg[] = {
+static const unsigned char file_icon_svg[] = {
 #embed "files/icon.svg"
 };
-static const unsigned char index_html[] = {
+static const unsigned char file_index_html[] = {
 #embed "files/index.html"
 };
-static const unsigned char inline_editor_js[] = {
+static const unsigned char file_inline_editor_js[] = {
 #embed "files/inline-editor.js"
 };
-static const unsigned char invisible_js[] = {
+static const unsigned char file_invisible_js[] = {
 #embed "files/invisible.js"
 };
-static const unsigned char issuers_js[] = {
+static const unsigned char file_issuers_js[] = {
 #embed "files/issuers.js"
 };
-static const unsigned char keys_js[] = {
+static const unsigned char file_keys_js[] = {
 #embed "files/keys.js"
 };
-static const unsigned char lanes_js[] = {
+static const unsigned char file_lanes_js[] = {
 #embed "files/lanes.js"
 };
-static const unsigned char last_hour_js[] = {
+static const unsigned char file_last_hour_js[] = {
 #embed "files/last-hour.js"
 };
-static const unsigned char live_js[] = {
+static const unsigned char file_live_js[] = {
 #embed "files/live.js"
 };
-static const unsigned char login_code_js[] = {
+static const unsigned char file_login_code_js[] = {
 #embed "files/login-code.js"
 };
-static const unsigned char lost_writes_js[] = {
+static const unsigned char file_lost_writes_js[] = {
 #embed "files/lost-writes.js"
 };
-static const unsigned char main_js[] = {
+static const unsigned char file_main_js[] = {
 #embed "files/main.js"
 };
-static const unsigned char manual_links_js[] = {
+static const unsigned char file_manual_links_js[] = {
 #embed "files/manual-links.js"
 };
-static const unsigned char manual_search_js[] = {
+static const unsigned char file_manual_search_js[] = {
 #embed "files/manual-search.js"
 };
-static const unsigned char manual_js[] = {
+static const unsigned char file_manual_js[] = {
 #embed "files/manual.js"
 };
-static const unsigned char markdown_js[] = {
+static const unsigned char file_markdown_js[] = {
 #embed "files/markdown.js"
 };
-static const unsigned char mask_js[] = {
+static const unsigned char file_mask_js[] = {
 #embed "files/mask.js"
 };
-static const unsigned char member_card_js[] = {
+static const unsigned char file_member_card_js[] = {
 #embed "files/member-card.js"
 };
-static const unsigned char menu_js[] = {
+static const unsigned char file_menu_js[] = {
 #embed "files/menu.js"
 };
-static const unsigned char message_js[] = {
+static const unsigned char file_message_js[] = {
 #embed "files/message.js"
 };
-static const unsigned char notes_js[] = {
+static const unsigned char file_notes_js[] = {
 #embed "files/notes.js"
 };
-static const unsigned char page_head_js[] = {
+static const unsigned char file_page_head_js[] = {
 #embed "files/page-head.js"
 };
-static const unsigned char paths_js[] = {
+static const unsigned char file_paths_js[] = {
 #embed "files/paths.js"
 };
-static const unsigned char permissions_js[] = {
+static const unsigned char file_permissions_js[] = {
 #embed "files/permissions.js"
 };
-static const unsigned char prose_js[] = {
+static const unsigned char file_prose_js[] = {
 #embed "files/prose.js"
 };
-static const unsigned char proxy_check_js[] = {
+static const unsigned char file_proxy_check_js[] = {
 #embed "files/proxy-check.js"
 };
-static const unsigned char public_js[] = {
+static const unsigned char file_public_js[] = {
 #embed "files/public.js"
 };
-static const unsigned char quota_js[] = {
+static const unsigned char file_quota_js[] = {
 #embed "files/quota.js"
 };
-static const unsigned char rebase_js[] = {
+static const unsigned char file_rebase_js[] = {
 #embed "files/rebase.js"
 };
-static const unsigned char recovery_js[] = {
+static const unsigned char file_recovery_js[] = {
 #embed "files/recovery.js"
 };
-static const unsigned char reference_js[] = {
+static const unsigned char file_reference_js[] = {
 #embed "files/reference.js"
 };
-static const unsigned char rollback_plan_js[] = {
+static const unsigned char file_rollback_plan_js[] = {
 #embed "files/rollback-plan.js"
 };
-static const unsigned char rollback_preview_js[] = {
+static const unsigned char file_rollback_preview_js[] = {
 #embed "files/rollback-preview.js"
 };
-static const unsigned char rollback_js[] = {
+static const unsigned char file_rollback_js[] = {
 #embed "files/rollback.js"
 };
-static const unsigned char search_js[] = {
+static const unsigned char file_search_js[] = {
 #embed "files/search.js"
 };
-static const unsigned char services_js[] = {
+static const unsigned char file_services_js[] = {
 #embed "files/services.js"
 };
-static const unsigned char signed_in_html[] = {
+static const unsigned char file_signed_in_html[] = {
 #embed "files/signed-in.html"
 };
-static const unsigned char signed_in_js[] = {
+static const unsigned char file_signed_in_js[] = {
 #embed "files/signed-in.js"
 };
-static const unsigned char style_css[] = {
+static const unsigned char file_style_css[] = {
 #embed "files/style.css"
 };
-static const unsigned char time_axis_js[] = {
+static const unsigned char file_time_axis_js[] = {
 #embed "files/time-axis.js"
 };
-static const unsigned char transfer_js[] = {
+static const unsigned char file_transfer_js[] = {
 #embed "files/transfer.js"
 };
-static const unsigned char tree_js[] = {
+static const unsigned char file_tree_js[] = {
 #embed "files/tree.js"
 };
-static const unsigned char verdict_js[] = {
+static const unsigned char file_verdict_js[] = {
 #embed "files/verdict.js"
 };
-static const unsigned char versions_js[] = {
+static const unsigned char file_versions_js[] = {
 #embed "files/versions.js"
 };
-static const unsigned char znode_js[] = {
+static const unsigned char file_znode_js[] = {
 #embed "files/znode.js"
 };
-static const unsigned char client_js[] = {
+static const unsigned char file_client_js[] = {
 #embed "../../clients/javascript/client.js"
 };
-static const unsigned char client_bell_js[] = {
+static const unsigned char file_client_bell_js[] = {
 #embed "../../clients/javascript/client/bell.js"
 };
-static const unsigned char client_cache_js[] = {
+static const unsigned char file_client_cache_js[] = {
 #embed "../../clients/javascript/client/cache.js"
 };
-static const unsigned char client_config_js[] = {
+static const unsigned char file_client_config_js[] = {
 #embed "../../clients/javascript/client/config.js"
 };
-static const unsigned char client_coordination_js[] = {
+static const unsigned char file_client_coordination_js[] = {
 #embed "../../clients/javascript/client/coordination.js"
 };
-static const unsigned char client_defaults_js[] = {
+static const unsigned char file_client_defaults_js[] = {
 #embed "../../clients/javascript/client/defaults.js"
 };
-static const unsigned char client_error_js[] = {
+static const unsigned char file_client_error_js[] = {
 #embed "../../clients/javascript/client/error.js"
 };
-static const unsigned char client_exchange_js[] = {
+static const unsigned char file_client_exchange_js[] = {
 #embed "../../clients/javascript/client/exchange.js"
 };
-static const unsigned char client_idle_sessions_js[] = {
+static const unsigned char file_client_idle_sessions_js[] = {
 #embed "../../clients/javascript/client/idle-sessions.js"
 };
-static const unsigned char client_json_js[] = {
+static const unsigned char file_client_json_js[] = {
 #embed "../../clients/javascript/client/json.js"
 };
-static const unsigned char client_key_slots_js[] = {
+static const unsigned char file_client_key_slots_js[] = {
 #embed "../../clients/javascript/client/key-slots.js"
 };
-static const unsigned char client_options_js[] = {
+static const unsigned char file_client_options_js[] = {
 #embed "../../clients/javascript/client/options.js"
 };
-static const unsigned char client_patch_js[] = {
+static const unsigned char file_client_patch_js[] = {
 #embed "../../clients/javascript/client/patch.js"
 };
-static const unsigned char client_platform_js[] = {
+static const unsigned char file_client_platform_js[] = {
 #embed "../../clients/javascript/client/platform.js"
 };
-static const unsigned char client_reader_js[] = {
+static const unsigned char file_client_reader_js[] = {
 #embed "../../clients/javascript/client/reader.js"
 };
-static const unsigned char client_registration_js[] = {
+static const unsigned char file_client_registration_js[] = {
 #embed "../../clients/javascript/client/registration.js"
 };
-static const unsigned char client_renewal_plan_js[] = {
+static const unsigned char file_client_renewal_plan_js[] = {
 #embed "../../clients/javascript/client/renewal-plan.js"
 };
-static const unsigned char client_retries_js[] = {
+static const unsigned char file_client_retries_js[] = {
 #embed "../../clients/javascript/client/retries.js"
 };
-static const unsigned char client_semaphore_js[] = {
+static const unsigned char file_client_semaphore_js[] = {
 #embed "../../clients/javascript/client/semaphore.js"
 };
-static const unsigned char client_sender_js[] = {
+static const unsigned char file_client_sender_js[] = {
 #embed "../../clients/javascript/client/sender.js"
 };
-static const unsigned char client_session_js[] = {
+static const unsigned char file_client_session_js[] = {
 #embed "../../clients/javascript/client/session.js"
 };
-static const unsigned char client_subscriptions_js[] = {
+static const unsigned char file_client_subscriptions_js[] = {
 #embed "../../clients/javascript/client/subscriptions.js"
 };
-static const unsigned char client_time_js[] = {
+static const unsigned char file_client_time_js[] = {
 #embed "../../clients/javascript/client/time.js"
 };
-static const unsigned char client_token_js[] = {
+static const unsigned char file_client_token_js[] = {
 #embed "../../clients/javascript/client/token.js"
 };
-static const unsigned char recovery_md[] = {
+static const unsigned char file_recovery_md[] = {
 #embed "../../docs/operations/recovery.md"
 };
-static const unsigned char members_md[] = {
+static const unsigned char file_members_md[] = {
 #embed "../../docs/operations/members.md"
 };
-static const unsigned char disks_md[] = {
+static const unsigned char file_disks_md[] = {
 #embed "../../docs/reference/data-directory.md"
 };
-static const unsigned char codemirror_js[] = {
+static const unsigned char file_codemirror_js[] = {
 #embed "/usr/share/javascript/codemirror/lib/codemirror.js"
 };
-static const unsigned char codemirror_css[] = {
+static const unsigned char file_codemirror_css[] = {
 #embed "/usr/share/javascript/codemirror/lib/codemirror.css"
 };
-static const unsigned char codemirror_json_js[] = {
+static const unsigned char file_codemirror_json_js[] = {
 #embed "/usr/share/javascript/codemirror/mode/javascript/javascript.js"
 };
-static const unsigned char codemirror_yaml_js[] = {
+static const unsigned char file_codemirror_yaml_js[] = {
 #embed "/usr/share/javascript/codemirror/mode/yaml/yaml.js"
 };
 
 static const struct file files[] = {
-    {"access-dialogs.js", access_dialogs_js, sizeof access_dialogs_js},
-    {"access.js", access_js, sizeof access_js},
-    {"acl-editor.js", acl_editor_js, sizeof acl_editor_js},
-    {"acl.js", acl_js, sizeof acl_js},
-    {"api.js", api_js, sizeof api_js},
-    {"banners.js", banners_js, sizeof banners_js},
-    {"chart.js", chart_js, sizeof chart_js},
-    {"clients.js", clients_js, sizeof clients_js},
-    {"code-flow.js", code_flow_js, sizeof code_flow_js},
-    {"contents.js", contents_js, sizeof contents_js},
-    {"curl-example.js", curl_example_js, sizeof curl_example_js},
-    {"curl.js", curl_js, sizeof curl_js},
-    {"deletion.js", deletion_js, sizeof deletion_js},
-    {"diff.js", diff_js, sizeof diff_js},
-    {"digest.js", digest_js, sizeof digest_js},
-    {"document-review.js", document_review_js, sizeof document_review_js},
-    {"documents.js", documents_js, sizeof documents_js},
-    {"dom.js", dom_js, sizeof dom_js},
-    {"editor.js", editor_js, sizeof editor_js},
-    {"ensemble.css", ensemble_css, sizeof ensemble_css},
-    {"ensemble.js", ensemble_js, sizeof ensemble_js},
-    {"explorer.js", explorer_js, sizeof explorer_js},
-    {"folders.js", folders_js, sizeof folders_js},
-    {"format.js", format_js, sizeof format_js},
-    {"help.js", help_js, sizeof help_js},
-    {"history-pages.js", history_pages_js, sizeof history_pages_js},
-    {"history.js", history_js, sizeof history_js},
-    {"icon.svg", icon_svg, sizeof icon_svg},
-    {"index.html", index_html, sizeof index_html},
-    {"inline-editor.js", inline_editor_js, sizeof inline_editor_js},
-    {"invisible.js", invisible_js, sizeof invisible_js},
-    {"issuers.js", issuers_js, sizeof issuers_js},
-    {"keys.js", keys_js, sizeof keys_js},
-    {"lanes.js", lanes_js, sizeof lanes_js},
-    {"last-hour.js", last_hour_js, sizeof last_hour_js},
-    {"live.js", live_js, sizeof live_js},
-    {"login-code.js", login_code_js, sizeof login_code_js},
-    {"lost-writes.js", lost_writes_js, sizeof lost_writes_js},
-    {"main.js", main_js, sizeof main_js},
-    {"manual-links.js", manual_links_js, sizeof manual_links_js},
-    {"manual-search.js", manual_search_js, sizeof manual_search_js},
-    {"manual.js", manual_js, sizeof manual_js},
-    {"markdown.js", markdown_js, sizeof markdown_js},
-    {"mask.js", mask_js, sizeof mask_js},
-    {"member-card.js", member_card_js, sizeof member_card_js},
-    {"menu.js", menu_js, sizeof menu_js},
-    {"message.js", message_js, sizeof message_js},
-    {"notes.js", notes_js, sizeof notes_js},
-    {"page-head.js", page_head_js, sizeof page_head_js},
-    {"paths.js", paths_js, sizeof paths_js},
-    {"permissions.js", permissions_js, sizeof permissions_js},
-    {"prose.js", prose_js, sizeof prose_js},
-    {"proxy-check.js", proxy_check_js, sizeof proxy_check_js},
-    {"public.js", public_js, sizeof public_js},
-    {"quota.js", quota_js, sizeof quota_js},
-    {"rebase.js", rebase_js, sizeof rebase_js},
-    {"recovery.js", recovery_js, sizeof recovery_js},
-    {"reference.js", reference_js, sizeof reference_js},
-    {"rollback-plan.js", rollback_plan_js, sizeof rollback_plan_js},
-    {"rollback-preview.js", rollback_preview_js, sizeof rollback_preview_js},
-    {"rollback.js", rollback_js, sizeof rollback_js},
-    {"search.js", search_js, sizeof search_js},
-    {"services.js", services_js, sizeof services_js},
-    {"signed-in.html", signed_in_html, sizeof signed_in_html},
-    {"signed-in.js", signed_in_js, sizeof signed_in_js},
-    {"style.css", style_css, sizeof style_css},
-    {"time-axis.js", time_axis_js, sizeof time_axis_js},
-    {"transfer.js", transfer_js, sizeof transfer_js},
-    {"tree.js", tree_js, sizeof tree_js},
-    {"verdict.js", verdict_js, sizeof verdict_js},
-    {"versions.js", versions_js, sizeof versions_js},
-    {"znode.js", znode_js, sizeof znode_js},
-    {"/client.js", client_js, sizeof client_js},
-    {"/client/bell.js", client_bell_js, sizeof client_bell_js},
-    {"/client/cache.js", client_cache_js, sizeof client_cache_js},
-    {"/client/config.js", client_config_js, sizeof client_config_js},
-    {"/client/coordination.js", client_coordination_js, sizeof client_coordination_js},
-    {"/client/defaults.js", client_defaults_js, sizeof client_defaults_js},
-    {"/client/error.js", client_error_js, sizeof client_error_js},
-    {"/client/exchange.js", client_exchange_js, sizeof client_exchange_js},
-    {"/client/idle-sessions.js", client_idle_sessions_js, sizeof client_idle_sessions_js},
-    {"/client/json.js", client_json_js, sizeof client_json_js},
-    {"/client/key-slots.js", client_key_slots_js, sizeof client_key_slots_js},
-    {"/client/options.js", client_options_js, sizeof client_options_js},
-    {"/client/patch.js", client_patch_js, sizeof client_patch_js},
-    {"/client/platform.js", client_platform_js, sizeof client_platform_js},
-    {"/client/reader.js", client_reader_js, sizeof client_reader_js},
-    {"/client/registration.js", client_registration_js, sizeof client_registration_js},
-    {"/client/renewal-plan.js", client_renewal_plan_js, sizeof client_renewal_plan_js},
-    {"/client/retries.js", client_retries_js, sizeof client_retries_js},
-    {"/client/semaphore.js", client_semaphore_js, sizeof client_semaphore_js},
-    {"/client/sender.js", client_sender_js, sizeof client_sender_js},
-    {"/client/session.js", client_session_js, sizeof client_session_js},
-    {"/client/subscriptions.js", client_subscriptions_js, sizeof client_subscriptions_js},
-    {"/client/time.js", client_time_js, sizeof client_time_js},
-    {"/client/token.js", client_token_js, sizeof client_token_js},
-    {"recovery.md", recovery_md, sizeof recovery_md},
-    {"members.md", members_md, sizeof members_md},
-    {"disks.md", disks_md, sizeof disks_md},
-    {"codemirror.js", codemirror_js, sizeof codemirror_js},
-    {"codemirror.css", codemirror_css, sizeof codemirror_css},
-    {"codemirror-json.js", codemirror_json_js, sizeof codemirror_json_js},
-    {"codemirror-yaml.js", codemirror_yaml_js, sizeof codemirror_yaml_js},
+    {"access-dialogs.js", file_access_dialogs_js, sizeof file_access_dialogs_js},
+    {"access.js", file_access_js, sizeof file_access_js},
+    {"acl-editor.js", file_acl_editor_js, sizeof file_acl_editor_js},
+    {"acl.js", file_acl_js, sizeof file_acl_js},
+    {"api.js", file_api_js, sizeof file_api_js},
+    {"banners.js", file_banners_js, sizeof file_banners_js},
+    {"chart.js", file_chart_js, sizeof file_chart_js},
+    {"clients.js", file_clients_js, sizeof file_clients_js},
+    {"code-flow.js", file_code_flow_js, sizeof file_code_flow_js},
+    {"contents.js", file_contents_js, sizeof file_contents_js},
+    {"curl-example.js", file_curl_example_js, sizeof file_curl_example_js},
+    {"curl.js", file_curl_js, sizeof file_curl_js},
+    {"deletion.js", file_deletion_js, sizeof file_deletion_js},
+    {"diff.js", file_diff_js, sizeof file_diff_js},
+    {"digest.js", file_digest_js, sizeof file_digest_js},
+    {"document-review.js", file_document_review_js, sizeof file_document_review_js},
+    {"documents.js", file_documents_js, sizeof file_documents_js},
+    {"dom.js", file_dom_js, sizeof file_dom_js},
+    {"editor.js", file_editor_js, sizeof file_editor_js},
+    {"ensemble.css", file_ensemble_css, sizeof file_ensemble_css},
+    {"ensemble.js", file_ensemble_js, sizeof file_ensemble_js},
+    {"explorer.js", file_explorer_js, sizeof file_explorer_js},
+    {"folders.js", file_folders_js, sizeof file_folders_js},
+    {"format.js", file_format_js, sizeof file_format_js},
+    {"help.js", file_help_js, sizeof file_help_js},
+    {"history-pages.js", file_history_pages_js, sizeof file_history_pages_js},
+    {"history.js", file_history_js, sizeof file_history_js},
+    {"icon.svg", file_icon_svg, sizeof file_icon_svg},
+    {"index.html", file_index_html, sizeof file_index_html},
+    {"inline-editor.js", file_inline_editor_js, sizeof file_inline_editor_js},
+    {"invisible.js", file_invisible_js, sizeof file_invisible_js},
+    {"issuers.js", file_issuers_js, sizeof file_issuers_js},
+    {"keys.js", file_keys_js, sizeof file_keys_js},
+    {"lanes.js", file_lanes_js, sizeof file_lanes_js},
+    {"last-hour.js", file_last_hour_js, sizeof file_last_hour_js},
+    {"live.js", file_live_js, sizeof file_live_js},
+    {"login-code.js", file_login_code_js, sizeof file_login_code_js},
+    {"lost-writes.js", file_lost_writes_js, sizeof file_lost_writes_js},
+    {"main.js", file_main_js, sizeof file_main_js},
+    {"manual-links.js", file_manual_links_js, sizeof file_manual_links_js},
+    {"manual-search.js", file_manual_search_js, sizeof file_manual_search_js},
+    {"manual.js", file_manual_js, sizeof file_manual_js},
+    {"markdown.js", file_markdown_js, sizeof file_markdown_js},
+    {"mask.js", file_mask_js, sizeof file_mask_js},
+    {"member-card.js", file_member_card_js, sizeof file_member_card_js},
+    {"menu.js", file_menu_js, sizeof file_menu_js},
+    {"message.js", file_message_js, sizeof file_message_js},
+    {"notes.js", file_notes_js, sizeof file_notes_js},
+    {"page-head.js", file_page_head_js, sizeof file_page_head_js},
+    {"paths.js", file_paths_js, sizeof file_paths_js},
+    {"permissions.js", file_permissions_js, sizeof file_permissions_js},
+    {"prose.js", file_prose_js, sizeof file_prose_js},
+    {"proxy-check.js", file_proxy_check_js, sizeof file_proxy_check_js},
+    {"public.js", file_public_js, sizeof file_public_js},
+    {"quota.js", file_quota_js, sizeof file_quota_js},
+    {"rebase.js", file_rebase_js, sizeof file_rebase_js},
+    {"recovery.js", file_recovery_js, sizeof file_recovery_js},
+    {"reference.js", file_reference_js, sizeof file_reference_js},
+    {"rollback-plan.js", file_rollback_plan_js, sizeof file_rollback_plan_js},
+    {"rollback-preview.js", file_rollback_preview_js, sizeof file_rollback_preview_js},
+    {"rollback.js", file_rollback_js, sizeof file_rollback_js},
+    {"search.js", file_search_js, sizeof file_search_js},
+    {"services.js", file_services_js, sizeof file_services_js},
+    {"signed-in.html", file_signed_in_html, sizeof file_signed_in_html},
+    {"signed-in.js", file_signed_in_js, sizeof file_signed_in_js},
+    {"style.css", file_style_css, sizeof file_style_css},
+    {"time-axis.js", file_time_axis_js, sizeof file_time_axis_js},
+    {"transfer.js", file_transfer_js, sizeof file_transfer_js},
+    {"tree.js", file_tree_js, sizeof file_tree_js},
+    {"verdict.js", file_verdict_js, sizeof file_verdict_js},
+    {"versions.js", file_versions_js, sizeof file_versions_js},
+    {"znode.js", file_znode_js, sizeof file_znode_js},
+    {"/client.js", file_client_js, sizeof file_client_js},
+    {"/client/bell.js", file_client_bell_js, sizeof file_client_bell_js},
+    {"/client/cache.js", file_client_cache_js, sizeof file_client_cache_js},
+    {"/client/config.js", file_client_config_js, sizeof file_client_config_js},
+    {"/client/coordination.js", file_client_coordination_js, sizeof file_client_coordination_js},
+    {"/client/defaults.js", file_client_defaults_js, sizeof file_client_defaults_js},
+    {"/client/error.js", file_client_error_js, sizeof file_client_error_js},
+    {"/client/exchange.js", file_client_exchange_js, sizeof file_client_exchange_js},
+    {"/client/idle-sessions.js", file_client_idle_sessions_js, sizeof file_client_idle_sessions_js},
+    {"/client/json.js", file_client_json_js, sizeof file_client_json_js},
+    {"/client/key-slots.js", file_client_key_slots_js, sizeof file_client_key_slots_js},
+    {"/client/options.js", file_client_options_js, sizeof file_client_options_js},
+    {"/client/patch.js", file_client_patch_js, sizeof file_client_patch_js},
+    {"/client/platform.js", file_client_platform_js, sizeof file_client_platform_js},
+    {"/client/reader.js", file_client_reader_js, sizeof file_client_reader_js},
+    {"/client/registration.js", file_client_registration_js, sizeof file_client_registration_js},
+    {"/client/renewal-plan.js", file_client_renewal_plan_js, sizeof file_client_renewal_plan_js},
+    {"/client/retries.js", file_client_retries_js, sizeof file_client_retries_js},
+    {"/client/semaphore.js", file_client_semaphore_js, sizeof file_client_semaphore_js},
+    {"/client/sender.js", file_client_sender_js, sizeof file_client_sender_js},
+    {"/client/session.js", file_client_session_js, sizeof file_client_session_js},
+    {"/client/subscriptions.js", file_client_subscriptions_js, sizeof file_client_subscriptions_js},
+    {"/client/time.js", file_client_time_js, sizeof file_client_time_js},
+    {"/client/token.js", file_client_token_js, sizeof file_client_token_js},
+    {"recovery.md", file_recovery_md, sizeof file_recovery_md},
+    {"members.md", file_members_md, sizeof file_members_md},
+    {"disks.md", file_disks_md, sizeof file_disks_md},
+    {"codemirror.js", file_codemirror_js, sizeof file_codemirror_js},
+    {"codemirror.css", file_codemirror_css, sizeof file_codemirror_css},
+    {"codemirror-json.js", file_codemirror_json_js, sizeof file_codemirror_json_js},
+    {"codemirror-yaml.js", file_codemirror_yaml_js, sizeof file_codemirror_yaml_js},
     {"manual.md", manual_md, sizeof manual_md},
 };
