@@ -276,7 +276,7 @@ struct CallState {
             return follow(persistence.next(after: failure, &context), &context)
         case (.cancel, _) where failure.error.code == "already-committed":
             goal = .fetchAnswer
-            let deadline = max(endOfAllowance - .seconds(1), now + .milliseconds(100))
+            let deadline = max(endOfAllowance, now + .milliseconds(100))
             return beginRounds(request.ending(at: deadline), limit: restOfAllowance(now), &context)
         case (.cancel, let key):
             let text =

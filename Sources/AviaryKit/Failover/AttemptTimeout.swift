@@ -21,8 +21,9 @@ struct AttemptTimeout: Equatable {
         let wanted = request.patience ?? usual
         let left = left.map { max($0, .milliseconds(10)) }
         if request.key != nil {
-            // The extra second is a part of the time for learning the outcome.
-            attemptTimeout = min(wanted, (left ?? wanted) + .seconds(1))
+            // The extra second is a part of the time for learning the outcome. A deadline includes it.
+            let extra: Duration = request.deadline == nil ? .seconds(1) : .zero
+            attemptTimeout = min(wanted, (left ?? wanted) + extra)
             // A node must not hold a copy until the key's record is deleted.
             let keyTime = max(key?.left ?? usual, .milliseconds(10))
             nodeTimeout = min(left ?? timeout, usual - .seconds(1), keyTime)
