@@ -194,6 +194,23 @@ private struct Watcher {
         #expect(try node.lane(2) == "1 following, 20 down, 50 following")
     }
 
+    @Test func `a thawed node does not date another failure before its own`() throws {
+        var (node, other) = (Watcher(1), Watcher(3))
+        node.see("follower follower leader", until: 11)
+        node.now += 19_000
+        node.see("follower down leader", until: 40, silent: [2: 10])
+        other.see("follower follower leader", until: 14)
+        other.see("down follower leader", until: 20, silent: [1: 10])
+        other.see("down down looking", until: 30, silent: [1: 10, 2: 20])
+        other.see("follower down leader", until: 40, silent: [2: 20])
+        try node.ask(other)
+        #expect(try node.lane(2) == "1 following, 20 down")
+        #expect(
+            try node.texts.filter { $0.hasSuffix("stopped.") } == [
+                "Node 1 has stopped.", "Node 2 has stopped.",
+            ])
+    }
+
     @Test(arguments: [true, false])
     func `a node that was cut off learns that the others had a leader`(reachesNode3: Bool) throws {
         var (node, other) = (Watcher(1), Watcher(2))

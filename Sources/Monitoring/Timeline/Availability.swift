@@ -27,13 +27,13 @@ struct Availability: Sendable {
     private var leader: PeerID?
 
     /// Records a view for the time since the last one.
-    mutating func record(_ view: ClusterView, during period: Period) {
+    mutating func record(_ view: ClusterView, during period: Period, awakeSince: Int64) {
         recordService(view, during: period)
         for member in view.members {
             guard let state = MemberState(member) else { continue }
             var lane = lanes.removeValue(forKey: member.id) ?? Track()
             if state == .down, lane.spans.last?.value != .down, let age = member.lastContactMs,
-                case let heard = period.upperBound - age, heard < period.lowerBound
+                case let heard = max(period.upperBound - age, awakeSince), heard < period.lowerBound
             {
                 for span in lane.spans(in: heard..<period.lowerBound) {
                     lane.set(.down, during: span.period)

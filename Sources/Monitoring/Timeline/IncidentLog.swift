@@ -23,11 +23,11 @@ struct IncidentLog: Sendable {
 
     init(of own: PeerID) { self.own = own }
 
-    mutating func record(_ view: ClusterView, at time: Int64) {
+    mutating func record(_ view: ClusterView, at time: Int64, awakeSince: Int64) {
         for member in view.members {
             for incident in incidents(of: member) {
                 let age = incident.kind == .failure ? member.lastContactMs ?? 0 : 0
-                add(incident, at: time - age)
+                add(incident, at: max(time - age, awakeSince))
             }
             processes[member.id] = member.process ?? processes[member.id]
         }
@@ -87,9 +87,18 @@ struct IncidentLog: Sendable {
     /// Takes another member's incidents of some periods, in place of its own.
     mutating func take(from account: TimelineAccount, during periods: [Period]) {
         func isTaken(_ time: Int64) -> Bool { periods.contains { $0 ~= time } }
+        // This node's own failure is dated at the last contact, just before the time that it has missed.
+        func isOwnFailure(_ json: JSONValue, at time: Int64) -> Bool {
+            json["member"]?.integer == own && json["kind"]?.text == Kind.failure.rawValue
+                && periods.contains {
+                    ($0.lowerBound - Availability.recentMs..<$0.lowerBound) ~= time
+                }
+                && !entries.contains { $0.time == time && $0.incident.member == own }
+        }
         let theirs = account.incidents.suffix(Self.maxIncidents).compactMap {
             json -> (time: Int64, incident: Incident)? in
-            guard let time = account.time(json["time"]), isTaken(time),
+            guard let time = account.time(json["time"]),
+                isTaken(time) || isOwnFailure(json, at: time),
                 let kind = json["kind"]?.text.flatMap(Kind.init), let text = json["text"]?.text,
                 text.utf8.count <= Self.maxTextLength
             else { return nil }

@@ -26,6 +26,8 @@ package struct Timeline: Sendable {
     private var incidents: IncidentLog
     private var availability: Availability = Availability()
     private var lastRecord: Int64?
+    /// The end of this node's last pause. It has heard nobody before that, so it dates no failure earlier.
+    private var awakeSince: Int64 = 0
     /// The time of the start or of the end of a pause, until the views count.
     private var settlingSince: Int64?
     private var leaderSince: Int64?
@@ -37,14 +39,15 @@ package struct Timeline: Sendable {
 
     package mutating func record(_ view: ClusterView, at time: Int64) {
         load.record(view, at: time)
-        incidents.record(view, at: time)
         var start = lastRecord ?? time
         if lastRecord == nil || !(0...Self.maxGapMs).contains(time - start) {
             availability.forget(from: time)
+            awakeSince = time
             settlingSince = time
             leaderSince = nil
             hasMissedTime = true
         }
+        incidents.record(view, at: time, awakeSince: awakeSince)
         lastRecord = time
         leaderSince = view.leader == nil ? nil : leaderSince ?? time
         if let since = settlingSince {
@@ -55,7 +58,7 @@ package struct Timeline: Sendable {
             start = leaderSince == nil ? since : start
             settlingSince = nil
         }
-        availability.record(view, during: start..<time)
+        availability.record(view, during: start..<time, awakeSince: awakeSince)
         // Only another member can tell whether an outage was more than this node's own.
         if let last = availability.service.spans.last, last.value != .served,
             last.period.count > Availability.recentMs
