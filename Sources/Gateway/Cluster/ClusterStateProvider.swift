@@ -148,9 +148,14 @@ final class ClusterStateProvider: Sendable {
                         maxSilence: isOutdated ? .zero : maxSilence + .milliseconds(1_500),
                         ensemble: status.isSynchronized ? name : nil)
                     // A leader that stops closes its HTTP port before it hands over.
-                    if status.isSynchronized, member.role == "leader",
-                        dated.report.isFromEarlierLeader(of: name, than: status.currentEpoch)
-                    {
+                    let hasHandedOver =
+                        status.isSynchronized
+                        && dated.report.isFromEarlierLeader(of: name, than: status.currentEpoch)
+                    // A leader that has just died is not yet known to have failed.
+                    let mayBeDead =
+                        status.role == .looking
+                        && status.leaderlessFor.map { now - dated.receivedAt > $0 } == true
+                    if member.role == "leader", hasHandedOver || mayBeDead {
                         member.role = Status.Role.looking.rawValue
                         member.phase = Status.Phase.election.rawValue
                     }
