@@ -18,6 +18,10 @@ import Testing
                 #"{"outages":[{"from":1,"to":2,"durationMs":600},{"from":7,"to":null,"durationMs":4000}]}"#,
                 "2 outages (the longest 4 s so far, from <7>)"
             ),
+            (
+                #"{"outages":[{"from":7,"to":9,"durationMs":2000}],"unknown":[{"from":0,"to":7}]}"#,
+                "1 outage (at least 2 s, from <7>)"
+            ),
         ] as [(String, String?)])
     func `the last hour has one line, or none`(timeline: String, wanted: String?) throws {
         let line = try StatusText.lastHour(of: json(timeline)) { "<\($0)>" }

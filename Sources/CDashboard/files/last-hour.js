@@ -73,15 +73,17 @@ const fact = (name, value, note, isLasting = false) =>
 function outageFact({ outages, knownSince, unknown }) {
   // The caveat below the lanes explains the star.
   const name = (/** @type {{ cutOff: boolean }} */ outage) => outage.cutOff ? 'Writes stopped*' : 'Writes stopped'
+  const length = (/** @type {{ from: number, durationMs: number }} */ { from, durationMs }) =>
+    `for ${unknown.some(gap => gap.to === from) ? 'at least ' : ''}${timeSpan(durationMs)}`
   const lasting = outages.find(outage => outage.to === null)
-  if (lasting) return fact(name(lasting), `for ${timeSpan(lasting.durationMs)}`, `since ${clockTime(lasting.from)}`, true)
+  if (lasting) return fact(name(lasting), length(lasting), `since ${clockTime(lasting.from)}`, true)
   if (outages.length === 0) {
     const hasGaps = unknown.some(gap => gap.from > knownSince)
     return fact('Outages', 'none', hasGaps ? 'as far as is known' : `since ${clockTime(knownSince)}`)
   }
   const longest = outages.reduce((a, b) => b.durationMs > a.durationMs ? b : a)
   const among = outages.length > 1 ? `, longest of ${count(outages.length)}` : ''
-  return fact(name(longest), `for ${timeSpan(longest.durationMs)}`, `at ${clockTime(longest.from)}${among}`)
+  return fact(name(longest), length(longest), `at ${clockTime(longest.from)}${among}`)
 }
 
 /** @param {Timeline} timeline */

@@ -33,7 +33,9 @@ enum StatusText {
         var parts: [String] = []
         let lengths = outages.map { (outage: $0, milliseconds: $0["durationMs"]?.integer ?? 0) }
         if let (outage, milliseconds) = lengths.max(by: { $0.milliseconds < $1.milliseconds }) {
-            let length = "\(max(1, (milliseconds / 500 + 1) / 2)) s"
+            let hasUnknownStart = timeline[all: "unknown"].contains { $0["to"] == outage["from"] }
+            let length =
+                "\(hasUnknownStart ? "at least " : "")\(max(1, (milliseconds / 500 + 1) / 2)) s"
             let start = clock(outage["from"]?.integer ?? 0)
             let details =
                 outage["to"] == .null
