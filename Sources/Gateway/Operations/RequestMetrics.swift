@@ -68,6 +68,20 @@ final class RequestMetrics: Sendable {
         }
     }
 
+    /// Counts a request that was refused because of its head. If that is the node's fault, as when it
+    /// cannot check a token without a leader, the request is a failure of the traffic too.
+    func countRefused(_ head: HTTPRequestHead, status: Int) {
+        count(nil, head.method, status: status, duration: nil)
+        guard RequestRates.isFailure(status: status), head.method != .options,
+            let (place, _) = head.withRawPath(Resource.find), RequestMetrics.isData[place]
+        else { return }
+        let isRead = head.method == .get || head.method == .head || place == RequestMetrics.reads
+        state.withLock { state in
+            if isRead { state.interval.reads += 1 } else { state.interval.writes += 1 }
+            if isRead { state.failures.reads += 1 } else { state.failures.writes += 1 }
+        }
+    }
+
     /// The traffic of the last complete interval.
     var traffic: RequestRates { state.withLock { $0.traffic } }
 

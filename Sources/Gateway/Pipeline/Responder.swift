@@ -206,7 +206,7 @@ final class Responder: Sendable {
         problem: Problem
     ) -> HTTPResponse {
         var response = response(to: problem, requestID)
-        metrics.count(nil, head.method, status: response.status, duration: nil)
+        metrics.countRefused(head, status: response.status)
         let slot = problem.expiredName.map(context.clientCounts.slot) ?? credentials.countingSlot
         context.clientCounts.count(slot, status: response.status)
         requestLog.add(head, requestID, refusedWith: problem)

@@ -226,3 +226,18 @@ def test_a_bad_day_is_told_as_it_happened(busy, page):
         frozen - TOLERANCE_MS < span["from"] < thawed for span in witness.spans(second, "down")
     )
     assert witness.spans(held, "held")[-1]["to"] == about(approved)
+
+
+def test_a_node_that_cannot_check_tokens_counts_failed_writes(busy):
+    node, *others = busy.members
+    for each in busy.members:
+        each.process.kill()
+    node.process.start()
+
+    def has_failed_writes():
+        samples = json.loads(node.attempt("status", "--json").stdout)["members"]
+        return any((each["traffic"] or {}).get("failedWritesPerSecond") for each in samples)
+
+    eventually(has_failed_writes, "the application's writes count as failed", pause=0.2)
+    for each in others:
+        each.process.start()
