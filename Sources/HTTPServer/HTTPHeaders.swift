@@ -108,6 +108,10 @@ package struct HTTPHeaders: Sendable {
         mayHave(name) && fields.contains { $0.value.count >= count && matches($0, name) }
     }
 
+    package var namesAndValues: [(name: ArraySlice<UInt8>, value: ArraySlice<UInt8>)] {
+        fields.map { (bytes[Int($0.name.lowerBound)..<Int($0.name.upperBound)], value($0)) }
+    }
+
     package func containsName(where matches: (ArraySlice<UInt8>) -> Bool) -> Bool {
         fields.contains { matches(bytes[Int($0.name.lowerBound)..<Int($0.name.upperBound)]) }
     }

@@ -105,6 +105,17 @@ package struct HTTPResponseHeaders: Sendable {
         append(name, value)
     }
 
+    /// Adds a field of another server's answer. One that is empty or has a control character is left out.
+    package mutating func add(foreignName name: String, value: String) {
+        guard !name.isEmpty, !value.isEmpty, name.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }),
+            value.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F })
+        else { return }
+        block += name.utf8
+        block.append(0)
+        block += value.utf8
+        block.append(0)
+    }
+
     @inline(__always) private mutating func append(
         _ name: StaticString, _ value: UnsafeBufferPointer<UInt8>
     ) {

@@ -11,6 +11,8 @@ package struct HTTPServerConfiguration: Sendable {
     package var tls: TLSProfile?
     /// Replaces `tls` for other members; see `TLSSession.memberName`.
     package var memberTLS: TLSProfile?
+    /// Whether the server asks the kernel for the Unix user of each new connection. For IPv4 loopback.
+    package var findsPeerUsers: Bool = false
     /// How many connections may be open. Further clients get status 429 and are disconnected.
     package var connectionLimit = 10_000
     /// Like `connectionLimit`, for each `HTTPRequestHead.peerNetwork`.

@@ -8,6 +8,8 @@ package final class RequestContext: Sendable {
     package let headers: HTTPHeaders
     /// The client's numeric address. An IPv4 address that is mapped to IPv6 is given as IPv4.
     package let peerAddress: String
+    /// The client's Unix user, with `findsPeerUsers`; nil if it is not certain.
+    package let peerUser: UInt32?
     /// The client's certificate, which a trusted authority has signed; nil if there is none.
     package let certificate: ClientCertificate?
     package let isVersion10: Bool
@@ -17,10 +19,11 @@ package final class RequestContext: Sendable {
 
     package init(
         headers: HTTPHeaders, peerAddress: String, contentLength: Int?,
-        certificate: ClientCertificate? = nil, isVersion10: Bool = false
+        certificate: ClientCertificate? = nil, isVersion10: Bool = false, peerUser: UInt32? = nil
     ) {
         self.headers = headers
         self.peerAddress = peerAddress
+        self.peerUser = peerUser
         self.contentLength = contentLength
         self.certificate = certificate
         self.isVersion10 = isVersion10

@@ -48,11 +48,14 @@ final class Connection: @unchecked Sendable {
     /// connection is in the loop's list `readers`.
     var lastReadRun: UInt64?
     var heldRecord = HeldRecord()
+    /// Whether the TLS handshake has got its first byte.
+    var hasReceivedBytes: Bool = false
     /// How often the TLS handshake has found no bytes since it last found some.
     var emptyReads = 0
     /// Whether the connection is suspended until more of its TLS handshake arrives.
     var awaitsHandshake = false
     let peerAddress: String
+    let peerUser: UInt32?
     /// The refusal for this connection if it was opened above a limit of connections. It then gets
     /// only one answer, which is this refusal unless the request is essential.
     var surplus: HTTPRefusal?
@@ -104,6 +107,7 @@ final class Connection: @unchecked Sendable {
         self.loop = loop
         socket = handle.socket
         peerAddress = handle.peerAddress
+        peerUser = loop.configuration.findsPeerUsers ? userOfPeer(handle.socket) : nil
         progress = TransferProgress(now: loop.now)
     }
 }
@@ -345,7 +349,7 @@ extension Connection {
             context
             ?? RequestContext(
                 headers: raw.headers, peerAddress: peerAddress, contentLength: length,
-                certificate: certificate, isVersion10: !raw.isVersion11)
+                certificate: certificate, isVersion10: !raw.isVersion11, peerUser: peerUser)
         if let note { current.note = note }
         if context == nil, raw.hasPlainPath, raw.fieldSizeBytes <= 2 << 10 { context = current }
         let target = raw.hasPlainPath ? target : raw.absoluteTarget?.rest ?? target
