@@ -32,7 +32,7 @@ struct CallFailure: Error {
             return .failure(unanswered(exchange, failure))
         case .success(let answer) where !answer.isFromNode:
             // A proxy may pass on only /v1, so its page is harmless as the answer to a probe.
-            let isHarmless = exchange.purpose == .probe && answer.status < 500
+            let isHarmless = exchange.purpose == .probe && answer.status < 500 && !answer.asksForTLS
             return isHarmless ? .success(answer) : .failure(page(answer, exchange))
         case .success(let answer) where answer.status < 400:
             return .success(answer)
@@ -69,8 +69,10 @@ struct CallFailure: Error {
     /// request on nevertheless.
     private static func page(_ answer: Answer, _ exchange: Exchange) -> CallFailure {
         let reason =
-            "the answer (status \(answer.status)) has no header Aviary-Node, "
-            + "so it comes from a proxy or another server"
+            answer.asksForTLS
+            ? "this port has TLS, so use https:// or add --cacert"
+            : "the answer (status \(answer.status)) has no header Aviary-Node, "
+                + "so it comes from a proxy or another server"
         guard exchange.request.isRepeatable else {
             return unknownOutcome(of: exchange, reason: reason)
         }

@@ -39,6 +39,9 @@ public struct AviaryAnswer: Sendable {
     public var status: Int
     public var headers: [(name: String, value: String)]
     public var body: [UInt8]
+    /// The body, if the request `streamsAnswer` and the body is large or open-ended. It is read only as
+    /// fast as its pieces are taken. Dropping it closes the connection.
+    package var stream: (any AsyncSequence<[UInt8], any Error> & Sendable)?
     /// The node that has answered.
     public internal(set) var endpoint: AviaryEndpoint?
     /// Whether an earlier copy of the request has had no clear answer, and may still take effect.
@@ -61,6 +64,9 @@ public struct AviaryAnswer: Sendable {
 
     /// False for the page of a proxy or of another server. Such a page confirms nothing.
     package var isFromNode: Bool { header("Aviary-Node") != nil }
+
+    /// Whether plain HTTP has reached a node's port with TLS.
+    var asksForTLS: Bool { status == 400 && body.starts(with: "This port has TLS.".utf8) }
 
     public var tag: String? { header("ETag") }
 

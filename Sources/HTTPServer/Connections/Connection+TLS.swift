@@ -46,6 +46,9 @@ extension Connection {
             }
             return (count, !ahead.bytes.isEmpty)
         }
+        if count > 0, !Swift.exchange(&hasReceivedBytes, with: true), isLetter(buffer[0]) {
+            return refusePlainHTTP()
+        }
         if hasMore { loop.expectRead(of: self) }
         guard count < 0, errno == EAGAIN, tls?.hasShakenHands == false else {
             emptyReads = 0
@@ -56,6 +59,29 @@ extension Connection {
         errno = EAGAIN
         return count
     }
+
+    /// A request line begins with a letter, and a TLS record never does.
+    private func isLetter(_ byte: UInt8) -> Bool {
+        (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(byte)
+    }
+
+    /// Answers without TLS, and makes the handshake fail. The answer is not the handler's, so a client
+    /// does not take it for a node's, and tries its next address.
+    private func refusePlainHTTP() -> Int {
+        readAhead.withLock { $0 = ReadAhead() }
+        discardReceived(socket)
+        var response = HTTPResponse(status: 400, body: Array(Self.plainHTTPAdvice.utf8))
+        response.headers.add("Content-Type", "text/plain")
+        sendAndShutDown(socket, response.serializedWithClose(), through: nil)
+        errno = ECONNRESET
+        return -1
+    }
+
+    /// Clients recognize the first words.
+    private static let plainHTTPAdvice: String = """
+        This port has TLS. Use https://, or run `aviary proxy` and send plain HTTP to its port.
+
+        """
 
     /// libmicrohttpd tries an unfinished handshake again in every turn, even if no bytes have
     /// arrived. With a thousand such handshakes, it would have little time for other clients.
