@@ -1,11 +1,11 @@
 /// What a client is made of. A client that is derived from another one begins with a copy.
 package struct ClientSettings: Sendable {
-    var endpoints: [Endpoint]
+    package internal(set) var endpoints: [Endpoint]
     /// Added to every request that lacks them.
     var headers: [String: String]
     /// Its token replaces the one in `headers`.
     var tokenFile: TokenFile?
-    let transport: any AviaryTransport
+    package var transport: any AviaryTransport
     /// Nil for a command without `--timeout`.
     var statedTimeout: Duration?
     /// Whether subscriptions and registrations use the order of `endpoints`, and not a random one.
@@ -37,5 +37,5 @@ package struct ClientSettings: Sendable {
     }
 
     /// For how long a request is tried again.
-    var timeout: Duration { statedTimeout ?? .seconds(10) }
+    package var timeout: Duration { statedTimeout ?? .seconds(10) }
 }

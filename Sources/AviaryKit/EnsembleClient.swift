@@ -121,10 +121,12 @@ public final class EnsembleClient: Sendable {
     }
 
     /// Like `send`, for a write of znodes that gets an idempotency key, or the next write of a slot.
-    package func sendOnce(_ request: Request) async throws(AviaryError) -> Answer {
+    package func sendOnce(_ request: Request, within limit: Duration? = nil)
+        async throws(AviaryError) -> Answer
+    {
         let now = settings.environment.now
         let slot = keySlots.take(token: settings.tokenFile?.reading.token, now: now())
-        let answer = try await send(request.once(through: slot))
+        let answer = try await send(request.once(through: slot), within: limit)
         keySlots.keepIfOffered(slot, in: answer, now: now())
         return answer
     }

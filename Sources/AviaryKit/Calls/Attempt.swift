@@ -116,6 +116,7 @@ struct Attempt {
         _ request: Request, to endpoint: Endpoint, redirects: Int,
         key: IdempotencyKeyExpiry.Status?, now: ContinuousClock.Instant
     ) -> Exchange {
+        let request = request.waitingForRest(now: now)
         let time = AttemptTimeout(
             request, round: round, left: timeLeft(now), timeout: settings.timeout, key: key)
         return Exchange(

@@ -142,7 +142,7 @@ struct CallState {
             return .sleep(duration)
         case .giveUp:
             // A write with a key reports this error only after its cancellation.
-            let isHarmless = lostCopy == .none || keyExpiry != nil || request.method == .GET
+            let isHarmless = lostCopy == .none || cancelsKey || request.method == .GET
             let isUnchanged = if case .deliver = goal { isHarmless } else { false }
             let error = rounds.failures.outageError(
                 rounds.request, isUnchanged: isUnchanged, settings.wording)
@@ -220,6 +220,8 @@ struct CallState {
 
     // MARK: The outcome of a write
 
+    private var cancelsKey: Bool { keyExpiry != nil && !request.hasBorrowedKey }
+
     private func keyStatus(_ now: ContinuousClock.Instant, share: Double? = nil)
         -> IdempotencyKeyExpiry.Status?
     {
@@ -261,7 +263,8 @@ struct CallState {
         var failure = failure
         switch (goal, keyStatus(now)) {
         // A lost slot has no record that a cancellation could use.
-        case (.deliver, let key?) where lostCopy != .none && failure.error.code != "slot-lost":
+        case (.deliver, let key?)
+        where lostCopy != .none && cancelsKey && failure.error.code != "slot-lost":
             failure.error.outcome = .notApplied
             goal = .cancel(failure.error)
             // The last attempt may have been one that is not cut short.

@@ -84,7 +84,7 @@ struct Rounds {
             // Otherwise a frozen node would use up the time of each short call.
             context.memory.order.failOver(index)
         }
-        if request.hasOneAttempt || request.isOfSubscription && failure.error.code == "busy" {
+        if request.hasOneAttempt || failure.contact > .nothing && request.isFinal(failure.error) {
             return failure
         }
         failures.add(failure, at: index)

@@ -3,6 +3,7 @@ struct AddressFailures {
     private let endpoints: [Endpoint]
     private var latest: [CallFailure?]
     private var contact: CallFailure.Contact = .nothing
+    private var lastRefusal: Answer?
     private var lacksLeader: Bool = false
 
     init(_ endpoints: [Endpoint]) {
@@ -16,6 +17,9 @@ struct AddressFailures {
         // The last attempt is short, so its silence says less than an earlier answer.
         if failure.contact != .silence || latest[index]?.contact ?? .nothing <= .silence {
             latest[index] = failure
+        }
+        if failure.error.outcome == .notApplied {
+            lastRefusal = failure.error.response ?? lastRefusal
         }
         contact = max(contact, failure.contact)
         lacksLeader = lacksLeader || ["electing", "no-quorum"].contains(failure.error.code)
@@ -40,7 +44,10 @@ struct AddressFailures {
             ? "Check the address, and whether the proxy reaches a node with a leader."
             : wording?.advice(for: request, hasReachedNode: hasConnected)
         let reasons = lines.map { "\n  " + $0 }.joined()
-        return AviaryError(.unavailable, "\(summary):\(reasons)" + (advice.map { "\n" + $0 } ?? ""))
+        var error = AviaryError(
+            .unavailable, "\(summary):\(reasons)" + (advice.map { "\n" + $0 } ?? ""))
+        error.response = lastRefusal
+        return error
     }
 
     private var lines: [String] {

@@ -20,8 +20,9 @@ public struct AviaryError: Error, CustomStringConvertible {
     public internal(set) var outcome: Outcome
     /// Whether the same request may be sent again, and may then succeed.
     var isTemporary: Bool = false
-    /// The node's whole response, if this error is its refusal.
-    package private(set) var response: AviaryAnswer?
+    /// The node's whole response, if this error is its refusal. After an outage, the last refusal of a
+    /// node that has changed nothing.
+    package internal(set) var response: AviaryAnswer?
     /// A JWT also expires during its issuer's outage, so this is no revocation.
     package private(set) var isOfExpiredToken: Bool = false
 

@@ -23,6 +23,17 @@ public struct AviaryRequest: Sendable {
     var backoff: Backoff = Backoff()
     /// If so, the caller has a better request for the second attempt.
     package var hasOneAttempt: Bool = false
+    /// Picks the failures at a node after which the caller has a better request, or must not repeat it.
+    package var isFinal: @Sendable (AviaryError) -> Bool = { _ in false }
+    /// Whether the idempotency key is that of another program, which may use it again. Such a key is
+    /// never cancelled.
+    package var hasBorrowedKey: Bool = false
+    /// When the request's wait began, and how long it is. A later attempt waits only for the rest.
+    package var timedWait: (start: ContinuousClock.Instant, length: Duration)?
+    /// Replaces GET by a method that `Method` lacks, or whose answer needs no other treatment.
+    package var readingMethod: String?
+    /// Whether the transport may return before the body has arrived; see `Answer.stream`.
+    package var streamsAnswer: Bool = false
     /// Whether it may poll slowly if a node has no capacity for its wait. A lock never does.
     private(set) var isOfSubscription: Bool = false
     /// Why the request must not be sent.
@@ -80,6 +91,7 @@ public struct AviaryRequest: Sendable {
     package func waitingAsSubscription(_ wait: Duration = .seconds(10)) -> Self {
         var request = waiting(wait)
         request.isOfSubscription = true
+        request.isFinal = { $0.code == "busy" }
         return request
     }
 
@@ -123,6 +135,30 @@ public struct AviaryRequest: Sendable {
     public func waiting(_ wait: Duration = .seconds(10)) -> Self {
         var request = with(header: "Prefer", "wait=\(wait.text)")
         request.patience = wait + .seconds(3)
+        return request
+    }
+
+    func waitingForRest(now: ContinuousClock.Instant) -> Self {
+        guard let (start, length) = timedWait, now - start >= .milliseconds(100) else {
+            return self
+        }
+        // A wait of zero would mean that a contender does not queue.
+        let rest = max(length - (now - start), .milliseconds(1))
+        var request = with(parameter: "wait", nil).with(header: "Prefer", "wait=\(rest.text)")
+        request.patience = patience.map { $0 - length + rest }
+        return request
+    }
+
+    /// Replaces a parameter of the query. A nil value removes it.
+    package func with(parameter name: String, _ value: String?) -> Self {
+        let parts = target.split(separator: "?", maxSplits: 1)
+        let others = parts.dropFirst().flatMap { $0.split(separator: "&") }
+            .filter { $0.prefix { $0 != "=" } != name }
+        let parameters = others + (value.map { ["\(name)=\(Self.escaped($0.utf8))"] } ?? [])
+        var request = self
+        request.target =
+            (parts.first ?? "")
+            + (parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&"))
         return request
     }
 
