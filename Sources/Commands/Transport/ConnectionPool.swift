@@ -41,6 +41,7 @@ final class ConnectionPool: Sendable {
                 request: request, endpoint: endpoint, isOnOldConnection: isOld, outcome: outcome)
             exchange.run(on: channel, attemptTimeout: attemptTimeout) { ending in
                 if ending == .reusable { return self.returnToPool(channel, to: endpoint) }
+                if ending == .streaming { return }
                 channel.close(promise: nil)
                 // The other connections to this node have probably died too.
                 if ending == .broken { self.closeIdle { $0.endpoint == endpoint } }

@@ -14,7 +14,7 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
     typealias Outcome = Result<Answer, Failure>
 
     /// The state in which an exchange leaves its connection.
-    enum Ending { case reusable, spent, broken }
+    enum Ending { case reusable, spent, broken, streaming }
 
     private let request: Request
     private let endpoint: Endpoint
@@ -25,6 +25,7 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
     private var isFullySent: Bool = false
     private var isKeptAlive: Bool = false
     private var ending: Ending = .spent
+    private var streamedBody: StreamedBody?
 
     init(
         request: Request, endpoint: Endpoint, isOnOldConnection: Bool,
@@ -49,17 +50,19 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
             fail(Failure(error).reason)
         }
         outcome.futureResult.assumeIsolated().whenSuccess { [self] _ in
-            if ending == .reusable {
+            // A stream may be silent for any time.
+            if ending == .reusable || ending == .streaming {
                 pipeline.removeHandler(timer, promise: nil)
-                pipeline.removeHandler(self, promise: nil)
             }
+            if ending == .reusable { pipeline.removeHandler(self, promise: nil) }
             whenOver(ending)
         }
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         var head = HTTPRequestHead(
-            version: .http1_1, method: HTTPMethod(rawValue: request.method.rawValue),
+            version: .http1_1,
+            method: HTTPMethod(rawValue: request.readingMethod ?? request.method.rawValue),
             uri: request.target,
             headers: HTTPHeaders(request.headers.sorted(by: <).map { ($0, $1) }))
         if request.headers["Host"] == nil {
@@ -107,6 +110,11 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
             isKeptAlive = head.isKeepAlive
             answer = Answer(
                 status: Int(head.status.code), headers: Array(head.headers))
+            if request.streamsAnswer { handOverIfStreamed(on: context.channel) }
+        case .body(let buffer) where streamedBody != nil:
+            streamedBody?.add(buffer)
+        case .end where streamedBody != nil:
+            streamedBody?.end(with: nil)
         case .body(let buffer)
         where buffer.readableBytes > request.maxAnswerBytes - answer.body.count:
             fail("the answer has more than \(request.maxAnswerBytes) bytes")
@@ -120,6 +128,15 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
             if isFullySent, isKeptAlive { ending = .reusable }
             outcome.succeed(.success(answer))
         }
+    }
+
+    private func handOverIfStreamed(on channel: any Channel) {
+        // The handler must not keep the stream, or dropping it would not close the connection.
+        var head = answer
+        streamedBody = StreamedBody.begin(&head, on: channel)
+        guard streamedBody != nil else { return }
+        ending = .streaming
+        outcome.succeed(.success(head))
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -143,6 +160,7 @@ final class HTTPExchangeHandler: ChannelInboundHandler, RemovableChannelHandler 
     private func fail(_ reason: String, isClosed: Bool = false) {
         var failure = Failure(stage: stage, reason: reason)
         failure.isOfOldConnection = isClosed && isOnOldConnection && answer.status == 0
+        if let streamedBody { return streamedBody.end(with: failure) }
         ending = .broken
         outcome.succeed(.failure(failure))
     }

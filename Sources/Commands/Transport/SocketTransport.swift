@@ -14,11 +14,12 @@ struct SocketTransport: AviaryTransport {
     ///   - checksServer: False only for a request without secrets, whose answer is checked in
     ///     another way.
     ///   - serverName: The name to ask for in the handshake; nil for the endpoint's host.
-    init(tls: TLSContext?, checksServer: Bool = true, serverName: String? = nil) {
+    ///   - maxIdle: How many idle connections are kept.
+    init(tls: TLSContext?, checksServer: Bool = true, serverName: String? = nil, maxIdle: Int = 8) {
         self.tls = tls
         self.checksServer = checksServer
-        pool = ConnectionPool(capacity: 8, serverName: serverName)
-        renewalPool = ConnectionPool(capacity: 4, serverName: serverName)
+        pool = ConnectionPool(capacity: maxIdle, serverName: serverName)
+        renewalPool = ConnectionPool(capacity: maxIdle / 2, serverName: serverName)
     }
 
     func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
@@ -29,7 +30,8 @@ struct SocketTransport: AviaryTransport {
         }
         // A node compresses a document once for all its readers.
         let acceptsGzip =
-            request.method == .GET && request.sink == nil
+            request.method == .GET && request.sink == nil && !request.streamsAnswer
+            && request.readingMethod == nil
             && request.target.hasPrefix("/v1/documents")
         let request = request.with(header: "Accept-Encoding", acceptsGzip ? "gzip" : nil)
         let pool = request.isAboutSession ? renewalPool : pool
