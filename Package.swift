@@ -228,6 +228,13 @@ let package = Package(
                 .product(name: "Mustache", package: "swift-mustache"), nioCore, nioHTTP1, nioPosix,
             ],
             swiftSettings: strict),
+        // Lets local programs use the user's login over plain HTTP.
+        .target(
+            name: "Proxy",
+            dependencies: [
+                "APITypes", "AviaryKit", "Commands", "Gateway", "HTTPServer", "Jute", "Text",
+                arguments,
+            ], swiftSettings: strict),
         // What the operator has configured.
         .target(
             name: "Settings",
@@ -250,7 +257,8 @@ let package = Package(
                 "APITypes", "Access", "AviaryKit", "CDeflate", "CDispatchMonitor", "CJemalloc",
                 "CProcess", "ClientPort", "ClientProtocol", "Commands", "Edits", "Gateway",
                 "HTTPServer", "JSON", "Jute", "Monitoring", "Node", "NodeCore", "PeerTransport",
-                "Replica", "SetUp", "Settings", "Storage", "TLS", "Text", "Zab", "ZnodeTree",
+                "Proxy", "Replica", "SetUp", "Settings", "Storage", "TLS", "Text", "Zab",
+                "ZnodeTree",
                 arguments, logging,
             ],
             swiftSettings: unoptimized),
@@ -344,6 +352,12 @@ let package = Package(
         .testTarget(
             name: "CommandsTests",
             dependencies: ["AviaryKit", "Commands", "JSON", "Jute", "Simulation", arguments],
+            swiftSettings: strict),
+        .testTarget(
+            name: "ProxyTests",
+            dependencies: [
+                "APITypes", "AviaryKit", "Gateway", "GatewayTesting", "HTTPServer", "Jute", "Proxy",
+            ],
             swiftSettings: strict),
         .testTarget(name: "TextTests", dependencies: ["Jute", "Text"], swiftSettings: strict),
         .testTarget(

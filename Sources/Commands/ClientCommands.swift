@@ -4,39 +4,44 @@ import Foundation
 
 /// What the program needs to know about the commands that talk to an ensemble over HTTP.
 package enum ClientCommands {
-    package static let groups = [
-        CommandGroup(
-            name: "Data",
-            subcommands: [
-                GetCommand.self, SetCommand.self, CreateCommand.self, RemoveCommand.self,
-                ListCommand.self, TreeCommand.self, WatchCommand.self, EventsCommand.self,
-                FindCommand.self, SizeCommand.self,
-            ]),
-        CommandGroup(
-            name: "Configuration",
-            subcommands: [
-                DiffCommand.self, ApplyCommand.self, ExecCommand.self, RenderCommand.self,
-            ]),
-        CommandGroup(
-            name: "Coordination",
-            subcommands: [LockCommand.self, ElectCommand.self, RegisterCommand.self]),
-        CommandGroup(
-            name: "History",
-            subcommands: [
-                HistoryCommand.self, UndoCommand.self, RollbackCommand.self, ForgetCommand.self,
-            ]),
-        CommandGroup(
-            name: "Access",
-            subcommands: [
-                LoginCommand.self, WhoAmICommand.self, ContextCommand.self, AccessCommand.self,
-                ClientsCommand.self, QuotaCommand.self,
-            ]),
-        CommandGroup(
-            name: "Cluster",
-            subcommands: [
-                StatusCommand.self, MembersCommand.self, InviteCommand.self, RecoveryCommand.self,
-            ]),
-    ]
+    /// `proxy` is the one command that needs an HTTP server.
+    package static func groups(proxy: any ParsableCommand.Type) -> [CommandGroup] {
+        [
+            CommandGroup(
+                name: "Data",
+                subcommands: [
+                    GetCommand.self, SetCommand.self, CreateCommand.self, RemoveCommand.self,
+                    ListCommand.self, TreeCommand.self, WatchCommand.self, EventsCommand.self,
+                    FindCommand.self, SizeCommand.self,
+                ]),
+            CommandGroup(
+                name: "Configuration",
+                subcommands: [
+                    DiffCommand.self, ApplyCommand.self, ExecCommand.self, RenderCommand.self,
+                ]),
+            CommandGroup(
+                name: "Coordination",
+                subcommands: [LockCommand.self, ElectCommand.self, RegisterCommand.self]),
+            CommandGroup(
+                name: "History",
+                subcommands: [
+                    HistoryCommand.self, UndoCommand.self, RollbackCommand.self, ForgetCommand.self,
+                ]),
+            CommandGroup(
+                name: "Access",
+                subcommands: [
+                    LoginCommand.self, proxy, WhoAmICommand.self, ContextCommand.self,
+                    AccessCommand.self,
+                    ClientsCommand.self, QuotaCommand.self,
+                ]),
+            CommandGroup(
+                name: "Cluster",
+                subcommands: [
+                    StatusCommand.self, MembersCommand.self, InviteCommand.self,
+                    RecoveryCommand.self,
+                ]),
+        ]
+    }
 
     /// These share their group with commands of the server.
     package static let ofBackups: [any ParsableCommand.Type] = [

@@ -3,6 +3,7 @@ import Commands
 import Dispatch
 import Foundation
 import Node
+import Proxy
 import SetUp
 
 struct Aviary: AsyncParsableCommand {
@@ -24,7 +25,7 @@ struct Aviary: AsyncParsableCommand {
     )
 
     private static let groups: [CommandGroup] =
-        ClientCommands.groups + [
+        ClientCommands.groups(proxy: ProxyCommand.self) + [
             CommandGroup(
                 name: "Backup",
                 subcommands: ClientCommands.ofBackups + [RestoreCommand.self, DataCommand.self]),

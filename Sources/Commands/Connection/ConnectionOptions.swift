@@ -1,5 +1,5 @@
 package import ArgumentParser
-import AviaryKit
+package import AviaryKit
 import Foundation
 import JSON
 
@@ -118,6 +118,16 @@ package struct ConnectionOptions: ParsableArguments {
         return try effectiveConnection().client(
             timeout: timeout?.value,
             keepsOrder: keepOrder || environment("AVIARY_KEEP_ORDER") == "1")
+    }
+
+    /// Like `client`, but never with the token of this machine's node, which works at no other node.
+    package func relaySettings() throws(AviaryError) -> (
+        login: ClientSettings?, anonymous: ClientSettings
+    ) {
+        warnOfVariables()
+        var connection = try effectiveConnection()
+        connection.token = try statedOrSavedConnection().token
+        return try connection.relaySettings(timeout: timeout?.value)
     }
 
     /// See `AdministrativeCommand`.

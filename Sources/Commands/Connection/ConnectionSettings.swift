@@ -1,4 +1,4 @@
-import AviaryKit
+package import AviaryKit
 import Foundation
 import JWT
 import TLS
@@ -84,6 +84,29 @@ extension ConnectionSettings {
     func client(timeout: Duration?, keepsOrder: Bool = false, warningDays: Int = 0)
         throws(AviaryError) -> EnsembleClient
     {
+        EnsembleClient(
+            try clientSettings(timeout: timeout, keepsOrder: keepsOrder, warningDays: warningDays))
+    }
+
+    /// The settings of two clients that pass on the requests of other programs: one with these
+    /// credentials, and one without any. The first is nil if there are no credentials.
+    package func relaySettings(timeout: Duration?) throws(AviaryError)
+        -> (login: ClientSettings?, anonymous: ClientSettings)
+    {
+        // A certificate alone implies TLS, so the addresses get their schemes.
+        let urls = try nodes().map { "\($0)" }.joined(separator: ",")
+        let anonymous = ConnectionSettings(endpoints: urls, cacert: cacert)
+        let hasLogin = token != nil || user != nil || cert != nil
+        return (
+            hasLogin
+                ? try clientSettings(timeout: timeout, warningDays: 30, isForRelay: true) : nil,
+            try anonymous.clientSettings(timeout: timeout, isForRelay: true)
+        )
+    }
+
+    private func clientSettings(
+        timeout: Duration?, keepsOrder: Bool = false, warningDays: Int = 0, isForRelay: Bool = false
+    ) throws(AviaryError) -> ClientSettings {
         let nodes = try nodes()
         let settings = TLSContext.Settings(
             certificate: cert.map { KeyFile($0) }, key: key.map { KeyFile($0) },
@@ -102,12 +125,11 @@ extension ConnectionSettings {
                 """)
         }
         let secret = try token.map(readToken)
-        return EnsembleClient(
-            ClientSettings(
-                nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
-                transport: SocketTransport(tls: tls),
-                timeout: timeout, keepsOrder: keepsOrder, wording: CommandErrorWording(),
-                report: printNotice))
+        return ClientSettings(
+            nodes, credentials: try headers(secret), tokenFile: tokenFile(secret),
+            transport: SocketTransport(tls: tls, maxIdle: isForRelay ? 512 : 8), timeout: timeout,
+            keepsOrder: keepsOrder, wording: isForRelay ? nil : CommandErrorWording(),
+            report: printNotice)
     }
 
     /// A client that other members accept as this machine's member; nil without `memberFile`.

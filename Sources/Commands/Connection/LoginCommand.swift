@@ -51,8 +51,9 @@ struct LoginCommand: AsyncParsableCommand {
                 "Logged in as \(me[cell: "name"]). The context '\(name)' has the nodes \(nodes)."
         )
         if let end = new.endOfFixedToken { output(line: "This login ends on \(end).") }
+        output(line: "For curl and the dashboard, run `aviary proxy`.")
         if let file = new.cacert {
-            output(line: "For curl, the CA certificate is in \(file).")
+            output(line: "Without the proxy, curl needs the CA certificate in \(file).")
         }
         output(
             line: "To give this login to a program, start it with `aviary context run -- PROGRAM`.")

@@ -1,5 +1,5 @@
 import ArgumentParser
-import AviaryKit
+package import AviaryKit
 import JSON
 import Text
 
@@ -17,16 +17,12 @@ struct WhoAmICommand: ClientCommand {
     func run(_ client: EnsembleClient) async throws(AviaryError) {
         let me = try await client.send(Request(.GET, "/v1/whoami")).json()
         if format.json { return output(json: me) }
-        let rights = me[all: "subtrees"].map { "\($0[cell: "role"]):\($0[cell: "path"])" }
         let identities = me[all: "identities"].map { "\($0[cell: "scheme"]):\($0[cell: "id"])" }
         let end = me["expires"]?.integer.map { [["expires", TimeText.local($0)]] } ?? []
         output(
-            table: [
-                ["ensemble", await client.ensembleText()],
-                ["name", me["name"]?.string == nil ? "(none)" : me[cell: "name"]],
-                ["rights", rights.isEmpty ? me[cell: "role"] : rights.joined(separator: " ")],
-                ["identities", identities.joined(separator: " ")],
-            ] + end + Self.rows(ofIssued: me))
+            table: await client.identityRows(of: me)
+                + [["identities", identities.joined(separator: " ")]] + end
+                + Self.rows(ofIssued: me))
     }
 
     private static func rows(ofIssued me: JSONValue) -> [[String]] {
@@ -40,6 +36,21 @@ struct WhoAmICommand: ClientCommand {
 }
 
 extension EnsembleClient {
+    /// Prints which ensemble the client reaches, and its name and rights there.
+    package func printIdentity() async throws(AviaryError) {
+        let me = try await send(Request(.GET, "/v1/whoami"), within: .zero).json()
+        output(table: await identityRows(of: me))
+    }
+
+    fileprivate func identityRows(of me: JSONValue) async -> [[String]] {
+        let rights = me[all: "subtrees"].map { "\($0[cell: "role"]):\($0[cell: "path"])" }
+        return [
+            ["ensemble", await ensembleText()],
+            ["name", me["name"]?.string == nil ? "(none)" : me[cell: "name"]],
+            ["rights", rights.isEmpty ? me[cell: "role"] : rights.joined(separator: " ")],
+        ]
+    }
+
     /// Such as `prod at https://a:7181`.
     func ensembleText() async -> String {
         let addresses = endpoints.map { "\($0)" }.joined(separator: ", ")

@@ -17,7 +17,7 @@ func output(_ bytes: [UInt8]) {
     exit(AviaryError.Kind.other.exitStatus)
 }
 
-func output(line: String) { output(Array((line + "\n").utf8)) }
+package func output(line: String) { output(Array((line + "\n").utf8)) }
 
 func output(json: JSONValue) { output(json.encoded + [0x0A]) }
 
@@ -30,7 +30,7 @@ func output(value: [UInt8]) {
 }
 
 /// Prints a message to standard error.
-func printNotice(_ text: String) {
+package func printNotice(_ text: String) {
     _ = writeAll(Array("aviary: \(text.printable)\n".utf8), to: STDERR_FILENO)
 }
 

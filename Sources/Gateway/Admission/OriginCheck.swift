@@ -142,7 +142,7 @@ package final class OriginCheck: Sendable {
     }
 
     /// Whether the header `Host` has a loopback name.
-    static func isLoopback(_ host: ArraySlice<UInt8>?) -> Bool {
+    package static func isLoopback(_ host: ArraySlice<UInt8>?) -> Bool {
         isPlainLoopback(host)
             || host.flatMap { String(ascii: $0) }.flatMap { name(ofHost: $0.lowercased()) }?
                 .isLoopbackHost == true

@@ -1,0 +1,37 @@
+package import HTTPServer
+
+/// What a program that passes a request on must know about its operation.
+package struct RouteSummary: Sendable {
+    /// As in `Resource.address`; empty for an unknown route.
+    package let address: String
+    package let acceptsKey: Bool
+    package let onlyReads: Bool
+    package let uploads: Bool
+    /// Whether a read can ask for a certain freshness.
+    package let hasConsistency: Bool
+    /// Whether its work grows with the data, so that a healthy node may be silent for long.
+    package let mayTakeLong: Bool
+    /// The longest wait that the request asks for; nil if it does not wait.
+    package let wait: Duration?
+
+    package init(of head: HTTPRequestHead) {
+        let resource = head.withRawPath(Resource.find).map { Resource.all[$0.place] }
+        let method = head.method == .head ? .get : head.method
+        let operation = resource?.operations.first { $0.method == method }
+        let traits = operation?.traits ?? []
+        address = resource?.address ?? ""
+        acceptsKey = traits.contains(.fenced)
+        onlyReads = method == .get || method == .options || traits.contains(.onlyReads)
+        uploads = traits.contains(.uploads)
+        hasConsistency = operation?.parameters.contains("consistency") == true
+        mayTakeLong =
+            !traits.isDisjoint(with: [.administrative, .planned])
+            || ["/v1/search/{path}", "/v1/sizes/{path}"].contains(address)
+        // The node refuses a malformed wait at once.
+        wait =
+            traits.contains(.waits)
+            ? try? WaitPreference.parse(
+                headers: head.headers, query: Query(head.rawQuery), maximum: .seconds(86_400))
+            : nil
+    }
+}

@@ -1,0 +1,158 @@
+import APITypes
+import AviaryKit
+import Gateway
+import HTTPServer
+import Jute
+import Text
+
+/// How one request goes to the nodes, and whether it may go there again.
+struct Forwarding: Sendable {
+    enum Manner: Equatable {
+        /// It changes nothing, so it is repeated.
+        case read
+        /// A write that gets a key of the proxy. A client without credentials of its own shares slots.
+        case newKey(mayUseSlot: Bool)
+        /// A write with its client's key.
+        case ownKey
+        /// A request about a session, or a release. A second copy does no harm.
+        case harmless
+        /// After a lost answer, its outcome is unknown.
+        case once
+    }
+
+    /// These concern one node, and the proxy does not say which one it asks.
+    private static let routesOfOneNode: [String] = [
+        "/metrics", "/commands", "/v1/recovery", "/v1/restore",
+    ]
+    /// These headers concern only the connection to the proxy, or other programs on loopback.
+    private static let localHeaders: Set<String> = [
+        "Connection", "Content-Length", "Cookie", "Expect", "Host", "Keep-Alive",
+        "Proxy-Authorization", "Proxy-Connection", "Te", "Trailer", "Transfer-Encoding", "Upgrade",
+    ]
+
+    let manner: Manner
+    /// It lacks the body, the proxy's key and the login.
+    private(set) var request: Request
+    /// For how long the proxy looks for a node that serves the request.
+    let limit: Duration
+    /// Whether the proxy keeps this read from going back in time.
+    let needsFreshness: Bool
+
+    /// Refuses what the proxy never passes on.
+    static func check(_ head: HTTPRequestHead, _ route: RouteSummary, members: [Endpoint])
+        throws(Problem)
+    {
+        // A web page can reach loopback under its own name (DNS rebinding).
+        guard OriginCheck.isLoopback(head.headers["Host"]) else {
+            throw Problem(.misdirected, "The proxy accepts only 127.0.0.1 or localhost in Host.")
+        }
+        if head.method == .other { throw Problem(.methodNotAllowed) }
+        if routesOfOneNode.contains(where: route.address.hasPrefix) {
+            let urls = members.map { "\($0)" }.joined(separator: ", ")
+            throw Problem(
+                .forbidden, "This concerns one node, so ask it without the proxy: \(urls).")
+        }
+    }
+
+    /// `timeout` applies unless the client states its own.
+    init(
+        _ head: HTTPRequestHead, _ route: RouteSummary, timeout: Duration,
+        now: ContinuousClock.Instant
+    )
+        throws(Problem)
+    {
+        let query = try Query(head.rawQuery)
+        let timeout = try Self.statedTimeout(head, query) ?? timeout
+        manner = Self.manner(of: head, route, query)
+        request = try Self.request(for: head)
+        // The answer is "ready" if any node is, and a health check must not wait for that.
+        limit =
+            ["/readyz", "/livez"].contains(route.address) ? .zero : timeout + (route.wait ?? .zero)
+        needsFreshness =
+            manner == .read && route.hasConsistency && !head.headers.contains("Aviary-Min-Zxid")
+            && !query.contains("at")
+        if manner != .once { request = request.repeatable() }
+        request.hasBorrowedKey = manner == .ownKey
+        request.isFinal = Self.isAboutRequest
+        if let wait = route.wait {
+            request.timedWait = (now, wait)
+            request.patience = wait + timeout + .seconds(1)
+            // A second wait from "now" would skip the events in between.
+            if route.address == "/v1/events", try query.text("since") ?? "now" == "now",
+                !head.headers.contains("Last-Event-ID")
+            {
+                request.isFinal = { _ in true }
+            }
+        } else if route.mayTakeLong || query.contains("recursive") {
+            request = request.withLongTimeout()
+        }
+    }
+
+    /// Some refusals, such as `no-outcome`, may end later, but not at another node. The client decides
+    /// whether it waits for that.
+    private static func isAboutRequest(_ error: AviaryError) -> Bool {
+        guard let status = error.response?.status else { return false }
+        return status < 500 && status != 429 && error.code != "session-moved"
+    }
+
+    private static func manner(of head: HTTPRequestHead, _ route: RouteSummary, _ query: Query)
+        -> Manner
+    {
+        if route.onlyReads { return .read }
+        if route.acceptsKey, head.headers.contains("Idempotency-Key") { return .ownKey }
+        // A deletion in steps has several transactions, and a node refuses a key for it.
+        if route.acceptsKey, !query.contains("atomic") {
+            let hasCredentials =
+                head.headers.contains("Authorization") || head.headers.contains("Aviary-Auth")
+            return .newKey(mayUseSlot: !hasCredentials)
+        }
+        // The client of a lock's POST must know of a lost copy, and confirm with another POST.
+        let isRelease =
+            head.method == .delete
+            && ["/v1/locks", "/v1/elections", "/v1/outcomes"].contains(
+                where: route.address.hasPrefix)
+        return isRelease || route.address.hasPrefix("/v1/sessions") ? .harmless : .once
+    }
+
+    private static func statedTimeout(_ head: HTTPRequestHead, _ query: Query) throws(Problem)
+        -> Duration?
+    {
+        var stated = try query.duration("timeout")
+        if stated == nil, let text = head.headers["Request-Timeout"] {
+            stated = String(ascii: text).flatMap { Duration(parsing: $0) }
+            if stated == nil {
+                throw Problem(
+                    .badRequest, "Request-Timeout must be a duration, such as 2s or 500ms.")
+            }
+        }
+        return stated.map { min($0, .seconds(86_400)) }
+    }
+
+    private static func request(for head: HTTPRequestHead) throws(Problem) -> Request {
+        let isRead = [.get, .head, .options].contains(head.method)
+        guard let target = String(ascii: head.rawTarget) else { throw Problem(.badPath) }
+        var request = Request(isRead ? .GET : .init(rawValue: head.method.rawValue) ?? .GET, target)
+        request.readingMethod = isRead ? head.method.rawValue : nil
+        request.streamsAnswer = head.method == .get
+        for (rawName, rawValue) in head.headers.namesAndValues {
+            let name = capitalized(rawName)
+            // A node would take the proxy's own pages for foreign ones.
+            if localHeaders.contains(name) || name == "Origin" && head.hasOwnOrigin { continue }
+            guard let value = String(validating: rawValue, as: UTF8.self) else {
+                throw Problem(.badRequest, "The proxy passes on only headers in UTF-8.")
+            }
+            request = request.with(
+                header: name, request.headers[name].map { $0 + ", " + value } ?? value)
+        }
+        // For a node, HTTP/1.0 is a sign of a proxy whose clients may be anywhere.
+        let isUnmarked = head.isVersion10 && request.headers["Via"] == nil
+        return request.with(header: "Via", isUnmarked ? "1.0 aviary-proxy" : nil)
+    }
+
+    /// The spelling under which the client looks for a header, such as `Idempotency-Key`.
+    private static func capitalized(_ name: ArraySlice<UInt8>) -> String {
+        String(decoding: name, as: UTF8.self).lowercased()
+            .split(separator: "-", omittingEmptySubsequences: false)
+            .map { $0.prefix(1).uppercased() + $0.dropFirst() }.joined(separator: "-")
+    }
+}

@@ -1,0 +1,107 @@
+import AviaryKit
+import Synchronization
+
+/// Probes the nodes at which requests are waiting, once for all, and ends these waits at a bad node.
+final class NodeWatch: Sendable {
+    private struct Wait {
+        let node: Endpoint
+        let since: ContinuousClock.Instant = .now
+        let leave: @Sendable () -> Void
+    }
+
+    private struct State {
+        var waits: [Int: Wait] = [:]
+        var lastNumber: Int = 0
+    }
+
+    private static let interval: Duration = .seconds(1)
+
+    private let nodes: [Endpoint]
+    private let transport: any AviaryTransport
+    private let state: Mutex<State> = Mutex(State())
+
+    /// `transport` sends the probes.
+    init(_ nodes: [Endpoint], transport: any AviaryTransport) {
+        self.nodes = nodes
+        self.transport = transport
+    }
+
+    /// Runs `work`, and cancels it if its node is left.
+    func during<Value: Sendable>(
+        _ node: Endpoint, _ work: @escaping @Sendable () async -> Value
+    ) async -> Value {
+        let task = Task(operation: work)
+        let number = state.withLock { state in
+            state.lastNumber += 1
+            state.waits[state.lastNumber] = Wait(node: node) { task.cancel() }
+            return state.lastNumber
+        }
+        defer { state.withLock { $0.waits[number] = nil } }
+        return await withTaskCancellationHandler {
+            await task.value
+        } onCancel: {
+            task.cancel()
+        }
+    }
+
+    /// Probes until the task is cancelled.
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            for node in nodes { group.addTask { await self.watch(node) } }
+        }
+    }
+
+    private func watch(_ node: Endpoint) async {
+        var verdict = NodeVerdict()
+        var lastProbe = ContinuousClock.now
+        while await pause(max(.zero, lastProbe + Self.interval - .now)) {
+            lastProbe = .now
+            // Most requests are over in a moment, and need no probe.
+            guard waits(at: node).contains(where: { lastProbe - $0.since > Self.interval / 2 })
+            else {
+                verdict = NodeVerdict()
+                continue
+            }
+            let probe = await probe(node)
+            let isAnotherReady = probe == .unready ? await isAnyReady(except: node) : false
+            guard verdict.note(probe, isAnotherReady: isAnotherReady) else { continue }
+            for wait in waits(at: node) { wait.leave() }
+        }
+    }
+
+    private func waits(at node: Endpoint) -> [Wait] {
+        state.withLock { $0.waits.values.filter { $0.node == node } }
+    }
+
+    private func isAnyReady(except node: Endpoint) async -> Bool {
+        for other in nodes where other != node {
+            if await probe(other) == .ready { return true }
+        }
+        return false
+    }
+
+    private func probe(_ node: Endpoint) async -> NodeVerdict.Probe {
+        let reply = await transport.send(
+            Request(.GET, "/readyz"), to: node, patience: Self.interval)
+        // A balancer may pass on only /v1, so its own page below 500 is no bad sign.
+        guard case .success(let answer) = reply else { return .silent }
+        return answer.status < 500 ? .ready : .unready
+    }
+}
+
+/// A transport whose requests do not go on waiting at a node that is frozen or cut off.
+struct WatchedTransport: AviaryTransport {
+    let transport: any AviaryTransport
+    let watch: NodeWatch
+
+    func send(_ request: Request, to endpoint: Endpoint, patience: Duration) async
+        -> Result<Answer, TransportFailure>
+    {
+        await watch.during(endpoint) {
+            let reply = await transport.send(request, to: endpoint, patience: patience)
+            guard case .failure(let failure) = reply, Task.isCancelled else { return reply }
+            return .failure(
+                TransportFailure(stage: failure.stage, reason: "it is silent or not ready"))
+        }
+    }
+}

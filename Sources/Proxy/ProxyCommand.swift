@@ -1,0 +1,82 @@
+package import ArgumentParser
+import AviaryKit
+import Commands
+import Foundation
+import HTTPServer
+import Jute
+
+package struct ProxyCommand: AsyncParsableCommand {
+    package static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "proxy", abstract: "Let curl and the dashboard use your login, on loopback.",
+        discussion: """
+              aviary proxy &
+              curl -X PUT -d blue http://127.0.0.1:7180/v1/znodes/color
+
+            The proxy adds TLS and your token, finds a node that works, and applies each write at most \
+            once. Only programs of your own Unix user get your login, and no foreign web page does.
+            """)
+
+    @Option(help: "The port on 127.0.0.1.") var port: UInt16 = 7180
+    @OptionGroup(title: "Connection") var connection: ConnectionOptions
+
+    package init() {}
+
+    package func run() async {
+        do { try await serve() } catch { error.exit() }
+    }
+
+    private func serve() async throws(AviaryError) {
+        let (login, anonymous) = try connection.relaySettings()
+        if let own = anonymous.endpoints.first(where: { $0.host.isLoopbackHost && $0.port == port })
+        {
+            throw AviaryError(
+                .usage,
+                "\(own) is the proxy's own address. Name the nodes, or choose another --port")
+        }
+        let relay = Relay(login: login, anonymous: anonymous)
+        let lending = LendingRule(
+            hasLogin: login != nil, user: geteuid(), overflowUser: Self.overflowUser())
+        var configuration = HTTPServerConfiguration()
+        configuration.port = Int(port)
+        configuration.findsPeerUsers = true
+        let server = HTTPServer(
+            configuration,
+            handler: ProxyHandler(relay, lending: lending, timeout: anonymous.timeout))
+        let signals = Signals(SIGTERM, SIGINT)
+        do {
+            try server.start()
+        } catch {
+            throw AviaryError(.other, "\(error). Choose another --port")
+        }
+        output(line: "The proxy and the dashboard are at http://127.0.0.1:\(server.port)")
+        let watching = Task { await relay.watch.run() }
+        let greeting = Task { await Self.greet(relay) }
+        await signals.wait()
+        greeting.cancel()
+        // The server waits for tasks, which need the threads of this function.
+        await withCheckedContinuation { caller in
+            Thread.detachNewThread {
+                server.stop()
+                caller.resume()
+            }
+        }
+        watching.cancel()
+    }
+
+    private static func greet(_ relay: Relay) async {
+        do {
+            try await (relay.login ?? relay.anonymous).printIdentity()
+        } catch {
+            if !Task.isCancelled {
+                printNotice("the proxy runs, but cannot show your rights: \(error)")
+            }
+        }
+    }
+
+    private static func overflowUser() -> UInt32 {
+        let content = FileManager.default.contents(atPath: "/proc/sys/kernel/overflowuid") ?? Data()
+        let text = String(decoding: content, as: UTF8.self)
+        // The file is hidden from some services. The kernel's default then applies.
+        return UInt32(text.trimmingCharacters(in: .newlines)) ?? 65_534
+    }
+}

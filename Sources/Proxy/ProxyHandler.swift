@@ -1,0 +1,75 @@
+import APITypes
+import AviaryKit
+import Commands
+import Gateway
+import HTTPServer
+import Synchronization
+
+/// Applies the proxy's rules to each request of its port, and starts a task that passes it on.
+final class ProxyHandler: HTTPHandler {
+    /// More than a node accepts, except in an import.
+    private static let maxBodyBytes: Int = 64 << 20
+
+    private let relay: Relay
+    private let lending: LendingRule
+    private let timeout: Duration
+    private let hasReportedUnknownUser: Atomic<Bool> = Atomic(false)
+
+    init(_ relay: Relay, lending: LendingRule, timeout: Duration) {
+        self.relay = relay
+        self.lending = lending
+        self.timeout = timeout
+    }
+
+    func bodyPolicy(for head: HTTPRequestHead) -> BodyPolicy {
+        if head.contentLength == 0 { return .accept(limit: 0) }
+        let route = RouteSummary(of: head)
+        do {
+            try Forwarding.check(head, route, members: relay.anonymous.endpoints)
+        } catch {
+            return .refuse(error.response())
+        }
+        guard route.uploads else { return .accept(limit: Self.maxBodyBytes) }
+        do {
+            return .receive(try SpooledBody(), limit: .max)
+        } catch {
+            return .refuse(Problem(spooling: error).response())
+        }
+    }
+
+    func handle(_ request: HTTPRequest, _ exchange: HTTPExchange) -> HTTPResponse? {
+        let route = RouteSummary(of: request.head)
+        let forwarding: Forwarding
+        do {
+            try Forwarding.check(request.head, route, members: relay.anonymous.endpoints)
+            forwarding = try Forwarding(request.head, route, timeout: timeout, now: .now)
+        } catch {
+            return error.response()
+        }
+        let withheld = lending.reasonToWithhold(from: request.head)
+        if withheld == .unknownUser, !hasReportedUnknownUser.exchange(true, ordering: .relaxed) {
+            printNotice(
+                "a request did not get the login, because the kernel has not named its user. Its client may have closed the connection, or be in another user namespace"
+            )
+        }
+        let task = Task { await relay.pass(request, forwarding, withheld: withheld, to: exchange) }
+        // The server also calls this when it stops. A write may then finish.
+        exchange.onGone {
+            if forwarding.manner == .read || route.wait != nil || exchange.hasPeerFinished {
+                task.cancel()
+            }
+        }
+        return nil
+    }
+
+    func response(to refusal: HTTPRefusal, head: HTTPRequestHead?) -> HTTPResponse {
+        Problem(refusal).response()
+    }
+
+    func isEssential(_ head: HTTPRequestHead) -> Bool { false }
+
+    func onlyReads(_ head: HTTPRequestHead) -> Bool { RouteSummary(of: head).onlyReads }
+
+    /// The port has no TLS.
+    func certificateRefused(from address: String, reason: String) {}
+}

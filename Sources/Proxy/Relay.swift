@@ -1,0 +1,139 @@
+import APITypes
+import AviaryKit
+import Foundation
+import Gateway
+import HTTPServer
+import Jute
+import Synchronization
+
+/// Passes the requests of local programs on to the ensemble, as its rules decide.
+final class Relay: Sendable {
+    let watch: NodeWatch
+    /// Nil if the proxy has no login.
+    let login: EnsembleClient?
+    let anonymous: EnsembleClient
+    private let floor: Mutex<ZxidFloor> = Mutex(ZxidFloor())
+
+    init(login: ClientSettings?, anonymous: ClientSettings) {
+        // A port may demand the login's certificate, even for a probe.
+        let watch = NodeWatch(anonymous.endpoints, transport: (login ?? anonymous).transport)
+        func watched(_ settings: ClientSettings) -> EnsembleClient {
+            var settings = settings
+            settings.transport = WatchedTransport(transport: settings.transport, watch: watch)
+            return EnsembleClient(settings)
+        }
+        self.watch = watch
+        self.login = login.map(watched)
+        self.anonymous = watched(anonymous)
+    }
+
+    /// Answers through `exchange`. Cancelling the task closes the connection to the node.
+    func pass(
+        _ incoming: HTTPRequest, _ forwarding: Forwarding, withheld: LendingRule.Reason?,
+        to exchange: HTTPExchange
+    ) async {
+        let translation = Translation(manner: forwarding.manner, withheld: withheld)
+        var request = forwarding.request.with(body: incoming.body)
+        if let spool = incoming.receiver as? SpooledBody {
+            switch await spool.finish() {
+            case .success(let size):
+                // The closure keeps the file open for as long as the transport may read it.
+                request.file = (spool.descriptor, size, { _ in withExtendedLifetime(spool) {} })
+            case .failure(let error):
+                exchange.respond(Problem(spooling: error).response())
+                return
+            }
+        }
+        let client = withheld == nil ? login ?? anonymous : anonymous
+        let answer: Answer
+        do {
+            answer = try await call(request, forwarding, with: client)
+        } catch {
+            if let refusal = error.response { floor.withLock { $0.raise(to: refusal) } }
+            exchange.respond(translation.response(to: error))
+            return
+        }
+        floor.withLock { $0.raise(to: answer) }
+        // The answer to HEAD has the length of a body that nobody sends.
+        let length = answer.header("Content-Length").flatMap { Int($0) }
+        let isStreamed = answer.stream != nil || incoming.method == .head && answer.status == 200
+        let stream = isStreamed ? HTTPBodyStream(lengthBytes: length) : nil
+        exchange.respond(translation.response(to: answer, stream: stream))
+        guard let stream, let pieces = answer.stream, let node = answer.endpoint else { return }
+        await watch.during(node) { await Self.copy(pieces, to: stream) }
+    }
+
+    private func call(_ request: Request, _ forwarding: Forwarding, with client: EnsembleClient)
+        async throws(AviaryError) -> Answer
+    {
+        switch forwarding.manner {
+        case .newKey(mayUseSlot: true):
+            try await client.sendOnce(request, within: forwarding.limit)
+        case .newKey:
+            try await client.send(request.once(), within: forwarding.limit)
+        case .read where forwarding.needsFreshness:
+            try await readFresh(request, within: forwarding.limit, with: client)
+        case .read, .ownKey, .harmless, .once:
+            try await client.send(request, within: forwarding.limit)
+        }
+    }
+
+    /// Reads at the floor. If a node has not reached it, a quorum says whether the floor is still valid.
+    private func readFresh(_ request: Request, within limit: Duration, with client: EnsembleClient)
+        async throws(AviaryError) -> Answer
+    {
+        guard let zxid = floor.withLock({ $0.zxid }) else {
+            return try await client.send(request, within: limit)
+        }
+        let start = ContinuousClock.now
+        do {
+            var local = request.with(header: "Aviary-Min-Zxid", "\(zxid)")
+            local.isFinal = { request.isFinal($0) || ZxidFloor.isAboutFloor($0) }
+            return try await client.send(local, within: limit)
+        } catch {
+            guard ZxidFloor.isAboutFloor(error) else { throw error }
+        }
+        let confirmed = request.with(parameter: "maxStale", nil)
+            .with(parameter: "consistency", "linearizable")
+        do {
+            let answer = try await client.send(confirmed, within: max(.zero, start + limit - .now))
+            floor.withLock { $0.verify(zxid, by: answer) }
+            return answer
+        } catch {
+            if let refusal = error.response { floor.withLock { $0.verify(zxid, by: refusal) } }
+            throw error
+        }
+    }
+
+    /// Takes the next piece only when the client has taken the last one. A body that is not complete
+    /// breaks the client's connection off.
+    private static func copy(
+        _ pieces: any AsyncSequence<[UInt8], any Error> & Sendable, to stream: HTTPBodyStream
+    ) async {
+        let (drains, drained) = AsyncStream.makeStream(
+            of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        let copying = Task {
+            var drains = drains.makeAsyncIterator()
+            for try await piece in pieces {
+                guard stream.write(piece), await drains.next() != nil else { break }
+            }
+            try Task.checkCancellation()
+        }
+        stream.onDrained { drained.yield() }
+        stream.onClosed { copying.cancel() }
+        stream.onStopping { stream.abort() }
+        let result = await withTaskCancellationHandler {
+            await copying.result
+        } onCancel: {
+            copying.cancel()
+        }
+        if case .success = result { stream.finish() } else { stream.abort() }
+    }
+}
+
+extension Problem {
+    init(spooling error: POSIXError) {
+        let reason = String(cString: strerror(error.code.rawValue))
+        self.init(.noSpace, "The proxy cannot keep the import in \(SpooledBody.folder): \(reason).")
+    }
+}

@@ -1,0 +1,70 @@
+import APITypes
+import AviaryKit
+import Gateway
+import HTTPServer
+
+/// Makes the client's response from the result of a call.
+struct Translation {
+    /// The server writes these headers itself.
+    private static let localHeaders: Set<String> = [
+        "connection", "content-length", "date", "keep-alive", "transfer-encoding",
+    ]
+
+    let manner: Forwarding.Manner
+    /// Why the request did not have the login; nil if it had.
+    let withheld: LendingRule.Reason?
+
+    private var hasProxysKey: Bool { if case .newKey = manner { true } else { false } }
+
+    /// The node's refusal if that is the whole truth, and else a problem of the proxy.
+    func response(to error: AviaryError) -> HTTPResponse {
+        if let refusal = error.response, isWholeTruth(error) { return response(to: refusal) }
+        let detail = "Through the proxy: " + error.description.replacing("\n ", with: "")
+        if error.kind == .usage { return Problem(.badRequest, detail).response() }
+        if manner == .read || error.outcome == .notApplied {
+            return Problem(.noQuorum, detail).response()
+        }
+        var problem = Problem(.outcomeUnknown, detail)
+        if error.outcome == .applied { problem.outcome = .applied }
+        return problem.response()
+    }
+
+    private func isWholeTruth(_ error: AviaryError) -> Bool {
+        if manner == .read || error.outcome != .unknown { return true }
+        switch manner {
+        // A repeated release gets 404 or 410, which its client has to expect anyway.
+        case .harmless: return error.kind != .unavailable
+        // The client knows nothing of the proxy's slots.
+        case .newKey: return false
+        // The refusal of a later copy says nothing about a lost one.
+        case .read, .ownKey, .once: return error.kind == .outcomeUnknown
+        }
+    }
+
+    func response(to answer: Answer, stream: HTTPBodyStream? = nil) -> HTTPResponse {
+        var headers = HTTPResponseHeaders()
+        for (name, value) in answer.headers {
+            let lowercased = name.lowercased()
+            if Self.localHeaders.contains(lowercased) { continue }
+            if hasProxysKey, lowercased == "aviary-key-next" { continue }
+            headers.add(foreignName: name, value: value)
+        }
+        // The dashboard recognizes the proxy by this header.
+        headers.add("Via", "1.1 aviary-proxy")
+        var response = HTTPResponse(
+            status: answer.status, headers: headers, body: explainedBody(of: answer), stream: stream
+        )
+        response.isRepeatable = manner == .read
+        return response
+    }
+
+    /// A node cannot know why a request lacks the login.
+    private func explainedBody(of answer: Answer) -> [UInt8] {
+        let key = Array(#""detail":""#.utf8)
+        guard answer.status == 401, let explanation = withheld?.explanation,
+            let place = answer.body.firstRange(of: key)?.upperBound
+        else { return answer.body }
+        assert(!explanation.contains("\""), "the explanation is not escaped")
+        return answer.body[..<place] + Array((explanation + " ").utf8) + answer.body[place...]
+    }
+}
