@@ -21,6 +21,8 @@ export const state = {
   user: { role: 'none' },
   /** Whether the user has entered credentials. Only `user` says what the page may do. */
   isSignedIn: false,
+  /** Whether the page comes through `aviary proxy`, which lends it a login. */
+  isProxied: false,
 }
 
 /** The last known URL of each member, by id. */
@@ -214,7 +216,7 @@ async function look(node, signal, mayAsk) {
     if (node === home && !user.identities.some(identity => identity.scheme === 'x509')) sender.credentials = 'omit'
     const { json: cluster, headers } = await request('cluster', options)
     refusals.delete(node)
-    return { node, user, cluster, nodeID: Number(headers.get('Aviary-Node')) }
+    return { node, user, cluster, nodeID: Number(headers.get('Aviary-Node')), isProxied: Boolean(headers.get('Via')?.includes('aviary-proxy')) }
   } catch (error) {
     if (error.status !== 401 && error.status !== 403) return null
     refusals.set(node, Date.now())

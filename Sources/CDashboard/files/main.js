@@ -68,7 +68,8 @@ function showBar() {
   document.body.classList.toggle('stale', !isConnected && !!cluster)
   document.getElementById('access').hidden = !hasRole('admin')
   identity.hidden = !user.issuer
-  account.textContent = isSignedIn ? `Sign out ${user.name ?? ''}` : 'Sign in'
+  // Signing out would not take the proxy's login away.
+  account.textContent = isSignedIn ? `Sign out ${user.name ?? ''}` : state.isProxied && user.name ? `${user.name}, through the proxy` : 'Sign in'
 }
 
 /** The dialog that a node's refusal has opened. It closes when another node accepts the token. */

@@ -70,7 +70,8 @@ function reportedStatus(id) {
 const needsDetails = id => state.isConnected && !['healthy', 'down', 'foreign'].includes(reportedStatus(id).state)
 
 async function readDetails(id, pageSignal) {
-  if (!needsDetails(id)) return {}
+  // The proxy chooses the node itself, so it refuses these requests.
+  if (!needsDetails(id) || state.isProxied) return {}
   const options = { signal: AbortSignal.any([pageSignal, AbortSignal.timeout(3000)]) }
   if (!hasRole('admin')) return { status: (await requestAt(id, 'cluster', options)).json.recovery }
   const { json: status } = await requestAt(id, 'recovery', options)
