@@ -101,7 +101,7 @@ def balance(a, b, c, _):
     token = run(b, "aviary access add browser admin")
     run(
         b,
-        f"aviary get /kept -e aviary.example.org:7180 --cacert /etc/aviary/ca.pem --token {token}",
+        f"aviary get /kept -e aviary.example.org:7190 --cacert /etc/aviary/ca.pem --token {token}",
     )
     script = Path(__file__).with_name("sign_in.py")
     command = ["nsenter", f"--net={b.path('').parent}/ns/net", sys.executable, script]

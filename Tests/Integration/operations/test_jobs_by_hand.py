@@ -63,7 +63,7 @@ def test_a_balancer_backups_and_a_restore(machines):
     wait_for_status(b, "No running member makes scheduled backups")
     a.path("/tmp/haproxy.cfg").write_text(haproxy)
     run(a, "systemd-run haproxy -n 100 -f /tmp/haproxy.cfg")
-    balanced = f"-e aviary.example.org:7180 {ADMIN}"
+    balanced = f"-e aviary.example.org:7190 {ADMIN}"
     run(b, f"aviary set /kept value --timeout 30s {balanced}")
 
     run(a, f"aviary get /kept -e a.example.org {ADMIN}")

@@ -88,7 +88,7 @@ def balance(ensemble, folder, cleanup):
     """Starts HAProxy as in the manual, and returns a function that connects to it."""
     block = documents.blocks("docs/reference/proxies.md", "HAProxy with TLS", "haproxy")[0]
     port, ca = free_port(), ensemble.members[0].folder / "ca.pem"
-    text = block.text.replace(":7180", f"127.0.0.1:{port}").replace("/etc/aviary/ca.pem", str(ca))
+    text = block.text.replace(":7190", f"127.0.0.1:{port}").replace("/etc/aviary/ca.pem", str(ca))
     for name, node in zip("abc", ensemble.members, strict=True):
         text = text.replace(f"{name}.example.org:7181", f"127.0.0.1:{node.port}")
     (folder / "haproxy.cfg").write_text(text)

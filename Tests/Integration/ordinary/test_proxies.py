@@ -20,7 +20,7 @@ PAGE = "docs/reference/proxies.md"
 def with_haproxy(ensemble, folder):
     """It checks health with its default method, OPTIONS."""
     (block,), port = documents.blocks(PAGE, "HAProxy"), free_port()
-    text = documents.on(ensemble, block.text).replace(":7180", f":{port}").replace("GET ", "")
+    text = documents.on(ensemble, block.text).replace(":7190", f":{port}").replace("GET ", "")
     (folder / "haproxy.cfg").write_text(text + "    compression algo gzip\n")
     program = shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin")
     command = [program, "-n", "100", "-f", folder / "haproxy.cfg"]
