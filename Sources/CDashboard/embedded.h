@@ -26,6 +26,8 @@ static const unsigned char manual_md[] = {
 #embed "../../docs/guides/locks.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','p','r','o','g','r','a','m','s','.','m','d','\n',
 #embed "../../docs/guides/programs.md" suffix(,)
+'\f','d','o','c','s','/','g','u','i','d','e','s','/','p','r','o','x','y','.','m','d','\n',
+#embed "../../docs/guides/proxy.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','r','e','c','i','p','e','s','.','m','d','\n',
 #embed "../../docs/guides/recipes.md" suffix(,)
 '\f','d','o','c','s','/','g','u','i','d','e','s','/','s','e','c','r','e','t','s','.','m','d','\n',

@@ -28,7 +28,7 @@ class Page:
 
     def __init__(self, ensemble, folder, launch):
         self.ensemble, self._folder, self._launch = ensemble, folder, launch
-        self.ports = {shown: free_port() for shown in (8053, 8080, 9000)}
+        self.ports = {shown: free_port() for shown in (7180, 8053, 8080, 9000)}
         self.ports |= {2180 + member.id: member.seat.client for member in ensemble}
         self.ports |= {7180 + member.id: member.seat.http for member in ensemble}
 
@@ -73,7 +73,10 @@ def page(make_served, launch, tmp_path, monkeypatch):
     }
     for name, value in variables.items():
         monkeypatch.setenv(name, str(value))
-    return Page(ensemble, tmp_path, launch)
+    page = Page(ensemble, tmp_path, launch)
+    proxy = page.start("proxy", f"aviary proxy --port {page.ports[7180]}")
+    wait_for(lambda: get_json(page.ports[7180], "/v1/cluster"), "the proxy serves", proxy)
+    return page
 
 
 def test_one_url_reads_and_writes(page):
